@@ -68,6 +68,17 @@
 			<groupId>org.postgresql</groupId>
 			<artifactId>postgresql</artifactId>
 		</dependency>
+		<!-- For the rate limit: its window slides. -->
+		<dependency>
+			<groupId>org.redisson</groupId>
+			<artifactId>redisson</artifactId>
+			<version>${redisson.version}</version>
+		</dependency>
+		<!-- For the callers of the proofs. -->
+		<dependency>
+			<groupId>org.apache.httpcomponents.client5</groupId>
+			<artifactId>httpclient5</artifactId>
+		</dependency>
 		<!-- With snappy-java: what the server in ZooKeeper's jar needs beside it. -->
 		<dependency>
 			<groupId>io.dropwizard.metrics</groupId>

@@ -1,6 +1,5 @@
 # The store of the locks: --distributed-lock.store=redis (the default), jdbc, etcd, zookeeper, redlock or memory. An
-# application of yours has one of the starters and needs none of the files in stores/: they switch off what this sample
-# has on its classpath and does not use.
+# application of yours has one of the starters and needs none of the files in stores/.
 spring:
   application:
     name: seckill
@@ -23,6 +22,15 @@ spring:
       connect-timeout: 2s
       repositories:
         enabled: false
+  jackson:
+    deserialization:
+      # Amounts are cents: 1.5 is a mistake, not 1.
+      accept-float-as-int: false
+  task:
+    scheduling:
+      pool:
+        # One for each job, so that none waits for another.
+        size: 4
   sql:
     init:
       mode: always
@@ -33,11 +41,29 @@ spring:
       # Docker is a choice: --spring.profiles.active=docker
       enabled: false
 
-# In a flash sale, buyers that could not be served within the wait time are told so at once.
 distributed-lock:
+  # For so long an instance that has died holds up the others.
+  ttl: 5s
   locks:
     stock:
+      # In a flash sale, buyers that could not be served within the wait time are told so at once.
       shed: true
+  cache:
+    enabled: true
+    # A load without the lock could put an old price over a new one.
+    on-failure: throw
+  # Stages 2 and 3 of the flash sale name these two stores, whichever is the default.
+  jdbc:
+    enabled: true
+    initialize-schema: always
+  redis:
+    enabled: true
+
+seckill:
+  # Each store has a database of its own, and so a cache of its own.
+  cache-prefix: "seckill-${distributed-lock.store}:"
+  # Every second, for whoever watches. Every few minutes is enough for a daily job.
+  statistics-cron: "* * * * * *"
 
 server:
   # The shop has no login, and its load runner is meant for your own machine.

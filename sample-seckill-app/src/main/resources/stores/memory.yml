@@ -1,7 +1,3 @@
 # For one instance only: two of them would not know of each other's locks.
 distributed-lock:
   store: memory
-management:
-  health:
-    redis:
-      enabled: false

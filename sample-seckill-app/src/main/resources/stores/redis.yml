@@ -1,4 +1,2 @@
 distributed-lock:
   store: redis
-  jdbc:
-    enabled: false

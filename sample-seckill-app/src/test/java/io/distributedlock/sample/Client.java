@@ -108,7 +108,7 @@ public final class Client {
 
 	private HttpRequest.Builder request(String path) {
 		return HttpRequest.newBuilder(this.base.resolve(path))
-			.timeout(Duration.ofMinutes(1))
+			.timeout(Duration.ofMinutes(4))
 			.header("Content-Type", "application/json")
 			.header("Accept", "application/json, */*;q=0.5");
 	}

@@ -3,6 +3,7 @@ package io.distributedlock.sample;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.spi.AbandonCommand;
@@ -32,7 +33,11 @@ final class GrantsEverybodyStore implements LockStore {
 
 	@Override
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command) {
-		return CompletableFuture.completedFuture(new AcquireReply.Granted(TOKENS.incrementAndGet(), 1));
+		long token = TOKENS.incrementAndGet();
+		AcquireReply granted = new AcquireReply.Granted(token, 1);
+		// Some answers are late, so that holders overtake each other on any machine.
+		return (token % 25 != 0) ? CompletableFuture.completedFuture(granted)
+				: new CompletableFuture<AcquireReply>().completeOnTimeout(granted, 100, TimeUnit.MILLISECONDS);
 	}
 
 	@Override

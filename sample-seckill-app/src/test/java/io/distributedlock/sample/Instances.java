@@ -26,6 +26,13 @@ final class Instances implements AutoCloseable {
 	}
 
 	ConfigurableApplicationContext start(Class<?>[] sources, String directory, String... properties) {
+		ConfigurableApplicationContext instance = new SpringApplicationBuilder(sources)
+			.run(arguments(directory, properties));
+		this.started.add(instance);
+		return instance;
+	}
+
+	static String[] arguments(String directory, String... properties) {
 		Map<String, String> arguments = new LinkedHashMap<>(
 				Map.of("server.port", "0", "seckill.servers.directory", directory));
 		for (String server : List.of("redis", "postgres", "etcd", "zookeeper", "redlock")) {
@@ -35,12 +42,10 @@ final class Instances implements AutoCloseable {
 			int equals = property.indexOf('=');
 			arguments.put(property.substring(0, equals), property.substring(equals + 1));
 		}
-		ConfigurableApplicationContext instance = new SpringApplicationBuilder(sources).run(arguments.entrySet()
+		return arguments.entrySet()
 			.stream()
 			.map((argument) -> "--" + argument.getKey() + "=" + argument.getValue())
-			.toArray(String[]::new));
-		this.started.add(instance);
-		return instance;
+			.toArray(String[]::new);
 	}
 
 	static Client client(ConfigurableApplicationContext instance) {

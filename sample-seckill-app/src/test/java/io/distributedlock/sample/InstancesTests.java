@@ -107,8 +107,11 @@ class InstancesTests {
 
 	private JsonNode stormWithoutALock(String property) {
 		Class<?>[] sources = { SeckillApplication.class, EverybodyConfiguration.class };
-		Client one = client(start(sources, "target/test-servers", "seckill.pause=3ms", property));
-		Client two = client(start(sources, "target/test-servers", "seckill.pause=3ms", property));
+		String[] properties = { "seckill.pause=3ms", property,
+				"distributed-lock.locks.sale-in-database.store=everybody",
+				"distributed-lock.locks.sale-in-redis.store=everybody" };
+		Client one = client(start(sources, "target/test-servers", properties));
+		Client two = client(start(sources, "target/test-servers", properties));
 		return storm("everybody", one, two);
 	}
 

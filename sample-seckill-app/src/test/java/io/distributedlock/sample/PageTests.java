@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 import io.distributedlock.test.outage.Freezer;
@@ -19,26 +18,20 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 import org.springframework.boot.test.web.server.LocalServerPort;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * Drives the page in a real browser: Chromium with its driver, where there is one.
+ * Drives the details of the page in a real browser: Chromium with its driver, where there
+ * is one.
  */
 @SeckillTest
 @Tag("all")
 class PageTests {
-
-	private static final Optional<Path> BROWSER = find("chromium", "chromium-browser", "google-chrome");
-
-	private static final Optional<Path> DRIVER = find("chromedriver");
 
 	private static ChromeDriver browser;
 
@@ -47,25 +40,7 @@ class PageTests {
 
 	@BeforeAll
 	static void openBrowser() {
-		assumeTrue(BROWSER.isPresent() && DRIVER.isPresent(), "no Chromium with chromedriver on the PATH");
-		ChromeOptions options = new ChromeOptions();
-		options.setBinary(BROWSER.orElseThrow().toFile());
-		// The browser knows of this machine only.
-		options.addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1280,1400",
-				"--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
-		ChromeDriverService service = new ChromeDriverService.Builder()
-			.usingDriverExecutable(DRIVER.orElseThrow().toFile())
-			.usingAnyFreePort()
-			.build();
-		browser = new ChromeDriver(service, options);
-	}
-
-	private static Optional<Path> find(String... programs) {
-		return Stream.of(programs)
-			.flatMap((program) -> Stream.of(System.getenv("PATH").split(":"))
-				.map((directory) -> Path.of(directory, program)))
-			.filter(Files::isExecutable)
-			.findFirst();
+		browser = Chromium.open();
 	}
 
 	@AfterAll
@@ -77,7 +52,12 @@ class PageTests {
 
 	@BeforeEach
 	void openPage() {
-		browser.get("http://127.0.0.1:" + this.port + "/");
+		openDetails(new Client(this.port));
+	}
+
+	private static void openDetails(Client instance) {
+		browser.get(instance.base() + "/");
+		browser.findElement(By.tagName("summary")).click();
 	}
 
 	@Test
@@ -152,7 +132,7 @@ class PageTests {
 			Client shop = Instances
 				.client(instances.start(new Class<?>[] { SeckillApplication.class }, directory.toString()));
 			shop.openSale("42", 7);
-			browser.get(shop.base() + "/");
+			openDetails(shop);
 			awaitText("stock-left", "7");
 			awaitText("store-state", "free");
 			assertThat(silent()).isEmpty();

@@ -37,13 +37,15 @@ class StoresTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "redis", "jdbc", "etcd", "zookeeper", "redlock" })
-	void twoInstancesTogetherSellExactlyTheStock(String store) {
+	void twoInstancesTogetherSellExactlyTheStockAndPassAllProofs(String store) {
 		if (store.equals("etcd")) {
 			assumeThat(isInstalled("etcd")).as("etcd is installed (Debian: apt-get install etcd-server)").isTrue();
 		}
-		String choice = "distributed-lock.store=" + store;
-		Client one = Instances.client(this.instances.start(choice));
-		Client two = Instances.client(this.instances.start(choice));
+		Class<?>[] sources = { SeckillApplication.class };
+		// The fence would hide a lock that keeps nobody out.
+		String[] choice = { "distributed-lock.store=" + store, "seckill.fence=false" };
+		Client one = Instances.client(this.instances.start(sources, "target/test-cluster", choice));
+		Client two = Instances.client(this.instances.start(sources, "target/test-cluster", choice));
 		JsonNode result = Instances.storm("stores", 100, 400, one, two);
 		logger.info("{}: {} orders, {} answers/s, latency {}", store, result.get("product").get("orders"),
 				result.get("perSecond"), result.get("latencyMillis"));
@@ -53,11 +55,12 @@ class StoresTests {
 		assertThat(result.get("product").get("buyersTwice").asInt()).isZero();
 		for (Client instance : List.of(one, two)) {
 			JsonNode stores = instance.get("/actuator/locks").as(200).get("stores");
-			assertThat(stores.toString()).isEqualTo("[\"" + store + "\"]");
+			assertThat(stores.valueStream().map(JsonNode::asString)).containsOnly(store, "redis", "jdbc");
 			assertThat(instance.get("/actuator/health").as(200).get("status").asString()).isEqualTo("UP");
 			assertThat(instance.get("/actuator/prometheus").response().body())
 				.containsPattern("lock_acquire_seconds_count\\{[^}]*outcome=\"acquired\",store=\"" + store + "\"");
 		}
+		Proofs.LOCKED.forEach((proof, size) -> Proofs.run(one, proof, size).assertHoldsOverTwoInstances());
 	}
 
 	private static boolean isInstalled(String program) {
@@ -73,11 +76,11 @@ class StoresTests {
 	}
 
 	@Test
-	void onlyTheServersOfTheChosenStoreAreStarted(@TempDir Path temp) {
+	void besidePostgresAndRedisOnlyTheServersOfTheChosenStoreAreStarted(@TempDir Path temp) {
 		this.instances.start(new Class<?>[] { SeckillApplication.class }, temp.toString(),
 				"distributed-lock.store=redlock");
-		assertThat(temp.toFile().list()).containsExactlyInAnyOrder("postgres", "redlock-1", "redlock-2", "redlock-3",
-				"redlock-4", "redlock-5");
+		assertThat(temp.toFile().list()).containsExactlyInAnyOrder("postgres", "redis", "redlock-1", "redlock-2",
+				"redlock-3", "redlock-4", "redlock-5");
 		this.instances.close();
 	}
 

@@ -9,7 +9,7 @@ import io.distributedlock.sample.load.RunView.Percentiles;
  * Times to an answer. They are counted in steps of one per cent, so that any number of
  * answers takes the same room. Safe for use by many threads.
  */
-final class Latencies {
+public final class Latencies {
 
 	private static final double STEP = Math.log(1.01);
 
@@ -19,13 +19,29 @@ final class Latencies {
 
 	private final AtomicLong slowest = new AtomicLong();
 
+	/** Begins without an answer. */
+	public Latencies() {
+	}
+
 	private static int index(long nanos) {
 		return (int) (Math.log(Math.max(1, nanos)) / STEP);
 	}
 
-	void add(long nanos) {
+	/**
+	 * Counts an answer.
+	 * @param nanos how long it took
+	 */
+	public void add(long nanos) {
 		this.counts.incrementAndGet(Math.min(index(nanos), STEPS - 1));
 		this.slowest.accumulateAndGet(nanos, Math::max);
+	}
+
+	/**
+	 * Returns the time within which 99 of 100 answers came.
+	 * @return milliseconds
+	 */
+	public double p99Millis() {
+		return percentiles().p99();
 	}
 
 	Percentiles percentiles() {

@@ -4,6 +4,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.regex.Pattern;
 
+import io.distributedlock.sample.shop.Checks;
 import io.distributedlock.sample.shop.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
@@ -44,27 +45,21 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 		if (!PRODUCT_ID.matcher(productId).matches()) {
 			throw new InvalidRequestException("productId must be 1 to 64 letters, digits, dots, dashes, underscores.");
 		}
-		inRange("stock", stock, 0, MAX_STOCK);
-		inRange("users", users, 1, MAX_USERS);
-		inRange("concurrency", concurrency, 1, MAX_CONCURRENCY);
-		inRange("clicks", clicks, 1, MAX_CLICKS);
-		inRange("number of targets", targets.size(), 1, MAX_TARGETS);
+		Checks.inRange("stock", stock, 0, MAX_STOCK);
+		Checks.inRange("users", users, 1, MAX_USERS);
+		Checks.inRange("concurrency", concurrency, 1, MAX_CONCURRENCY);
+		Checks.inRange("clicks", clicks, 1, MAX_CLICKS);
+		Checks.inRange("number of targets", targets.size(), 1, MAX_TARGETS);
 		for (URI target : targets) {
 			if (!LOOPBACK.matcher(target.toString()).matches()) {
 				throw new InvalidRequestException("Target '" + target + "' is not on this machine. Use base URLs such"
 						+ " as http://127.0.0.1:8081; nobody else's server is to be stormed from here.");
 			}
 			if (target.getPort() != -1) {
-				inRange("port of a target", target.getPort(), 1, MAX_PORT);
+				Checks.inRange("port of a target", target.getPort(), 1, MAX_PORT);
 			}
 		}
 		targets = List.copyOf(targets);
-	}
-
-	private static void inRange(String what, int value, int min, int max) {
-		if (value < min || value > max) {
-			throw new InvalidRequestException(what + " is " + value + ", it must be from " + min + " to " + max + ".");
-		}
 	}
 
 	/**

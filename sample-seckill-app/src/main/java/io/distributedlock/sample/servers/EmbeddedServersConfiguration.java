@@ -25,7 +25,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Runs the embedded servers: PostgreSQL, and those of the store that
+ * Runs the embedded servers: PostgreSQL, Redis, and those of the store that
  * {@code distributed-lock.store} chooses. Each only if the configuration names no server
  * of its kind, and neither Docker Compose nor a test has brought one.
  */
@@ -35,10 +35,9 @@ class EmbeddedServersConfiguration {
 	private static final String STORE = "distributed-lock.store";
 
 	/**
-	 * The embedded Redis.
+	 * The embedded Redis. Cache and rate limit need it, wherever the locks are.
 	 */
 	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnProperty(name = STORE, havingValue = "redis")
 	@Conditional(NoRedisConfigured.class)
 	@ConditionalOnMissingBean(DataRedisConnectionDetails.class)
 	static class Redis {

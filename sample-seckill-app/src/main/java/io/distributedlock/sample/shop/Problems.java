@@ -3,16 +3,20 @@ package io.distributedlock.sample.shop;
 import java.net.URI;
 import java.time.Duration;
 
+import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
 import org.jspecify.annotations.Nullable;
+import org.redisson.client.RedisException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.QueryTimeoutException;
+import org.springframework.data.redis.RedisConnectionFailureException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
@@ -32,13 +36,16 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
  */
 @RestControllerAdvice
 @Order(Ordered.HIGHEST_PRECEDENCE)
-class Problems extends ResponseEntityExceptionHandler {
+public class Problems extends ResponseEntityExceptionHandler {
 
 	private static final Logger log = LoggerFactory.getLogger(Problems.class);
 
 	private static final Duration SOON = Duration.ofSeconds(1);
 
 	private static final Duration LATER = Duration.ofSeconds(5);
+
+	Problems() {
+	}
 
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> refused(ShopException ex) {
@@ -52,6 +59,16 @@ class Problems extends ResponseEntityExceptionHandler {
 		}
 		if (ex instanceof ShopException.BoughtAlready) {
 			return problem(HttpStatus.CONFLICT, "bought-already", "Bought already", ex.getMessage());
+		}
+		if (ex instanceof ShopException.IdReused) {
+			return problem(HttpStatus.CONFLICT, "id-reused", "The id is taken", ex.getMessage());
+		}
+		if (ex instanceof ShopException.TooManyRequests limit) {
+			return retryAfter(limit.window(),
+					problem(HttpStatus.TOO_MANY_REQUESTS, "rate-limited", "Too many requests", ex.getMessage()));
+		}
+		if (ex instanceof ShopException.NotFound) {
+			return problem(HttpStatus.NOT_FOUND, "not-found", "Not found", ex.getMessage());
 		}
 		return problem(HttpStatus.NOT_FOUND, "unknown-product", "Unknown product", ex.getMessage());
 	}
@@ -70,6 +87,20 @@ class Problems extends ResponseEntityExceptionHandler {
 		boolean shed = ex.reason() == LockNotAcquiredException.Reason.PREDICTED_TIMEOUT;
 		return retryable(shed ? "shed" : "busy", "Too many buyers", "Others are before you. Try again in a moment.",
 				SOON);
+	}
+
+	/** A mistake in the order of locks. The others have gone on, so another try helps. */
+	@ExceptionHandler
+	ResponseEntity<ProblemDetail> deadlock(DeadlockDetectedException ex) {
+		log.error("Callers have waited for each other", ex);
+		return retryable("deadlock", "Deadlock", "Try again in a moment.", SOON);
+	}
+
+	/** Outage of the Redis that has the cache and the rate limit. */
+	@ExceptionHandler({ RedisConnectionFailureException.class, QueryTimeoutException.class, RedisException.class })
+	ResponseEntity<ProblemDetail> noRedis(RuntimeException ex) {
+		log.warn("Redis is unavailable", ex);
+		return retryable("redis-unavailable", "Redis is unavailable", "Try again later.", LATER);
 	}
 
 	/** Outage of the lock store: without the lock nothing was sold. */
@@ -109,13 +140,24 @@ class Problems extends ResponseEntityExceptionHandler {
 	}
 
 	private static ResponseEntity<ProblemDetail> retryable(String type, String title, String detail, Duration after) {
-		ResponseEntity<ProblemDetail> problem = problem(HttpStatus.SERVICE_UNAVAILABLE, type, title, detail);
+		return retryAfter(after, problem(HttpStatus.SERVICE_UNAVAILABLE, type, title, detail));
+	}
+
+	private static ResponseEntity<ProblemDetail> retryAfter(Duration after, ResponseEntity<ProblemDetail> problem) {
 		return ResponseEntity.status(problem.getStatusCode())
 			.header(HttpHeaders.RETRY_AFTER, Long.toString(after.toSeconds()))
 			.body(problem.getBody());
 	}
 
-	private static ResponseEntity<ProblemDetail> problem(HttpStatus status, String type, String title,
+	/**
+	 * Makes an answer.
+	 * @param status its status
+	 * @param type the last part of the problem's type
+	 * @param title the same for all of that type
+	 * @param detail what has happened, and what to do
+	 * @return the answer
+	 */
+	public static ResponseEntity<ProblemDetail> problem(HttpStatus status, String type, String title,
 			@Nullable String detail) {
 		ProblemDetail problem = ProblemDetail.forStatusAndDetail(status, detail);
 		problem.setType(URI.create("urn:seckill:" + type));

@@ -22,8 +22,6 @@ class ShopController {
 
 	private static final int MAX_STOCK = 1_000_000;
 
-	private static final int MAX_ID_LENGTH = 64;
-
 	private final ShopService shop;
 
 	ShopController(ShopService shop) {
@@ -37,7 +35,7 @@ class ShopController {
 
 	@PutMapping
 	Product open(@PathVariable String id, @RequestBody Sale sale) {
-		checkId("product id", id);
+		Checks.id("product id", id);
 		if (sale.stock() == null || sale.stock() < 0 || sale.stock() > MAX_STOCK) {
 			throw new InvalidRequestException("stock must be a number from 0 to " + MAX_STOCK + ".");
 		}
@@ -54,18 +52,11 @@ class ShopController {
 	@PostMapping("/orders")
 	@ResponseStatus(HttpStatus.CREATED)
 	Receipt buy(@PathVariable String id, @RequestParam(defaultValue = "true") boolean lock, @RequestBody Buyer buyer) {
-		checkId("product id", id);
-		checkId("userId", buyer.userId());
-		String userId = String.valueOf(buyer.userId());
+		Checks.id("product id", id);
+		String userId = Checks.id("userId", buyer.userId());
 		Order order = lock ? this.shop.buy(id, userId) : this.shop.buyWithoutLock(id, userId);
 		return new Receipt(order.id(), order.productId(), order.userId(),
 				(order.token() != null) ? order.token().toString() : null);
-	}
-
-	private static void checkId(String what, @Nullable String id) {
-		if (id == null || id.isBlank() || id.length() > MAX_ID_LENGTH) {
-			throw new InvalidRequestException(what + " must have 1 to " + MAX_ID_LENGTH + " characters.");
-		}
 	}
 
 	/**

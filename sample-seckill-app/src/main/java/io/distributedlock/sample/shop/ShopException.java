@@ -1,5 +1,7 @@
 package io.distributedlock.sample.shop;
 
+import java.time.Duration;
+
 /**
  * The shop refuses. Without a stack trace: a flash sale refuses in masses.
  */
@@ -23,34 +25,101 @@ public abstract sealed class ShopException extends RuntimeException {
 	}
 
 	/** Nothing is left. */
-	static final class SoldOut extends ShopException {
+	public static final class SoldOut extends ShopException {
 
 		private static final long serialVersionUID = 1L;
 
-		SoldOut(String productId) {
+		/**
+		 * Makes the exception.
+		 * @param productId which product
+		 */
+		public SoldOut(String productId) {
 			super("Product '" + productId + "' is sold out.");
 		}
 
 	}
 
 	/** One to a customer. */
-	static final class BoughtAlready extends ShopException {
+	public static final class BoughtAlready extends ShopException {
 
 		private static final long serialVersionUID = 1L;
 
-		BoughtAlready(String productId, String userId) {
+		/**
+		 * Makes the exception.
+		 * @param productId which product
+		 * @param userId who has bought it
+		 */
+		public BoughtAlready(String productId, String userId) {
 			super("User '" + userId + "' has bought product '" + productId + "' already.");
 		}
 
 	}
 
 	/** The database has seen a later holder of the lock. */
-	static final class StaleToken extends ShopException {
+	public static final class StaleToken extends ShopException {
 
 		private static final long serialVersionUID = 1L;
 
-		StaleToken(String message) {
+		/**
+		 * Makes the exception.
+		 * @param message which lock and token, for the log
+		 */
+		public StaleToken(String message) {
 			super(message);
+		}
+
+	}
+
+	/** Something that the request names is not there. */
+	public static final class NotFound extends ShopException {
+
+		private static final long serialVersionUID = 1L;
+
+		/**
+		 * Makes the exception.
+		 * @param what its kind
+		 * @param id its id
+		 */
+		public NotFound(String what, String id) {
+			super("There is no " + what + " '" + id + "'.");
+		}
+
+	}
+
+	/** The id belongs to another request. */
+	public static final class IdReused extends ShopException {
+
+		private static final long serialVersionUID = 1L;
+
+		/**
+		 * Makes the exception.
+		 * @param id the id
+		 */
+		public IdReused(String id) {
+			super("The id '" + id + "' has been used for another request. Choose a new one.");
+		}
+
+	}
+
+	/** The user has reached the rate limit. */
+	public static final class TooManyRequests extends ShopException {
+
+		private static final long serialVersionUID = 1L;
+
+		private final Duration window;
+
+		/**
+		 * Makes the exception.
+		 * @param requests how many are admitted
+		 * @param window in which time
+		 */
+		public TooManyRequests(int requests, Duration window) {
+			super("At most " + requests + " requests in " + window.toSeconds() + " s are admitted.");
+			this.window = window;
+		}
+
+		Duration window() {
+			return this.window;
 		}
 
 	}

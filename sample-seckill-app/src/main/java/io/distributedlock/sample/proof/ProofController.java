@@ -1,0 +1,98 @@
+package io.distributedlock.sample.proof;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+
+import io.distributedlock.sample.shop.Checks;
+import io.distributedlock.sample.shop.InvalidRequestException;
+import io.distributedlock.sample.shop.Problems;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+/**
+ * Proofs over HTTP. The answer comes when the proof has ended.
+ */
+@RestController
+class ProofController {
+
+	private static final int MAX_SIZE = 100_000;
+
+	private final List<Proof> proofs;
+
+	private final ProofRunner runner;
+
+	private final Cluster cluster;
+
+	private final String store;
+
+	ProofController(List<Proof> proofs, ProofRunner runner, Cluster cluster,
+			@Value("${distributed-lock.store}") String store) {
+		this.proofs = proofs;
+		this.runner = runner;
+		this.cluster = cluster;
+		this.store = store;
+	}
+
+	@PostMapping("/api/proofs/{name}/{variant}")
+	ResponseEntity<?> run(@PathVariable String name, @PathVariable String variant, @RequestBody Request request)
+			throws IOException, SQLException {
+		Proof proof = this.proofs.stream()
+			.filter((each) -> each.name().equals(name))
+			.findFirst()
+			.orElseThrow(() -> new InvalidRequestException(
+					"The proofs are " + this.proofs.stream().map(Proof::name).toList() + "."));
+		if (!proof.variants().contains(variant)) {
+			throw new InvalidRequestException("The variants of " + name + " are " + proof.variants() + ".");
+		}
+		int size = Objects.requireNonNullElse(request.size(), proof.defaultSize());
+		Checks.inRange("size", size, 1, MAX_SIZE);
+		try {
+			return this.runner.run(proof, variant, size)
+				.<ResponseEntity<?>>map(ResponseEntity::ok)
+				.orElseGet(() -> Problems.problem(HttpStatus.CONFLICT, "run-in-progress", "A proof is under way",
+						"Another proof is under way. Wait for its end."));
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new ProofException("The proof was interrupted.");
+		}
+	}
+
+	@GetMapping("/api/proofs/progress")
+	Progress progress() {
+		return new Progress(this.runner.progress());
+	}
+
+	@GetMapping("/api/cluster")
+	ClusterView cluster() {
+		return new ClusterView(this.store,
+				this.cluster.ports().stream().map((port) -> "http://127.0.0.1:" + port).toList());
+	}
+
+	@ExceptionHandler
+	ResponseEntity<?> notCarriedOut(ProofException ex) {
+		return Problems.problem(HttpStatus.BAD_GATEWAY, "proof-not-carried-out", "The proof could not be carried out",
+				ex.getMessage());
+	}
+
+	record Request(@Nullable Integer size) {
+	}
+
+	record Progress(int done) {
+	}
+
+	record ClusterView(String store, List<String> instances) {
+	}
+
+}

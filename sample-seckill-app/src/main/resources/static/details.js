@@ -1,0 +1,359 @@
+// The details of the first tab: a sale with figures of one's own choice, and its lock as the actuator shows it.
+
+import { $, call, number, repeat } from './common.js';
+
+let run = null;        // the run that is followed
+let points = [];       // [milliseconds, orders] of that run
+let store = null;      // where the lock of the stock is
+let finished = [];     // results, newest first
+
+// When each source of figures was last heard. Those of a silent one are shown as old, and since when they are. Of a run
+// nothing is expected before it begins and after its end.
+const SILENT_AFTER = 3000;
+const opened = Date.now();
+const heardAt = { run: Infinity };
+const failing = new Set();
+
+// --- talking to the application ---------------------------------------------------------
+
+function heard(source, at = Date.now()) {
+  heardAt[source] = at;
+  failing.delete(source);
+}
+
+// Asks a source. Null: it knows of no such thing. Undefined: it gave no answer.
+async function ask(source, path) {
+  try {
+    const answer = await call('GET', path);
+    heard(source);
+    return answer;
+  } catch (error) {
+    if (error.status === 404) {
+      heard(source);
+      return null;
+    }
+    failing.add(source);
+    return undefined;
+  }
+}
+
+function showSilence() {
+  for (const box of document.querySelectorAll('[data-source]')) {
+    const source = box.dataset.source;
+    const last = heardAt[source];
+    const silent = failing.has(source) || Date.now() - (last ?? opened) > SILENT_AFTER;
+    const note = box.querySelector('.silence');
+    box.classList.toggle('old', silent);
+    note.hidden = !silent;
+    if (silent) {
+      note.textContent = last ? `No answer since ${new Date(last).toLocaleTimeString('en-GB')}. What is shown here is older.`
+        : 'No answer yet.';
+    }
+  }
+}
+
+function say(text, error = false) {
+  $('message').textContent = text;
+  $('message').classList.toggle('error', error);
+}
+
+function sale() {
+  if (!$('form').reportValidity()) {
+    return null;
+  }
+  return {
+    productId: $('product').value,
+    stock: Number($('stock').value),
+    users: Number($('users').value),
+    concurrency: Number($('concurrency').value),
+    clicks: Number($('clicks').value),
+    targets: $('targets').value.split(/[\s,]+/).filter(Boolean),
+  };
+}
+
+async function setStock() {
+  const { productId, stock } = sale() ?? {};
+  if (productId === undefined) {
+    return;
+  }
+  try {
+    showProduct(await call('PUT', `api/products/${productId}`, { stock }));
+    heard('sale');
+    say(`A new sale has begun: ${number.format(stock)} items, no orders.`);
+  } catch (error) {
+    say(error.message, true);
+  }
+}
+
+async function start(lock) {
+  const wanted = sale();
+  if (!wanted) {
+    return;
+  }
+  busy(true);
+  try {
+    follow(await call('POST', 'api/runs', { ...wanted, lock }));
+    say(lock ? 'Every order takes the lock first.' : 'Nothing keeps the buyers apart. Watch the orders pass the stock.');
+  } catch (error) {
+    busy(false);
+    say(error.message, true);
+  }
+}
+
+// Shows a run while it lasts. The promise has its result.
+export function follow(started, onProgress = () => {}) {
+  if ($('product').value !== started.request.productId) {
+    $('product').value = started.request.productId;
+    forget();
+  }
+  points = [[0, 0]];
+  busy(true);
+  heard('run');
+  showRun(started);
+  const events = new EventSource(`api/runs/${started.id}`);
+  events.addEventListener('progress', (event) => {
+    heard('run');
+    showRun(JSON.parse(event.data));
+    onProgress(run);
+  });
+  return new Promise((resolve) => {
+    events.addEventListener('result', (event) => {
+      heard('run', Infinity);
+      showRun(JSON.parse(event.data));
+      remember(run);
+      resolve(run);
+    });
+    events.onerror = () => {
+      const failure = 'The connection to this instance broke. Reload the page.';
+      failing.add('run');
+      say(failure, true);
+      resolve({ state: 'FAILED', failure });
+    };
+  }).finally(() => {
+    events.close();
+    busy(false);
+  });
+}
+
+function busy(running) {
+  for (const id of ['run-locked', 'run-unlocked', 'set-stock']) {
+    $(id).disabled = running;
+  }
+  $('cancel').disabled = !running;
+}
+
+// --- showing ----------------------------------------------------------------------------
+
+function figure(id, value, verdict) {
+  $(id).textContent = value === undefined || value === null ? '–' : number.format(value);
+  const box = $(id).closest('.figure');
+  box.classList.toggle('bad', verdict === 'bad');
+  box.classList.toggle('good', verdict === 'good');
+}
+
+function showNoSale(note) {
+  for (const id of ['stock-left', 'orders', 'oversold', 'twice']) {
+    figure(id);
+  }
+  $('stock-note').textContent = note;
+  $('orders-note').textContent = ' ';
+  $('oversold-note').textContent = ' ';
+}
+
+function showProduct(product) {
+  if (!product) {
+    showNoSale('not on sale yet');
+    return;
+  }
+  figure('stock-left', product.stock);
+  figure('orders', product.orders);
+  figure('oversold', product.oversold, product.oversold > 0 ? 'bad' : product.orders > 0 ? 'good' : '');
+  figure('twice', product.buyersTwice, product.buyersTwice > 0 ? 'bad' : product.orders > 0 ? 'good' : '');
+  $('stock-note').textContent = `of ${number.format(product.initialStock)}`;
+  $('orders-note').textContent = product.orders > product.initialStock
+    ? `for ${number.format(product.initialStock)} items` : ' ';
+  $('oversold-note').textContent = product.oversold > 0 ? 'sold, but never there' : 'orders beyond the stock';
+}
+
+const milliseconds = (value) => (value >= 1000 ? `${(value / 1000).toFixed(2)} s` : `${value.toFixed(1)} ms`);
+
+function showRun(view) {
+  run = view;
+  const { request, buyers, outcomes } = view;
+  const unserved = buyers.gaveUp + buyers.failed;
+  const share = (count) => `${(100 * count) / request.users}%`;
+  $('run-title').textContent = `${view.id}, ${request.lock ? 'with the lock' : 'without the lock'}: `
+    + `${number.format(buyers.done)} of ${number.format(request.users)} buyers have gone`;
+  $('bar-ordered').style.width = share(buyers.bought);
+  $('bar-refused').style.width = share(buyers.soldOut);
+  $('bar-failed').style.width = share(unserved);
+  $('buyers-bought').textContent = number.format(buyers.bought);
+  $('buyers-sold-out').textContent = number.format(buyers.soldOut);
+  $('buyers-unserved').textContent = number.format(unserved);
+  $('buyers-away').textContent = number.format(buyers.away);
+  $('requests').textContent = number.format(view.done);
+  for (const [outcome, count] of Object.entries(outcomes)) {
+    $(`n-${outcome.toLowerCase().replace('_', '-')}`).textContent = number.format(count);
+  }
+  $('rate').textContent = number.format(Math.round(view.perSecond));
+  $('p50').textContent = milliseconds(view.latencyMillis.p50);
+  $('p99').textContent = milliseconds(view.latencyMillis.p99);
+  $('max').textContent = milliseconds(view.latencyMillis.max);
+  $('elapsed').textContent = `${(view.elapsedMillis / 1000).toFixed(1)} s`;
+  $('state').textContent = { RUNNING: 'running', DONE: 'done', CANCELLED: 'stopped', FAILED: 'failed' }[view.state];
+  $('state').className = `state ${view.state === 'RUNNING' ? 'running' : view.state === 'FAILED' ? 'bad' : ''}`;
+  $('failure').hidden = !view.failure;
+  $('failure').textContent = view.failure ?? '';
+  if (view.product) {
+    heard('sale');
+    showProduct(view.product);
+    points.push([view.elapsedMillis, view.product.orders]);
+    draw(view.product.initialStock);
+  } else {
+    failing.add('sale');
+  }
+}
+
+// Orders over time, and a line where the items end.
+function draw(items) {
+  const width = 600;
+  const height = 120;
+  const time = Math.max(...points.map((point) => point[0]), 1);
+  const top = 1.15 * Math.max(...points.map((point) => point[1]), items, 1);
+  const x = (value) => ((width * value) / time).toFixed(1);
+  const y = (value) => (height - (height * value) / top).toFixed(1);
+  const line = points.map((point, index) => `${index ? 'L' : 'M'}${x(point[0])} ${y(point[1])}`).join('');
+  const over = points.at(-1)[1] > items;
+  $('chart').innerHTML = `<path class="area ${over ? 'over' : ''}" d="${line}L${width} ${height}L0 ${height}Z"/>`
+    + `<path class="${over ? 'over' : ''}" d="${line}"/>`
+    + `<line x1="0" x2="${width}" y1="${y(items)}" y2="${y(items)}"/>`;
+}
+
+function remember(result) {
+  finished = [result, ...finished.filter((other) => other.id !== result.id)].slice(0, 8);
+  showHistory();
+}
+
+function showHistory() {
+  if (!finished.length) {
+    return;
+  }
+  $('history').replaceChildren(...finished.map((view) => {
+    const row = document.createElement('tr');
+    // What the database has is unknown if it gave no answer at the end.
+    const fact = (value) => (view.product ? [number.format(value), value > 0 ? 'bad' : 'good'] : ['–']);
+    const cells = [
+      [view.id], [view.request.lock ? 'with' : 'without'], [number.format(view.request.stock)],
+      [view.product ? number.format(view.product.orders) : '–'], fact(view.product?.oversold),
+      fact(view.product?.buyersTwice), [number.format(Math.round(view.perSecond))],
+      [milliseconds(view.latencyMillis.p50)], [milliseconds(view.latencyMillis.p99)],
+    ];
+    for (const [text, kind] of cells) {
+      const cell = document.createElement('td');
+      cell.textContent = text;
+      cell.className = kind ?? '';
+      row.append(cell);
+    }
+    return row;
+  }));
+}
+
+// The actuator writes durations as ISO 8601 (PT1.5S) or as seconds.
+function seconds(duration) {
+  if (typeof duration === 'number') {
+    return duration;
+  }
+  const match = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/.exec(duration ?? '');
+  return match ? Number(match[1] ?? 0) * 3600 + Number(match[2] ?? 0) * 60 + Number(match[3] ?? 0) : 0;
+}
+
+const inSeconds = (duration) => milliseconds(seconds(duration) * 1000);
+
+async function refreshInstance() {
+  const here = await ask('instance', 'actuator/locks');
+  if (here) {
+    showInstance(here);
+  }
+}
+
+async function refreshLock() {
+  store ??= (await call('GET', 'api/cluster').catch(() => null))?.store;
+  const product = $('product').value;
+  const lock = await ask('store', `actuator/locks/stock/${encodeURIComponent(product)}${store ? `?store=${store}` : ''}`);
+  if (lock !== undefined && product === $('product').value) {
+    showStored(lock?.stored);
+  }
+}
+
+// Another product is looked at: what is known of the one before says nothing of it.
+function forget() {
+  $('lock-name').textContent = `stock:${$('product').value}`;
+  for (const id of ['store-state', 'holder', 'token', 'queue']) {
+    $(id).textContent = '–';
+  }
+  showNoSale(' ');
+}
+
+function showInstance(here) {
+  const product = $('product').value;
+  const isThisLock = (lock) => lock.name === 'stock' && lock.key.length === 1 && lock.key[0] === product;
+  $('instance').textContent = `${here.instance} at ${location.host}`;
+  const held = here.held.find(isThisLock);
+  $('thread').textContent = held?.owner ?? '–';
+  $('held-for').textContent = held ? inSeconds(held.held) : '–';
+  const waiting = here.waiting.find(isThisLock);
+  $('waiters').textContent = number.format(waiting?.waiters ?? 0);
+  $('longest-wait').textContent = waiting ? inSeconds(waiting.longestWait) : '–';
+  const statistics = here.statistics.find((entry) => entry.name === 'stock');
+  $('acquired').textContent = number.format(statistics?.acquired ?? 0);
+  $('handoffs').textContent = number.format(statistics?.localHandoffs ?? 0);
+  $('refused').textContent = number.format(statistics?.refused ?? 0)
+    + (statistics?.shed ? `, ${number.format(statistics.shed)} at once` : '');
+  $('lost').textContent = number.format(statistics?.lost ?? 0);
+}
+
+function showStored(stored) {
+  const states = { HELD: 'held', RESERVED: 'kept for the next in line', COOLING: 'kept for its minimum time', FREE: 'free' };
+  $('store-state').textContent = stored ? states[stored.state] ?? stored.state : 'free';
+  $('holder').textContent = stored?.holder ?? 'nobody';
+  $('token').textContent = stored?.lastToken ? `up to ${stored.lastToken}` : '–';
+  $('queue').textContent = stored?.queue?.length ? stored.queue.map((entry) => entry.instance).join(', ') : 'none';
+}
+
+async function refreshProduct() {
+  if (run?.state === 'RUNNING') {
+    return;
+  }
+  const id = $('product').value;
+  const product = await ask('sale', `api/products/${encodeURIComponent(id)}`);
+  if (product !== undefined && id === $('product').value && run?.state !== 'RUNNING') {
+    showProduct(product);
+  }
+}
+
+async function begin() {
+  $('set-stock').addEventListener('click', setStock);
+  $('run-locked').addEventListener('click', () => start(true));
+  $('run-unlocked').addEventListener('click', () => start(false));
+  $('cancel').addEventListener('click', () => run && call('DELETE', `api/runs/${run.id}`).catch((error) => say(error.message, true)));
+  $('product').addEventListener('input', forget);
+  $('form').addEventListener('submit', (event) => event.preventDefault());
+  try {
+    const known = await call('GET', 'api/runs');
+    finished = known.filter((view) => view.state !== 'RUNNING').slice(0, 8);
+    showHistory();
+    const running = known.find((view) => view.state === 'RUNNING');
+    if (running) {
+      follow(running);
+    }
+  } catch (error) {
+    say(error.message, true);
+  }
+  const whileShown = (task) => () => $('details').open && !$('start').hidden && task();
+  repeat(whileShown(refreshInstance), 400);
+  repeat(whileShown(refreshLock), 400);
+  repeat(whileShown(refreshProduct), 1000);
+  setInterval(showSilence, 250);
+}
+
+begin();
