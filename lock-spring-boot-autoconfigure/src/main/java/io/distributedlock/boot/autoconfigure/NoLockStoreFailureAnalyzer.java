@@ -38,15 +38,16 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 		return new FailureAnalysis("Distributed locks need a store that keeps them, and there is none.",
 				"""
 						Do one of these:
-						- For Redis, add the dependency io.distributedlock:lock-spring-boot-starter and point spring.data.redis.* \
+						- For Redis, add the dependency %1$s and point spring.data.redis.* \
 						at your server. (Is it there already? Then see whether distributed-lock.redis.enabled is false, or \
 						whether there is a RedisConnectionFactory bean.)
-						- For a database, add io.distributedlock:lock-spring-boot-starter-jdbc, with a DataSource.
+						- For a database, add %1$s-jdbc, with a DataSource.
 						- For etcd, add io.distributedlock:lock-spring-boot-starter-etcd and set distributed-lock.etcd.endpoints.
 						- For ZooKeeper, add io.distributedlock:lock-spring-boot-starter-zookeeper and set \
 						distributed-lock.zookeeper.connect-string.
 						- For development on one machine, add io.distributedlock:lock-test and set distributed-lock.store=memory.
-						- Define a bean of type io.distributedlock.spi.LockStore.""",
+						- Define a bean of type io.distributedlock.spi.LockStore."""
+					.formatted(KnownStore.starter()),
 				cause);
 	}
 

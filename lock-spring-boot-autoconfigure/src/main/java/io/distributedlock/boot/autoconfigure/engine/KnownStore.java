@@ -6,21 +6,22 @@ import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.boot.SpringBootVersion;
+
 /**
  * The stores that come with this project, and what each needs to be there.
  */
 public enum KnownStore {
 
 	/** A Redis server, Sentinel or Cluster. */
-	REDIS("the dependency io.distributedlock:lock-spring-boot-starter, and spring.data.redis.* for your server"
+	REDIS("the dependency " + starter() + ", and spring.data.redis.* for your server"
 			+ " (beside distributed-lock.redlock.nodes also distributed-lock.redis.enabled=true)"),
 
 	/** A quorum of Redis servers. */
-	REDLOCK("the dependency io.distributedlock:lock-spring-boot-starter, and distributed-lock.redlock.nodes with at"
-			+ " least three servers"),
+	REDLOCK("the dependency " + starter() + ", and distributed-lock.redlock.nodes with at" + " least three servers"),
 
 	/** A database. */
-	JDBC("the dependency io.distributedlock:lock-spring-boot-starter-jdbc, and a DataSource, such as of"
+	JDBC("the dependency " + starter() + "-jdbc, and a DataSource, such as of"
 			+ " spring.datasource.url (beside R2DBC, where Spring Boot makes none, a bean of your own:"
 			+ " @Bean(defaultCandidate = false) @LockDataSource)"),
 
@@ -38,6 +39,15 @@ public enum KnownStore {
 
 	KnownStore(String needs) {
 		this.needs = needs;
+	}
+
+	/**
+	 * Names the starter for Redis that suits the running Spring Boot.
+	 * @return group and artifact; with {@code -jdbc} it is the starter for databases
+	 */
+	public static String starter() {
+		return SpringBootVersion.getVersion().startsWith("3.") ? "io.distributedlock:lock-spring-boot-3-starter"
+				: "io.distributedlock:lock-spring-boot-starter";
 	}
 
 	/**
