@@ -16,6 +16,8 @@
 		<spring-boot.version>4.2.0</spring-boot.version>
 		<!-- For Spring Boot 3.5: lock-spring-boot-3-starter. -->
 		<lock.starter>lock-spring-boot-starter</lock.starter>
+		<!-- The tests end before the optimizing compiler pays. -->
+		<argLine>-XX:TieredStopAtLevel=1</argLine>
 	</properties>
 
 	<dependencyManagement>
@@ -111,4 +113,35 @@
 			</plugin>
 		</plugins>
 	</build>
+
+	<profiles>
+		<profile>
+			<!-- The tests run on what Spring generates ahead of time. -->
+			<id>aot</id>
+			<properties>
+				<argLine>-XX:TieredStopAtLevel=1 -Dspring.aot.enabled=true</argLine>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.springframework.boot</groupId>
+						<artifactId>spring-boot-maven-plugin</artifactId>
+						<version>${spring-boot.version}</version>
+						<executions>
+							<execution>
+								<phase>process-classes</phase>
+								<goals>
+									<goal>process-aot</goal>
+								</goals>
+								<configuration>
+									<mainClass>com.example.shop.ShopApplication</mainClass>
+									<jvmArguments>-XX:TieredStopAtLevel=1</jvmArguments>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+	</profiles>
 </project>

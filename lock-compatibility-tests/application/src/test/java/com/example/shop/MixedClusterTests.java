@@ -71,7 +71,8 @@ class MixedClusterTests {
 	}
 
 	private Process start(Path classPath, int redis) throws IOException {
-		return new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx256m", "-cp",
+		return new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx256m",
+				"-XX:TieredStopAtLevel=1", "-cp",
 				Files.readString(classPath).strip(), Till.class.getName(), holdsOf(classPath).toString(),
 				String.valueOf(SECONDS), "--spring.main.web-application-type=none", "--spring.data.redis.host=127.0.0.1",
 				"--spring.data.redis.port=" + redis)

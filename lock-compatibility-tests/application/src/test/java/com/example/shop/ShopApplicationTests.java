@@ -13,10 +13,11 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-import org.springframework.boot.SpringApplication;
+import org.springframework.aot.AotDetector;
 import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -29,30 +30,45 @@ import static org.awaitility.Awaitility.await;
  */
 class ShopApplicationTests {
 
+	/** What is processed ahead of time has the client that it was built with. */
+	static List<String> clients() {
+		return AotDetector.useGeneratedArtifacts() ? List.of("lettuce") : List.of("lettuce", "jedis");
+	}
+
 	@ParameterizedTest
-	@ValueSource(strings = { "lettuce", "jedis" })
-	void sellsEachItemOnce(String client) throws Exception {
+	@MethodSource("clients")
+	void twoInstancesSellEachItemOnce(String client) throws Exception {
 		try (RedisServerProcess redis = RedisServerProcess.start();
-				ConfigurableApplicationContext application = SpringApplication.run(ShopApplication.class,
-						"--server.port=0", "--server.address=127.0.0.1", "--spring.data.redis.host=127.0.0.1",
-						"--spring.data.redis.port=" + redis.port(), "--spring.data.redis.client-type=" + client)) {
-			assertThat(buyFromManyThreads(application.getBean(Shop.class)))
+				ConfigurableApplicationContext one = start(redis, client, "always");
+				ConfigurableApplicationContext two = start(redis, client, "never")) {
+			assertThat(buyFromManyThreads(one.getBean(Shop.class), two.getBean(Shop.class)))
 				.containsExactlyInAnyOrderElementsOf(IntStream.range(0, 100).boxed().toList());
-			await().until(() -> application.getBean(StockReport.class).runs() > 1);
-			assertThat(get(application, "locks")).contains("\"name\":\"stock\"").contains("\"acquired\":100");
-			assertThat(get(application, "health")).contains("\"lock\":{").contains("\"status\":\"UP\"");
-			assertThat(get(application, "metrics/lock.acquire?tag=lock.name:stock&tag=outcome:acquired"))
-				.contains("\"value\":100.0");
-			assertThat(application.getBean(RedisConnectionFactory.class)).extracting(Object::toString)
-				.asString()
-				.containsIgnoringCase(client);
-			System.out.println("Sold 100 of 100 on Spring Boot " + SpringBootVersion.getVersion() + " with " + client);
+			for (ConfigurableApplicationContext instance : List.of(one, two)) {
+				await().until(() -> instance.getBean(StockReport.class).runs() > 1);
+				assertThat(get(instance, "locks")).contains("\"name\":\"stock\"").contains("\"acquired\":50");
+				assertThat(get(instance, "health")).contains("\"lock\":{").contains("\"status\":\"UP\"");
+				assertThat(get(instance, "metrics/lock.acquire?tag=lock.name:stock&tag=outcome:acquired"))
+					.contains("\"value\":50.0");
+				assertThat(instance.getBean(RedisConnectionFactory.class).toString()).containsIgnoringCase(client);
+			}
+			System.out.println("Sold 100 of 100 over two instances on Spring Boot " + SpringBootVersion.getVersion()
+					+ ", Java " + Runtime.version().feature() + ", with " + client
+					+ (AotDetector.useGeneratedArtifacts() ? ", processed ahead of time" : ""));
 		}
 	}
 
-	private static List<Integer> buyFromManyThreads(Shop shop) throws Exception {
+	private static ConfigurableApplicationContext start(RedisServerProcess redis, String client, String makeTables) {
+		return new SpringApplicationBuilder(ShopApplication.class).main(ShopApplication.class)
+			.run("--server.port=0", "--server.address=127.0.0.1", "--spring.data.redis.host=127.0.0.1",
+					"--spring.data.redis.port=" + redis.port(), "--spring.data.redis.client-type=" + client,
+					"--spring.datasource.url=jdbc:h2:mem:" + client, "--spring.sql.init.mode=" + makeTables);
+	}
+
+	private static List<Integer> buyFromManyThreads(Shop... shops) throws Exception {
 		ExecutorService buyers = Executors.newFixedThreadPool(20);
-		List<Future<Integer>> left = IntStream.range(0, 100).mapToObj((i) -> buyers.submit(() -> shop.buy("book"))).toList();
+		List<Future<Integer>> left = IntStream.range(0, 100)
+			.mapToObj((i) -> buyers.submit(() -> shops[i % shops.length].buy("book")))
+			.toList();
 		buyers.shutdown();
 		List<Integer> all = new ArrayList<>();
 		for (Future<Integer> each : left) {
