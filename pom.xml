@@ -72,6 +72,7 @@
 		<mybatis.version>3.6.0</mybatis.version>
 		<mybatis-spring.version>4.1.0</mybatis-spring.version>
 		<resilience4j.version>2.4.0</resilience4j.version>
+		<spotbugs-annotations.version>4.10.5</spotbugs-annotations.version>
 		<spring-retry.version>2.0.13</spring-retry.version>
 		<!-- What the server in ZooKeeper's jar needs beside it. -->
 		<snappy-java.version>1.1.10.12</snappy-java.version>

@@ -66,6 +66,13 @@
 			<version>${snappy-java.version}</version>
 			<scope>test</scope>
 		</dependency>
+		<!-- The classes of the server carry them, and the compiler warns without. -->
+		<dependency>
+			<groupId>com.github.spotbugs</groupId>
+			<artifactId>spotbugs-annotations</artifactId>
+			<version>${spotbugs-annotations.version}</version>
+			<scope>test</scope>
+		</dependency>
 	</dependencies>
 
 	<build>

@@ -41,7 +41,8 @@ public interface ContractBench {
 	long nanoTime();
 
 	/**
-	 * Connects JVMs before a time begins to count, since that may take a while.
+	 * Connects JVMs before a time begins to count, since that may take a while. A place
+	 * in a queue has such a time, too.
 	 * @param instances what they are called
 	 */
 	default void connect(String... instances) {

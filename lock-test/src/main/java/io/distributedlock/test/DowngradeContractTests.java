@@ -86,6 +86,7 @@ public interface DowngradeContractTests extends ContractBench {
 
 	@ContractTest
 	default void readersThatWaitAreServedWithADowngradeUpToTheFirstWriter() {
+		connect("jvm-3", "jvm-4", "jvm-5");
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueueForShare(key(), Share.READERS);
 		AttemptId second = client("jvm-3").enqueueForShare(key(), Share.READERS);
@@ -114,6 +115,7 @@ public interface DowngradeContractTests extends ContractBench {
 
 	@ContractTest
 	default void aWriterAtTheFrontOfTheQueueIsNotOvertakenThroughADowngrade() {
+		connect("jvm-3", "jvm-4");
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId waiting = client("jvm-2").enqueue(key());
 		AttemptId behind = client("jvm-3").enqueueForShare(key(), Share.READERS);

@@ -39,6 +39,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void callersOfSeveralJvmsAreServedInTheOrderInWhichTheyCame() {
+		connect("jvm-2", "jvm-3");
 		AttemptId holder = AttemptId.random();
 		AttemptId first = AttemptId.random();
 		AttemptId second = AttemptId.random();
@@ -61,6 +62,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void theNextCallerOfTheSameJvmHasTheLockWithTheAnswerToTheRelease() {
+		connect("jvm-2");
 		AttemptId holder = AttemptId.random();
 		AttemptId next = AttemptId.random();
 		AttemptId last = AttemptId.random();
@@ -118,6 +120,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void aCallerThatDiedInTheQueueIsSkipped() {
+		connect("jvm-2", "jvm-3");
 		AttemptId holder = AttemptId.random();
 		AttemptId dead = AttemptId.random();
 		AttemptId living = AttemptId.random();
@@ -135,6 +138,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedCallerLeavesThePlacesOfTheOthers() {
+		connect("jvm-2");
 		AttemptId holder = AttemptId.random();
 		AttemptId gone = AttemptId.random();
 		AttemptId stays = AttemptId.random();
@@ -147,6 +151,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void thePlaceOfOthersOfTheJvmIsGoneOnceItIsAbandonedAlsoAfterACallerHadItsTurn() {
+		connect("jvm-1");
 		AttemptId holder = AttemptId.random();
 		AttemptId caller = AttemptId.random();
 		client("jvm-2").line(key(), holder);
@@ -161,6 +166,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void aHolderYieldsWhileAnybodyWaits() {
+		connect("jvm-2");
 		AttemptId holder = AttemptId.random();
 		AttemptId waiting = AttemptId.random();
 		client("jvm-1").line(key(), holder);
@@ -195,6 +201,7 @@ public interface FairContractTests extends ContractBench {
 
 	@ContractTest
 	default void manyCallersAreServedExactlyInOrder() {
+		connect("jvm-4");
 		StoreClient[] clients = { client("jvm-1"), client("jvm-2"), client("jvm-3") };
 		List<AttemptId> served = new ArrayList<>();
 		List<AttemptId> expected = new ArrayList<>();

@@ -24,6 +24,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 
 	@ContractTest
 	default void theQueueIsShownInOrder() {
+		connect("jvm-2");
 		client("jvm-1").hold(key());
 		client("jvm-3").enqueue(key());
 		client("jvm-2").enqueue(key());
@@ -36,6 +37,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 
 	@ContractTest
 	default void aReservedLockIsShownWithTheWaiterItIsKeptFor() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		client("jvm-2").enqueue(key());
 		client("jvm-3").enqueue(key());
@@ -60,6 +62,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 
 	@ContractTest
 	default void aForcedReleasePassesTheLockOn() {
+		connect("jvm-3");
 		AttemptId holder = AttemptId.random();
 		Granted granted = (Granted) client("jvm-1").acquire(key(), holder);
 		AttemptId waiter = client("jvm-2").enqueue(key());

@@ -1,21 +1,16 @@
 package io.distributedlock.test;
 
 import java.time.Duration;
-import java.util.List;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.StoredShare;
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.InspectableLockStore;
 import io.distributedlock.spi.ReleaseReply;
-import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.Share;
-import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.test.contract.ContractTest;
 
@@ -92,6 +87,7 @@ public interface PermitContractTests extends ContractBench {
 
 	@ContractTest
 	default void waitersForAPermitAreServedInOrderEachWithItsOwnPlace() {
+		connect("jvm-3");
 		AttemptId first = client("jvm-1").holdShare(key(), TWO);
 		AttemptId second = client("jvm-1").holdShare(key(), TWO);
 		AttemptId third = client("jvm-2").enqueueForShare(key(), TWO);
@@ -122,6 +118,7 @@ public interface PermitContractTests extends ContractBench {
 
 	@ContractTest
 	default void aReservedPermitThatNobodyClaimsGoesToTheNext() {
+		connect("jvm-3");
 		AttemptId first = client("jvm-1").holdShare(key(), TWO);
 		client("jvm-1").holdShare(key(), TWO);
 		client("jvm-2").enqueueForShare(key(), TWO);
@@ -135,6 +132,7 @@ public interface PermitContractTests extends ContractBench {
 
 	@ContractTest
 	default void oneWhoWantsToBeAloneIsServedWhenAllPermitsAreBack() {
+		connect("jvm-3");
 		AttemptId first = client("jvm-1").holdShare(key(), TWO);
 		AttemptId second = client("jvm-1").holdShare(key(), TWO);
 		AttemptId alone = client("jvm-2").enqueue(key());
@@ -148,6 +146,7 @@ public interface PermitContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedPermitGoesToTheNext() {
+		connect("jvm-3");
 		AttemptId first = client("jvm-1").holdShare(key(), TWO);
 		client("jvm-1").holdShare(key(), TWO);
 		AttemptId waiting = client("jvm-2").enqueueForShare(key(), TWO);

@@ -25,6 +25,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void waitersAreServedInTheOrderOfTheirArrival() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		AttemptId second = client("jvm-3").enqueue(key());
@@ -67,6 +68,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aReservationExpiresAndThenAnybodyGetsTheLock() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId late = client("jvm-2").enqueue(key());
 		long sent = startClock();
@@ -89,6 +91,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aWaiterThatDoesNotAskAgainIsSkipped() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		client("jvm-2").enqueue(key());
 		AttemptId living = client("jvm-3").enqueue(key());
@@ -99,6 +102,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aWaiterThatDiesWithAReservationHoldsUpTheOthersNoLongerThanThat() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		client("jvm-2").enqueue(key());
 		AttemptId living = client("jvm-3").enqueue(key());
@@ -123,6 +127,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aWaiterThatAsksAgainKeepsItsPlace() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		client("jvm-3").enqueue(key());
@@ -133,6 +138,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aNewerAttemptTakesThePlaceOfTheOlderOne() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		client("jvm-2").enqueue(key());
 		AttemptId other = client("jvm-3").enqueue(key());
@@ -167,6 +173,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedGrantGoesToTheFirstWaiter() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
 		client("jvm-1").abandon(key(), holder);
@@ -176,6 +183,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedReservationGoesToTheNextWaiter() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		AttemptId second = client("jvm-3").enqueue(key());
@@ -188,6 +196,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedReservationThatNobodyElseWaitsForIsFree() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
 		client("jvm-1").release(key(), holder);
@@ -197,6 +206,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedPlaceIsNotServed() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
 		client("jvm-2").abandon(key(), waiter);
@@ -245,6 +255,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aReleaseWithASuccessorPutsItBehindTheOthers() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		AttemptId second = client("jvm-3").enqueue(key());
@@ -263,6 +274,7 @@ public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
 	default void aReleaseOfAnEndedGrantGivesItsSuccessorNothing() {
+		connect("jvm-2");
 		AttemptId ended = client("jvm-1").hold(key());
 		client("jvm-1").release(key(), ended);
 		AttemptId successor = AttemptId.random();

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 
 import io.distributedlock.LockInspector.StoredLock;
-import io.distributedlock.LockInspector.StoredShare;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
@@ -137,6 +136,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void newReadersWaitBehindAWriterThatWaits() {
+		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);
 		AttemptId writer = client("jvm-2").enqueue(key());
 		AttemptId late = client("jvm-3").enqueueForShare(key(), Share.READERS);
@@ -163,6 +163,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void allReadersInARowAreServedTogether() {
+		connect("jvm-3", "jvm-4", "jvm-5");
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueueForShare(key(), Share.READERS);
 		AttemptId second = client("jvm-3").enqueueForShare(key(), Share.READERS);
@@ -181,6 +182,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void aReservedShareExpiresIfItIsNotClaimed() {
+		connect("jvm-3");
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId gone = client("jvm-2").enqueueForShare(key(), Share.READERS);
 		long sent = startClock();
@@ -191,6 +193,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void aWriterThatDiedInTheQueueDoesNotHoldUpReaders() {
+		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);
 		client("jvm-2").enqueue(key());
 		AttemptId late = client("jvm-3").enqueueForShare(key(), Share.READERS);
@@ -211,6 +214,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedPlaceOfAReaderIsNotServed() {
+		connect("jvm-3");
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId waiting = client("jvm-2").enqueueForShare(key(), Share.READERS);
 		client("jvm-2").abandonShare(key(), waiting);
@@ -220,6 +224,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void anAbandonedWriterLetsTheReadersBehindItIn() {
+		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);
 		AttemptId writer = client("jvm-2").enqueue(key());
 		AttemptId late = client("jvm-3").enqueueForShare(key(), Share.READERS);
@@ -259,6 +264,7 @@ public interface SharedContractTests extends ContractBench {
 
 	@ContractTest
 	default void readersCanBeSeenAndEndedByForce() {
+		connect("jvm-3");
 		assumeThat(client("jvm-1").store()).isInstanceOf(InspectableLockStore.class);
 		AttemptId reader = AttemptId.random();
 		Granted shared = (Granted) client("jvm-1").share(key(), reader, Share.READERS, StoreClient.LONG_TTL);

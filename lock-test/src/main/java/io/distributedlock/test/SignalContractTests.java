@@ -17,6 +17,7 @@ public interface SignalContractTests extends QueueContractTests {
 
 	@ContractTest
 	default void theFirstWaiterIsToldOfItsReservationAndNobodyElse() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		AttemptId second = client("jvm-3").enqueue(key());
@@ -51,6 +52,7 @@ public interface SignalContractTests extends QueueContractTests {
 
 	@ContractTest
 	default void whoeverIsNextAfterAnAbandonedReservationIsTold() {
+		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId first = client("jvm-2").enqueue(key());
 		AttemptId second = client("jvm-3").enqueue(key());

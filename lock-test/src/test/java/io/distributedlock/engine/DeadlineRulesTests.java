@@ -119,6 +119,7 @@ class DeadlineRulesTests extends EngineFixture {
 		first.cancel(false);
 		// The second try is granted, but that is known only when its ttl is over.
 		this.ticker.advance(Duration.ofMillis(10));
+		late.firstAnswer.completeExceptionally(new StoreException("The connection broke", true, true, null));
 		eventually().until(() -> late.acquires.size() == 2);
 		this.ticker.advance(Duration.ofMillis(500));
 		late.answer.complete(late.granted);
@@ -276,6 +277,8 @@ class DeadlineRulesTests extends EngineFixture {
 
 		private final List<Abandoned> abandoned = new CopyOnWriteArrayList<>();
 
+		private final CompletableFuture<AcquireReply> firstAnswer = new CompletableFuture<>();
+
 		private final CompletableFuture<AcquireReply> answer = new CompletableFuture<>();
 
 		private volatile @Nullable AcquireReply granted;
@@ -291,7 +294,7 @@ class DeadlineRulesTests extends EngineFixture {
 			int number = this.acquires.size() + 1;
 			if (number == 1) {
 				this.acquires.add(command);
-				return CompletableFuture.failedFuture(new StoreException("The connection broke", true, true, null));
+				return this.firstAnswer;
 			}
 			if (number == 2) {
 				this.granted = super.acquireOrEnqueue(command).toCompletableFuture().join();
