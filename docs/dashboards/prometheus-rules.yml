@@ -1,98 +1,183 @@
-# Alert rules for Prometheus. Thresholds suit most applications; what to do is in each description.
+# Rules for Prometheus, for scrape intervals from 10 s to 1 min: no window is shorter than three scrapes, and an alert
+# on a rate waits for longer than its window, so that a short outage fires none. Page on "critical".
+# In runbook_url, put the address of your copy of the docs in place of "docs/".
 groups:
   - name: distributed-lock
     rules:
+      # How many keys of a name are held on average. One key can give 1 at most.
+      - record: lock_name:lock_use:rate5m
+        expr: sum by (job, lock_name) (rate(lock_hold_seconds_sum[5m]))
+
+      # Arrivals times mean hold: how many would be held if all who wait were served.
+      - record: lock_name:lock_demand:rate5m
+        expr: |-
+          sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome=~"acquired|timed_out|predicted_timeout"}[5m]))
+            * lock_name:lock_use:rate5m / (sum by (job, lock_name) (rate(lock_hold_seconds_count[5m])) > 0)
+
+      # A counter that is above zero at its first scrape shows no increase, hence the second line.
+      - record: lock_name:lock_lost:increase5m
+        expr: |-
+          sum by (job, store, lock_name, reason) (
+            increase(lock_lost_total[5m]) > 0
+            or lock_lost_total > 0 unless last_over_time(lock_lost_total[1d] offset 5m))
+
+      # An outage that LockStoreOut has told of. What follows from it is not told again.
+      - record: store:lock_outage:max10m
+        expr: max by (job, store) (max_over_time(lock_store_outage_seconds[10m])) > 30
+
+      # Long holds within their leak-detection-threshold, such as a leader's.
+      - record: lock_name:lock_held_as_expected:max
+        expr: max by (job, lock_name) (lock_held_longest_seconds > 180 < lock_leak_threshold_seconds)
+
+      - alert: LockStoreOut
+        expr: max by (job, store) (lock_store_outage_seconds) > 30
+        labels:
+          severity: critical
+        annotations:
+          summary: "Store '{{ $labels.store }}' has given no usable answer for {{ $value | humanizeDuration }}"
+          runbook_url: docs/operations.md#lockstoreout
+
       - alert: LockLeaseLost
-        expr: sum by (instance, lock_name, store, reason) (increase(lock_lost_total{reason=~"expired|not_owner"}[5m])) > 0
+        expr: |-
+          sum by (job, store) (lock_name:lock_lost:increase5m{reason="not_owner"})
+            unless on (job, store) store:lock_outage:max10m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} lost a lease of lock '{{ $labels.lock_name }}' ({{ $labels.reason }})"
-          description: >-
-            Work may have gone on without its lock for a moment. Transactions guarded by the lease were rolled back; check
-            what else the code under the lock does. expired: the store was out of reach or the JVM paused for longer than
-            the ttl. not_owner: the store lost the record (restart without persistence, failover, eviction, or a deleted
-            key).
+          summary: "Store '{{ $labels.store }}' has forgotten locks that were held"
+          runbook_url: docs/operations.md#lockleaselost
 
-      - alert: LockRenewalsFailing
-        expr: sum by (instance, store) (rate(lock_renewals_total{outcome="failed"}[1m])) > 0
-        for: 30s
-        labels:
-          severity: critical
-        annotations:
-          summary: "{{ $labels.instance }} cannot renew its locks in store '{{ $labels.store }}'"
-          description: >-
-            Leases are lost when their ttl runs out. Check that the store can be reached from this instance.
-
-      - alert: LockStoreErrors
-        expr: sum by (instance, lock_name, store) (rate(lock_acquire_seconds_count{outcome="error"}[5m])) > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "Acquiring lock '{{ $labels.lock_name }}' fails in store '{{ $labels.store }}'"
-          description: >-
-            The store gives no usable answer, so callers get a LockStoreException. Its message says which command failed
-            and why.
-
-      - alert: LockHolderHangs
-        expr: sum by (instance, lock_name) (increase(lock_lost_total{reason="max_hold"}[15m])) > 0
+      - alert: LockLeaseExpired
+        expr: |-
+          sum by (job, store) (lock_name:lock_lost:increase5m{reason="expired"})
+            unless on (job, store) store:lock_outage:max10m
+        for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} held lock '{{ $labels.lock_name }}' for longer than its max-hold"
-          description: >-
-            The holder hangs, or its work takes longer than max-hold. A thread dump shows where it is. If the work is that
-            long, raise distributed-lock.locks.<name>.max-hold.
+          summary: "Locks in store '{{ $labels.store }}' expired under running work"
+          runbook_url: docs/operations.md#lockleaseexpired
+
+      - alert: LockStoreErrors
+        expr: |-
+          sum by (job, store) (rate(lock_store_failures_total[3m])) > 0
+            unless on (job, store) store:lock_outage:max10m
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Store '{{ $labels.store }}' keeps failing some commands"
+          runbook_url: docs/operations.md#lockstoreerrors
+
+      - alert: LockStoreSlow
+        expr: |-
+          sum by (job, store) (rate(lock_store_commands_seconds_sum[3m]))
+            / sum by (job, store) (rate(lock_store_commands_seconds_count[3m])) > 0.05
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Store '{{ $labels.store }}' takes {{ $value | humanizeDuration }} for a command"
+          runbook_url: docs/operations.md#lockstoreslow
+
+      - alert: LockDegraded
+        expr: |-
+          sum by (job, store) (rate(lock_degraded_total[3m])) > 0
+            and max by (job, store) (lock_store_outage_seconds) > 30
+        labels:
+          severity: warning
+        annotations:
+          summary: "Locks of store '{{ $labels.store }}' hold within single instances only"
+          runbook_url: docs/operations.md#lockdegraded
+
+      - alert: LockHolderHangs
+        expr: |-
+          max by (job, instance, lock_name) (
+            lock_held_longest_seconds > lock_leak_threshold_seconds
+            or lock_held_longest_seconds > 300 unless lock_leak_threshold_seconds)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has held lock '{{ $labels.lock_name }}' for {{ $value | humanizeDuration }}"
+          runbook_url: docs/operations.md#lockholderhangs
+
+      - alert: LockMaxHoldExceeded
+        expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="max_hold"})
+        labels:
+          severity: warning
+        annotations:
+          summary: "A holder lost lock '{{ $labels.lock_name }}' by its max-hold"
+          runbook_url: docs/operations.md#lockmaxholdexceeded
+
+      - alert: LockOwnerGone
+        expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="owner_gone"})
+        labels:
+          severity: warning
+        annotations:
+          summary: "A thread ended without giving back lock '{{ $labels.lock_name }}'"
+          runbook_url: docs/operations.md#lockownergone
 
       - alert: LockForceReleased
-        expr: sum by (instance, lock_name) (increase(lock_lost_total{reason="force_released"}[5m])) > 0
+        expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="force_released"})
         labels:
           severity: info
         annotations:
-          summary: "A lease of lock '{{ $labels.lock_name }}' on {{ $labels.instance }} was ended by an operator"
-          description: >-
-            The audit events of type LOCK_FORCE_RELEASE say by whom.
-
-      - alert: LockReleasesUnconfirmed
-        expr: sum by (instance, lock_name, store) (increase(lock_release_unconfirmed_total[10m])) > 5
-        labels:
-          severity: warning
-        annotations:
-          summary: "Releases of lock '{{ $labels.lock_name }}' are not confirmed by store '{{ $labels.store }}'"
-          description: >-
-            Nobody gets such a lock until the release has been repeated with success or the ttl has passed. Check the
-            latency of the store and its connections.
+          summary: "An operator released lock '{{ $labels.lock_name }}'"
+          runbook_url: docs/operations.md#lockforcereleased
 
       - alert: LockDeadlocks
-        expr: sum by (lock_name) (increase(lock_deadlocks_total[15m])) > 0
+        expr: |-
+          sum by (job, lock_name) (
+            increase(lock_deadlocks_total[15m]) > 0
+            or lock_deadlocks_total > 0 unless last_over_time(lock_deadlocks_total[1d] offset 15m))
         labels:
           severity: warning
         annotations:
           summary: "Callers of lock '{{ $labels.lock_name }}' and of other locks wait for each other"
-          description: >-
-            One of them gave up each time; the warning in its log tells who held what. Take the locks at once with
-            lockAll or acquireAll, or always in the same order.
+          runbook_url: docs/operations.md#lockdeadlocks
+
+      - alert: LockAlwaysRefused
+        expr: |-
+          sum by (job, lock_name) (increase(lock_acquire_seconds_count{outcome="busy"}[1h])) > 0
+            unless sum by (job, lock_name) (increase(lock_acquire_seconds_count{outcome="acquired"}[1h])) > 0
+            unless sum by (job, lock_name) (max_over_time(lock_held[1h])) > 0
+            unless sum by (job, lock_name) (max_over_time(lock_hold_seconds_max[1h])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "For an hour no instance has had lock '{{ $labels.lock_name }}', though some tried"
+          runbook_url: docs/operations.md#lockalwaysrefused
+
+      - alert: LockStarving
+        expr: |-
+          sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome=~"timed_out|predicted_timeout"}[3m])) > 0
+            unless sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome="acquired"}[3m])) > 0
+            unless lock_name:lock_held_as_expected:max
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "All callers of lock '{{ $labels.lock_name }}' wait in vain"
+          runbook_url: docs/operations.md#lockstarving
 
       - alert: LockContention
         expr: |-
-          sum by (lock_name) (rate(lock_acquire_seconds_count{outcome=~"timed_out|predicted_timeout"}[5m]))
-            / sum by (lock_name) (rate(lock_acquire_seconds_count[5m])) > 0.05
+          sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome=~"timed_out|predicted_timeout"}[3m]))
+            / sum by (job, lock_name) (rate(lock_acquire_seconds_count[3m])) > 0.05
+            and sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome="acquired"}[3m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of the callers of lock '{{ $labels.lock_name }}' wait in vain"
-          description: >-
-            The work under the lock takes longer than callers are willing to wait. Shorten it, split the key, or raise the
-            wait time.
+          runbook_url: docs/operations.md#lockcontention
 
       - alert: LockWaitersPileUp
-        expr: sum by (instance, lock_name) (lock_waiting) > 100
+        expr: max by (job, lock_name) (lock_waiting) > 100
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} callers on {{ $labels.instance }} wait for lock '{{ $labels.lock_name }}'"
-          description: >-
-            /actuator/locks shows which key they wait for and who holds it.
+          summary: "{{ $value }} callers of one instance wait for lock '{{ $labels.lock_name }}'"
+          runbook_url: docs/operations.md#lockwaiterspileup

@@ -3,6 +3,7 @@ package io.distributedlock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,43 @@ public interface LockInspector {
 	 */
 	default List<ObservedHoldTime> observedHoldTimes() {
 		return List.of();
+	}
+
+	/**
+	 * Returns the settings with which each lock name was last asked for, or declared.
+	 * @return the settings of the first thousand names, each with its store
+	 */
+	default Map<String, LockSettings> settingsInForce() {
+		return Map.of();
+	}
+
+	/**
+	 * Tells how the stores have answered this instance. Asks none of them.
+	 * @return one entry for each store
+	 */
+	default List<StoreActivity> storeActivity() {
+		return List.of();
+	}
+
+	/**
+	 * Asks the servers of a store about themselves. Blocks until they have answered.
+	 * @param store name of the store
+	 * @param key the lock whose server is meant, or null for all servers
+	 * @return what they say, empty if the store cannot ask them
+	 * @throws LockStoreException if one gave no usable answer
+	 */
+	default List<StoreServer> servers(String store, @Nullable LockKey key) {
+		return List.of();
+	}
+
+	/**
+	 * Tells when a grant was made. Asks no store.
+	 * @param store name of the store
+	 * @param fencingToken first token of the grant
+	 * @return the time by the store's clock, empty if its tokens do not follow a clock
+	 */
+	default Optional<Instant> grantedAt(String store, long fencingToken) {
+		return Optional.empty();
 	}
 
 	/**
@@ -243,6 +281,41 @@ public interface LockInspector {
 	 * @param remaining how long the store keeps it without renewal
 	 */
 	record StoredShare(@Nullable String instance, StoredLock.State state, long token, Duration remaining) {
+	}
+
+	/**
+	 * How a store has answered the acquires, renewals and releases of this instance.
+	 *
+	 * @param store name of the store
+	 * @param answered how many commands it has answered since this instance started
+	 * @param totalTime sum of the times that those took
+	 * @param failed how many got no usable answer
+	 * @param outage for how long it has given no usable answer, null if its latest word
+	 * was one
+	 */
+	record StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage) {
+
+	}
+
+	/**
+	 * What a server says of itself that keeps locks in memory, and so can forget them.
+	 *
+	 * @param id differs between servers, and between two runs of one
+	 * @param time what its clock shows
+	 * @param uptime how long it has run, in whole seconds
+	 * @param promoted whether it was a replica before
+	 * @param replicas how many replicas it has
+	 * @param awaitedReplicas how many of them must have a grant of this instance before
+	 * it counts
+	 * @param persistent whether it logs each write to disk
+	 * @param evictionPolicy by which policy it drops keys when its memory is full, null
+	 * if it drops none
+	 * @param evictedKeys how many keys it has dropped so
+	 * @param flushes how often it was told to delete all keys
+	 */
+	record StoreServer(String id, Instant time, Duration uptime, boolean promoted, int replicas, int awaitedReplicas,
+			boolean persistent, @Nullable String evictionPolicy, long evictedKeys, long flushes) {
+
 	}
 
 }

@@ -16,6 +16,14 @@ import java.time.Duration;
 public interface LockListener {
 
 	/**
+	 * The engine that reports to this listener has been made. Reported once, before all
+	 * else.
+	 * @param inspector tells what the engine knows, also later
+	 */
+	default void onStart(LockInspector inspector) {
+	}
+
+	/**
 	 * A caller has begun to wait.
 	 * @param key which lock
 	 * @param store name of the store

@@ -2,6 +2,8 @@ package io.distributedlock;
 
 import java.time.Duration;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The lock was not had: contention, not an outage. It has no stack trace, since a flash
  * sale throws it in masses and the message says it all.
@@ -12,6 +14,8 @@ public class LockNotAcquiredException extends LockException {
 
 	private final Reason reason;
 
+	private final @Nullable String holder;
+
 	/**
 	 * Makes the exception.
 	 * @param key which lock
@@ -20,7 +24,21 @@ public class LockNotAcquiredException extends LockException {
 	 * @param detail who is in the way, or an empty text
 	 */
 	public LockNotAcquiredException(LockKey key, Reason reason, Duration waited, String detail) {
+		this(key, reason, waited, detail, null);
+	}
+
+	/**
+	 * Makes the exception of a caller that knows the holder.
+	 * @param key which lock
+	 * @param reason why it was not had
+	 * @param waited how long the caller waited
+	 * @param detail who is in the way, or an empty text
+	 * @param holder see {@link #holder()}
+	 */
+	public LockNotAcquiredException(LockKey key, Reason reason, Duration waited, String detail,
+			@Nullable String holder) {
 		super(key, message(key, reason, waited, detail), null, false);
+		this.holder = holder;
 		this.reason = reason;
 	}
 
@@ -41,6 +59,14 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public Reason reason() {
 		return this.reason;
+	}
+
+	/**
+	 * Returns who had the lock, for people to read.
+	 * @return another instance, an owner of this one, or null if that is not known
+	 */
+	public @Nullable String holder() {
+		return this.holder;
 	}
 
 	/**

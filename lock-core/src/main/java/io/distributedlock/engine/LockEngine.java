@@ -1,6 +1,7 @@
 package io.distributedlock.engine;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,6 +29,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoreActivity;
+import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockMode;
@@ -37,6 +40,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
@@ -62,6 +66,7 @@ import io.distributedlock.engine.stats.HotKeys;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.Statistics;
+import io.distributedlock.engine.store.StoreProbe;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
@@ -141,6 +146,16 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		this.stores.values().forEach(this.callers.deadlocks()::listen);
 		this.stores.values().forEach(StoreGates::subscribe);
 		this.context.watchdog().start();
+		if (builder.probeInterval != null) {
+			startProbes(builder.probeInterval, Objects.requireNonNull(defaults.ttl()));
+		}
+		listeners.notify((listener) -> listener.onStart(this));
+	}
+
+	private void startProbes(Duration interval, Duration ttl) {
+		for (StoreGates gates : this.stores.values()) {
+			new StoreProbe(gates.calls(), this.context.timers(), interval, ttl, timeout()).schedule();
+		}
 	}
 
 	/**
@@ -484,6 +499,34 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	@Override
+	public Map<String, LockSettings> settingsInForce() {
+		return this.targets.settingsInForce();
+	}
+
+	@Override
+	public List<StoreActivity> storeActivity() {
+		return this.stores.values().stream().map((gates) -> gates.calls().answers().snapshot(gates.name())).toList();
+	}
+
+	@Override
+	public List<StoreServer> servers(String store, @Nullable LockKey key) {
+		try {
+			return (gates(store).calls().store() instanceof InspectableLockStore asked) ? asked.servers(key)
+					: List.of();
+		}
+		catch (StoreException ex) {
+			throw new LockStoreException((key != null) ? key : LockKey.of(store),
+					"The servers of store '" + store + "' did not tell of themselves. " + ex.getMessage(), ex);
+		}
+	}
+
+	@Override
+	public Optional<Instant> grantedAt(String store, long fencingToken) {
+		return (fencingToken > 0 && gates(store).calls().store() instanceof InspectableLockStore asked)
+				? asked.grantedAt(fencingToken) : Optional.empty();
+	}
+
+	@Override
 	public Optional<StoredLock> find(LockKey key, @Nullable String store) {
 		StoreGates gates = gates(store);
 		return ask(gates, key, "the store could not tell about it", inspectable(gates).inspect(key, timeout()));
@@ -556,6 +599,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		private boolean deadlockDetection = true;
 
 		private Duration deadlockThreshold = Duration.ofMillis(50);
+
+		private @Nullable Duration probeInterval;
 
 		private Ticker ticker = Ticker.SYSTEM;
 
@@ -725,6 +770,18 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 						"The deadlock threshold is " + threshold + ". Use 1 ms or more; the default is 50 ms.");
 			}
 			this.deadlockThreshold = threshold;
+			return this;
+		}
+
+		/**
+		 * Has a store that is out tried with a lock of the engine's own, so that
+		 * {@link LockEngine#storeActivity()} knows of its return without any caller. By
+		 * default only callers find out.
+		 * @param interval the pause between two tries, above zero
+		 * @return this builder
+		 */
+		public Builder probeInterval(Duration interval) {
+			this.probeInterval = positive("probe interval", interval);
 			return this;
 		}
 

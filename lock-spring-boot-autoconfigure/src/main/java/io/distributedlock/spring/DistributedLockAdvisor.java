@@ -85,6 +85,14 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 	 */
 	public List<DeclaredLock> check(ConfigurableListableBeanFactory beanFactory) {
 		new LockedBeans(this, this.source).check(beanFactory);
+		return declaredLocks();
+	}
+
+	/**
+	 * Returns the annotated methods that are known by now, without checking anything.
+	 * @return their locks
+	 */
+	public List<DeclaredLock> declaredLocks() {
 		return this.source.all()
 			.stream()
 			.map((operation) -> new DeclaredLock(operation.location(), operation.name(), operation.settings(),

@@ -17,6 +17,7 @@ import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.stats.Policies;
+import io.distributedlock.engine.stats.SettingsInForce;
 import io.distributedlock.spi.FairLockStore;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SharedLockStore;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * requests that contradict each other. Safe for use by many threads.
  */
 public final class Targets {
+
+	private final SettingsInForce inForce = new SettingsInForce();
 
 	private final LockSettings defaults;
 
@@ -96,6 +99,10 @@ public final class Targets {
 		return this.locks.getOrDefault(name, this.defaults);
 	}
 
+	public Map<String, LockSettings> settingsInForce() {
+		return this.inForce.snapshot(gates(null).name());
+	}
+
 	/**
 	 * Returns a request for a lock that is held until somebody unlocks it. The max-hold
 	 * that is meant for all locks does not end it; one that the request or the
@@ -156,6 +163,7 @@ public final class Targets {
 				throw new IllegalArgumentException("Lock '" + request.key() + "': " + missing);
 			}
 		}
+		this.inForce.asked(request.key().name(), settings);
 		return profile;
 	}
 

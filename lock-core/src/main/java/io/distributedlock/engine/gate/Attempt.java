@@ -57,7 +57,7 @@ final class Attempt {
 	boolean refusedByStore;
 
 	/** Who that is, for messages. */
-	String holder = "";
+	Obstacle holder = Obstacle.UNKNOWN;
 
 	/** Questions in a row to a store that cannot signal, or cannot be reached. */
 	private int polls;

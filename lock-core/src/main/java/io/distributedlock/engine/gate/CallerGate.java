@@ -622,12 +622,12 @@ final class CallerGate extends KeyGate {
 		return refusal(reason, waiter, holder(waiter.seat));
 	}
 
-	private String holder(@Nullable Seat refused) {
+	private Obstacle holder(@Nullable Seat refused) {
 		if (!this.holding.isEmpty()) {
 			Seat first = this.holding.values().iterator().next();
 			return Refusals.heldHere(first.hold().owner, this.holding.size() - 1);
 		}
-		return (refused != null) ? refused.attempt.holder : "";
+		return (refused != null) ? refused.attempt.holder : Obstacle.UNKNOWN;
 	}
 
 	// ---- What operators see

@@ -1032,7 +1032,7 @@ public final class Gate extends LineGate {
 	@Override
 	protected LockNotAcquiredException refusal(Reason reason, Waiter waiter) {
 		Hold current = (this.grant != null) ? this.grant.hold : null;
-		String who = "";
+		Obstacle who = Obstacle.UNKNOWN;
 		if (current != null) {
 			who = Refusals.heldHere(current.owner, 0);
 		}

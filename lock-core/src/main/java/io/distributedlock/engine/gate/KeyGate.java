@@ -151,7 +151,7 @@ public abstract class KeyGate {
 	 */
 	protected abstract LockNotAcquiredException refusal(Reason reason, Waiter waiter);
 
-	protected LockNotAcquiredException refusal(Reason reason, Waiter waiter, String holder) {
+	protected LockNotAcquiredException refusal(Reason reason, Waiter waiter, Obstacle holder) {
 		long waited = (reason == Reason.TIMED_OUT) ? waiter.profile.waitTime() : now() - waiter.enteredAt;
 		return Refusals.refused(this.key, reason, Duration.ofNanos(waited), holder);
 	}

@@ -189,7 +189,7 @@ public final class LeaseHandle implements Lease {
 	String advice(LossReason reason) {
 		return switch (reason) {
 			case EXPIRED -> expired();
-			case NOT_OWNER -> "Was it deleted or evicted in the store, or did the store fail over?";
+			case NOT_OWNER -> "Others may hold it now. With Spring Boot, a breach report in the log tells why.";
 			case FORCE_RELEASED -> "Others may hold it now.";
 			case MAX_HOLD -> "Raise maxHold from " + Duration.ofNanos(this.hold.terms().maxHold()).toMillis()
 					+ "ms if the work is meant to take this long.";

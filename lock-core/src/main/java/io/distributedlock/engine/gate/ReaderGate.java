@@ -604,7 +604,7 @@ final class ReaderGate extends LineGate {
 
 	@Override
 	protected LockNotAcquiredException refusal(Reason reason, Waiter waiter) {
-		return refusal(reason, waiter, (this.attempt != null) ? this.attempt.holder : "");
+		return refusal(reason, waiter, (this.attempt != null) ? this.attempt.holder : Obstacle.UNKNOWN);
 	}
 
 	// ---- What operators see

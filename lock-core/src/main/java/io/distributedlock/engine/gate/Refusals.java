@@ -33,6 +33,10 @@ public final class Refusals {
 		return new LockNotAcquiredException(key, reason, waited, inTheWay);
 	}
 
+	static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited, Obstacle obstacle) {
+		return new LockNotAcquiredException(key, reason, waited, obstacle.text(), obstacle.holder());
+	}
+
 	/** Refuses a caller that has ended its wait by itself, or was not let in. */
 	public static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited) {
 		return refused(key, reason, waited, "");
@@ -51,21 +55,23 @@ public final class Refusals {
 	}
 
 	/** Who is in the way: somebody that the store has named, null for nobody. */
-	static String heldBy(@Nullable String holder) {
-		return (holder != null) ? "held by " + holder : "";
+	static Obstacle heldBy(@Nullable String holder) {
+		return (holder != null) ? new Obstacle("held by " + holder, holder) : Obstacle.UNKNOWN;
 	}
 
 	/**
 	 * Who is in the way: an owner of this JVM.
 	 * @param others how many more of this JVM have the lock
 	 */
-	static String heldHere(LockOwner owner, int others) {
-		return heldBy(owner + " of this instance") + ((others > 0) ? " and " + others + " more" : "");
+	static Obstacle heldHere(LockOwner owner, int others) {
+		return heldBy(owner + " of this instance" + ((others > 0) ? " and " + others + " more" : ""));
 	}
 
 	/** What is in the way: nobody, but the key is kept. */
-	static String kept(long left) {
-		return "kept after its release, by keep or its min-hold, for another " + millis(Math.max(0, left)) + "ms";
+	static Obstacle kept(long left) {
+		return new Obstacle(
+				"kept after its release, by keep or its min-hold, for another " + millis(Math.max(0, left)) + "ms",
+				null);
 	}
 
 	private static long millis(long nanos) {

@@ -61,7 +61,7 @@ public final class StoreGates implements SignalReceiver {
 
 	public StoreGates(EngineContext context, LockStore store) {
 		this.context = context;
-		this.calls = new StoreCalls(store);
+		this.calls = new StoreCalls(store, context.clock());
 		this.cleanup = new StoreCleanup(this.calls, context.clock(), context.timers(),
 				context.options().commandTimeout());
 		this.fallback = new LocalFallback(this.calls, this.cleanup, context.clock());

@@ -21,7 +21,7 @@ import io.distributedlock.LockStoreException;
  */
 public final class Statistics implements LockListener {
 
-	private static final int MAX_NAMES = 1000;
+	static final int MAX_NAMES = 1000;
 
 	private static final String OTHERS = "(others)";
 

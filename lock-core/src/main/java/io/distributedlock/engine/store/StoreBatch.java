@@ -141,10 +141,12 @@ public final class StoreBatch {
 
 		void send() {
 			if (this.commands.size() == 1) {
-				pass(this.calls.call(() -> this.one.apply(this.commands.get(0))), this.answers.get(0));
+				pass(this.calls.counted(() -> this.one.apply(this.commands.get(0))), this.answers.get(0));
 			}
 			else if (!this.commands.isEmpty()) {
 				List<CompletionStage<R>> stages = stages();
+				// They are one round trip.
+				this.calls.counted(() -> stages.get(0));
 				for (int i = 0; i < stages.size(); i++) {
 					pass(stages.get(i), this.answers.get(i));
 				}

@@ -1,5 +1,6 @@
 package io.distributedlock.engine.store;
 
+import io.distributedlock.engine.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -38,13 +39,20 @@ public final class StoreCalls {
 
 	private final LockStore store;
 
-	public StoreCalls(LockStore store) {
+	private final StoreAnswers answers;
+
+	public StoreCalls(LockStore store, Clock clock) {
+		this.answers = new StoreAnswers(clock);
 		this.store = store;
 	}
 
 	/** Returns the store, to find out what it can do. */
 	public LockStore store() {
 		return this.store;
+	}
+
+	public StoreAnswers answers() {
+		return this.answers;
 	}
 
 	public String name() {
@@ -71,27 +79,27 @@ public final class StoreCalls {
 	// ---- Commands
 
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command) {
-		return call(() -> this.store.acquire(command));
+		return counted(() -> this.store.acquire(command));
 	}
 
 	public CompletionStage<AcquireReply> acquireOrEnqueue(AcquireCommand command) {
-		return call(() -> queue().acquireOrEnqueue(command));
+		return counted(() -> queue().acquireOrEnqueue(command));
 	}
 
 	public CompletionStage<AcquireReply> acquireShared(SharedAcquireCommand command) {
-		return call(() -> sharing().acquireShared(command));
+		return counted(() -> sharing().acquireShared(command));
 	}
 
 	public CompletionStage<List<AcquireReply>> acquireInOrder(List<AcquireCommand> commands) {
-		return call(() -> fair().acquireInOrder(commands));
+		return counted(() -> fair().acquireInOrder(commands));
 	}
 
 	public CompletionStage<List<RenewReply>> renew(boolean shared, List<RenewCommand> commands) {
-		return call(() -> shared ? sharing().renewShared(commands) : this.store.renew(commands));
+		return counted(() -> shared ? sharing().renewShared(commands) : this.store.renew(commands));
 	}
 
 	public CompletionStage<ExtendReply> extend(boolean shared, ExtendCommand command) {
-		return call(() -> shared ? sharing().extendShared(command) : this.store.extend(command));
+		return counted(() -> shared ? sharing().extendShared(command) : this.store.extend(command));
 	}
 
 	public CompletionStage<DowngradeReply> downgrade(DowngradeCommand command) {
@@ -99,15 +107,15 @@ public final class StoreCalls {
 	}
 
 	public CompletionStage<ReleaseReply> release(boolean shared, ReleaseCommand command) {
-		return call(() -> shared ? sharing().releaseShared(command) : this.store.release(command));
+		return counted(() -> shared ? sharing().releaseShared(command) : this.store.release(command));
 	}
 
 	public CompletionStage<ReleaseReply> releaseAndEnqueue(ReleaseCommand command, Successor successor) {
-		return call(() -> queue().releaseAndEnqueue(command, successor));
+		return counted(() -> queue().releaseAndEnqueue(command, successor));
 	}
 
 	public CompletionStage<ReleaseReply> releaseInOrder(ReleaseCommand command, Duration nextTtl) {
-		return call(() -> fair().releaseInOrder(command, nextTtl));
+		return counted(() -> fair().releaseInOrder(command, nextTtl));
 	}
 
 	/**
@@ -123,6 +131,21 @@ public final class StoreCalls {
 
 	public CompletionStage<Void> abandon(boolean shared, AbandonCommand command) {
 		return call(() -> shared ? sharing().abandonShared(command) : this.store.abandon(command));
+	}
+
+	/** Calls the store for something whose outcome tells whether it is out. */
+	<T> CompletionStage<T> counted(Supplier<CompletionStage<T>> command) {
+		long sentAt = this.answers.now();
+		CompletionStage<T> stage = call(command);
+		stage.whenComplete((reply, thrown) -> {
+			if (reply != null) {
+				this.answers.replied(reply, sentAt);
+			}
+			else {
+				this.answers.failed(failure(thrown), sentAt);
+			}
+		});
+		return stage;
 	}
 
 	/**

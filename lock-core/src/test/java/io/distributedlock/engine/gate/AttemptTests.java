@@ -65,13 +65,13 @@ class AttemptTests {
 		assertThat(this.attempt.outage).isNull();
 		assertThat(this.attempt.isHaunted(99)).isTrue();
 		assertThat(this.attempt.refused && this.attempt.refusedByStore).isTrue();
-		assertThat(this.attempt.holder).isEqualTo("held by jvm-2");
+		assertThat(this.attempt.holder.text()).isEqualTo("held by jvm-2");
 	}
 
 	@Test
 	void aHolderThatIsNotKnownIsNotTold() {
 		this.attempt.refused(new AcquireReply.Refused(null, Duration.ZERO, false));
-		assertThat(this.attempt.holder).isEmpty();
+		assertThat(this.attempt.holder.text()).isEmpty();
 	}
 
 	@Test

@@ -9,6 +9,7 @@ import io.distributedlock.boot.autoconfigure.engine.LockEngineLifecycle;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesCheck;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
+import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -40,7 +41,12 @@ public final class DistributedLockAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	LockInstanceId lockInstanceId(DistributedLockProperties properties) {
-		return LockInstanceId.create(properties.instanceId());
+		LockInstanceId instance = LockInstanceId.create(properties.instanceId());
+		LoggerFactory.getLogger(LockInstanceId.class)
+			.atInfo()
+			.addKeyValue("lock.instance", instance.value())
+			.log("This instance holds locks as '{}'", instance);
+		return instance;
 	}
 
 	// Lazy, so that an application that switches locks off needs no store. Otherwise the

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -35,6 +36,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param maxHold After this time from acquisition a lock is not renewed any more, so that
  * a hung holder loses it. For a java.util.concurrent Lock, and for locks of Spring
  * Integration, only the max-hold of their own name counts.
+ * @param leakDetectionThreshold After which time a lock that is still held is logged with
+ * the stack of its holder and of where it was taken. Costs a stack trace for each lease.
+ * Zero is off.
  * @param locks Settings of single locks, by lock name. They win over the annotation.
  * @param handoff How callers of one instance hand a lock to each other.
  * @param recheck How often an instance that waits for a lock asks the store again, in
@@ -55,7 +59,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @Nullable String store,
 		@DefaultValue("30s") Duration ttl, @DefaultValue("3s") Duration waitTime, @DefaultValue("true") boolean renew,
 		@DefaultValue("0s") Duration minHold, @DefaultValue("1h") Duration maxHold,
-		@DefaultValue Map<String, Lock> locks, @DefaultValue Handoff handoff, @DefaultValue("400ms") Duration recheck,
+		@DefaultValue("0s") Duration leakDetectionThreshold, @DefaultValue Map<String, Lock> locks,
+		@DefaultValue Handoff handoff, @DefaultValue("400ms") Duration recheck,
 		@DefaultValue("1s") Duration reservation, @DefaultValue("1s") Duration commandTimeout,
 		@Nullable String instanceId, @DefaultValue DeadlockDetection deadlockDetection, @DefaultValue Shutdown shutdown,
 		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory) {
@@ -67,6 +72,9 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 */
 	public DistributedLockProperties {
 		locks = Map.copyOf(locks);
+		checkLeakThreshold("distributed-lock", leakDetectionThreshold);
+		locks.forEach(
+				(name, lock) -> checkLeakThreshold("distributed-lock.locks." + name, lock.leakDetectionThreshold()));
 		above("distributed-lock.recheck", recheck);
 		above("distributed-lock.reservation", reservation);
 		above("distributed-lock.command-timeout", commandTimeout);
@@ -78,6 +86,13 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
 		locks
 			.forEach((name, lock) -> settings("distributed-lock.locks." + name, () -> lock.checked().orElse(defaults)));
+	}
+
+	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {
+		if (threshold != null && (threshold.isNegative() || threshold.compareTo(LockSettings.MAX_DURATION) > 0)) {
+			throw new IllegalArgumentException(where + ".leak-detection-threshold is " + threshold
+					+ ". Use a time of at most " + LockSettings.MAX_DURATION.toDays() + "d, or 0 to switch it off.");
+		}
 	}
 
 	private static void above(String name, Duration value) {
@@ -147,6 +162,15 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	}
 
 	/**
+	 * Finds the time after which a lock is taken for a leak.
+	 * @param name name of the lock
+	 * @return its own threshold or that of all locks, zero if there is none
+	 */
+	public Duration leakDetectionThresholdOf(String name) {
+		return entryFor(name).map(Lock::leakDetectionThreshold).orElse(this.leakDetectionThreshold);
+	}
+
+	/**
 	 * Settings of one lock. What is left out comes from the annotation, then from the
 	 * settings of all locks.
 	 *
@@ -170,11 +194,16 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * locks that are not renewed.
 	 * @param onOutage What happens while the store is out. With "local", callers run
 	 * under a lock of their instance only.
+	 * @param leakDetectionThreshold After which time the lock is logged as a possible
+	 * leak. Zero is off.
+	 * @param needs What the application needs of the lock. The advisor holds it against
+	 * what is there.
 	 */
 	public record Lock(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
 			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
 			@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store,
-			@Nullable AdaptiveTtlProperties adaptiveTtl, @DefaultValue("fail") OnOutage onOutage) {
+			@Nullable AdaptiveTtlProperties adaptiveTtl, @DefaultValue("fail") OnOutage onOutage,
+			@Nullable Duration leakDetectionThreshold, @DefaultValue Needs needs) {
 
 		private LockSettings checked() {
 			if (toPolicy().adaptiveTtl() != null) {
@@ -207,6 +236,35 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keep,
 					this.keepFor, this.fair, this.permits, this.shed, this.store);
 		}
+
+	}
+
+	/**
+	 * What an application needs of a lock. It changes nothing in how the lock works.
+	 *
+	 * @param critical Whether two holders at once would cost money or data, not only
+	 * work.
+	 * @param maxWait How long a caller may be kept waiting at most.
+	 * @param survive Which failures of the store must do no harm.
+	 */
+	public record Needs(@DefaultValue("false") boolean critical, @Nullable Duration maxWait,
+			@DefaultValue Set<StoreFailure> survive) {
+
+	}
+
+	/**
+	 * A failure of a store that a lock may have to survive.
+	 */
+	public enum StoreFailure {
+
+		/** Its server restarts, and the lock stays held. */
+		RESTART,
+
+		/** A replica takes its server's place, and the lock stays held. */
+		FAILOVER,
+
+		/** It gives no answer at all, and the work goes on. */
+		OUTAGE
 
 	}
 

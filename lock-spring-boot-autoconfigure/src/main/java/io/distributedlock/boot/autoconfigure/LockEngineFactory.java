@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockEngineFactory {
 
+	private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+
 	private final DistributedLockProperties properties;
 
 	LockEngineFactory(DistributedLockProperties properties) {
@@ -33,6 +36,7 @@ final class LockEngineFactory {
 			.locks(this.properties.toLockSettings())
 			.handoff(this.properties.handoff().leases(), this.properties.handoff().time())
 			.recheck(this.properties.recheck())
+			.probeInterval(PROBE_INTERVAL)
 			.commandTimeout(this.properties.commandTimeout())
 			.deadlockDetection(this.properties.deadlockDetection().enabled())
 			.deadlockThreshold(this.properties.deadlockDetection().threshold());

@@ -3,6 +3,7 @@ package io.distributedlock.boot3.autoconfigure;
 import java.time.Duration;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.boot.autoconfigure.common.LockHealth;
@@ -13,8 +14,8 @@ import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.Status;
 
 /**
- * Tells whether this instance can rely on the locks that it holds: down while renewals of
- * a store go without an answer, {@link #DEGRADED degraded} after leases were lost.
+ * Tells whether this instance can rely on the locks that it holds: down while a store
+ * gives no usable answer, {@link #DEGRADED degraded} after leases were lost.
  */
 public final class LockHealthIndicator extends AbstractHealthIndicator implements LockListener {
 
@@ -34,6 +35,11 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 	public LockHealthIndicator(Duration window, Ticker ticker) {
 		super("Lock health check failed");
 		this.health = new LockHealth(window, ticker);
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.health.onStart(inspector);
 	}
 
 	@Override

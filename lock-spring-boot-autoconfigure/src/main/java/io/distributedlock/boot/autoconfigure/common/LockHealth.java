@@ -5,12 +5,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
@@ -33,6 +37,8 @@ public final class LockHealth implements LockListener {
 
 	private final Map<String, Renewals> renewals = new ConcurrentHashMap<>();
 
+	private volatile Supplier<List<StoreActivity>> activity = List::of;
+
 	private final ReentrantLock mutex = new ReentrantLock();
 
 	// Oldest first. Guarded by mutex.
@@ -46,6 +52,11 @@ public final class LockHealth implements LockListener {
 	public LockHealth(Duration window, Ticker ticker) {
 		this.window = window.toNanos();
 		this.ticker = ticker;
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.activity = inspector::storeActivity;
 	}
 
 	@Override
@@ -88,10 +99,19 @@ public final class LockHealth implements LockListener {
 	public Report report() {
 		long now = this.ticker.nanoTime();
 		boolean down = false;
+		Map<String, String> answers = new TreeMap<>();
+		for (StoreActivity store : this.activity.get()) {
+			Duration outage = store.outage();
+			down |= outage != null;
+			answers.put(store.store(), (outage != null) ? "out for " + outage.toSeconds() + "s"
+					: (store.answered() + store.failed() > 0) ? "answers" : "not asked yet");
+		}
 		Map<String, Object> stores = new LinkedHashMap<>();
 		for (Map.Entry<String, Renewals> store : new TreeMap<>(this.renewals).entrySet()) {
 			Renewals state = store.getValue();
 			boolean failing = state.failing && now - state.latest <= this.window;
+			// The engine knows of later words than a renewal.
+			failing &= down || answers.isEmpty();
 			down |= failing;
 			stores.put(store.getKey(), text(state, failing, now));
 		}
@@ -102,6 +122,7 @@ public final class LockHealth implements LockListener {
 				|| byReason.containsKey(LossReason.OWNER_GONE);
 		Map<String, Object> details = new LinkedHashMap<>();
 		details.put("window", Duration.ofNanos(this.window).toString());
+		details.put("stores", answers);
 		details.put("renewals", stores);
 		details.put("lost", byReason);
 		details.put("lostByName", byName);
@@ -143,7 +164,7 @@ public final class LockHealth implements LockListener {
 		/** It can, but leases were lost a short while ago. */
 		DEGRADED,
 
-		/** Renewals go without an answer. */
+		/** A store gives no usable answer. */
 		DOWN
 
 	}

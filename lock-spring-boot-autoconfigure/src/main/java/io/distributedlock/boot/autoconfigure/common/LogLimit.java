@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.logging;
+package io.distributedlock.boot.autoconfigure.common;
 
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
@@ -8,7 +8,7 @@ import io.distributedlock.spi.Ticker;
 /**
  * Lets a number of messages pass in each period, and counts the others.
  */
-final class LogLimit {
+public final class LogLimit {
 
 	private final int burst;
 
@@ -24,7 +24,7 @@ final class LogLimit {
 
 	private long skipped;
 
-	LogLimit(int burst, Duration period, Ticker ticker) {
+	public LogLimit(int burst, Duration period, Ticker ticker) {
 		this.burst = burst;
 		this.period = period.toNanos();
 		this.ticker = ticker;
@@ -36,7 +36,7 @@ final class LogLimit {
 	 * @return how many messages were held back since the last one that passed; -1 if this
 	 * one is held back too
 	 */
-	long tryPass() {
+	public long tryPass() {
 		this.mutex.lock();
 		try {
 			long now = this.ticker.nanoTime();
@@ -56,6 +56,13 @@ final class LogLimit {
 		finally {
 			this.mutex.unlock();
 		}
+	}
+
+	/**
+	 * Returns what a message ends with after others were held back.
+	 */
+	public static String more(long skipped) {
+		return (skipped > 0) ? " (" + skipped + " more of this kind were not logged)" : "";
 	}
 
 }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.HotLock;
@@ -12,14 +13,21 @@ import io.distributedlock.LockInspector.ObservedHoldTime;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
+import io.distributedlock.LockSettings;
+import io.distributedlock.boot.autoconfigure.advisor.Finding;
+import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor.FindingDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LockDescriptor.QueuedDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LockDescriptor.ShareDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LockDescriptor.StoredLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.AdaptiveTtlDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.BreachDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HotLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.LockStatisticsDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
+import io.distributedlock.spring.event.LockBreachEvent;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.actuate.endpoint.SanitizableData;
@@ -61,9 +69,9 @@ final class LockDescriptors {
 				lock.waiters(), lock.isDegraded());
 	}
 
-	WaitedLockDescriptor waited(WaitedLock lock) {
+	WaitedLockDescriptor waited(WaitedLock lock, @Nullable List<HolderDescriptor> holders) {
 		return new WaitedLockDescriptor(id(lock.key()), lock.key().name(), key(lock.key()), lock.store(),
-				lock.waiters(), millis(lock.longestWait()));
+				lock.waiters(), millis(lock.longestWait()), holders);
 	}
 
 	HotLockDescriptor hot(HotLock lock) {
@@ -77,11 +85,30 @@ final class LockDescriptors {
 				(ttl != null) ? millis(ttl) : null);
 	}
 
-	LockStatisticsDescriptor statistics(LockStatistics statistics) {
+	LockStatisticsDescriptor statistics(LockStatistics statistics, @Nullable LockSettings settings) {
 		return new LockStatisticsDescriptor(statistics.name(), statistics.acquired(), statistics.refused(),
 				statistics.shed(), statistics.failed(), statistics.lost(), statistics.localHandoffs(),
 				average(statistics.totalWait(), statistics.acquired()),
-				average(statistics.totalHold(), statistics.acquired()));
+				average(statistics.totalHold(), statistics.acquired()), (settings != null) ? settings(settings) : null);
+	}
+
+	private static SettingsDescriptor settings(LockSettings all) {
+		return new SettingsDescriptor(Objects.requireNonNull(all.store()), Objects.requireNonNull(all.ttl()),
+				Objects.requireNonNull(all.waitTime()), Objects.requireNonNull(all.minHold()),
+				Objects.requireNonNull(all.maxHold()), Boolean.TRUE.equals(all.renew()),
+				Objects.requireNonNull(all.permits()));
+	}
+
+	BreachDescriptor breach(LockBreachEvent breach) {
+		return new BreachDescriptor(id(breach.key()), breach.store(), Long.toString(breach.fencingToken()),
+				breach.owner(), breach.noticedAt().truncatedTo(ChronoUnit.MILLIS), breach.cause(), breach.explanation(),
+				breach.otherHolders(), breach.overlap(), breach.running());
+	}
+
+	FindingDescriptor finding(Finding finding) {
+		return new FindingDescriptor(finding.rule().name(), finding.rule().severity(),
+				(finding.key() != null) ? id(finding.key()) : finding.subject(), finding.seen(),
+				finding.rule().consequence(), finding.remedy());
 	}
 
 	private static Duration average(Duration total, long count) {
@@ -89,7 +116,7 @@ final class LockDescriptors {
 	}
 
 	// Down, so that no lock is shown to last longer than it does.
-	private static Duration millis(Duration duration) {
+	static Duration millis(Duration duration) {
 		return duration.truncatedTo(ChronoUnit.MILLIS);
 	}
 
@@ -107,7 +134,7 @@ final class LockDescriptors {
 					.toList());
 	}
 
-	private static @Nullable String token(long token) {
+	static @Nullable String token(long token) {
 		return (token != 0) ? Long.toString(token) : null;
 	}
 

@@ -1,8 +1,11 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
+import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.spring.event.LockBreachEvent;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.actuate.endpoint.OperationResponseBody;
@@ -20,14 +23,17 @@ import org.springframework.boot.actuate.endpoint.OperationResponseBody;
  * @param hotKeys the keys that callers have waited for most in the last minutes, heaviest
  * first, ten at most
  * @param adaptiveTtls the lock names whose ttl follows their hold times
- * @param statistics what happened at each lock name since this instance started
+ * @param statistics what happened at each lock name since this instance started, as many
+ * as asked for: most lost first, then most failed, refused, waited for and acquired
+ * @param statisticsCount how many lock names there are
+ * @param breaches the last locks that were lost under running work, newest first
  * @param error why this instance has no locks at all, null if it has: without locks
  * ({@code distributed-lock.enabled=false}) an application runs without a store too
  */
 public record LocksDescriptor(String instance, List<String> stores, int heldCount, List<HeldLockDescriptor> held,
 		int waitingCount, List<WaitedLockDescriptor> waiting, List<HotLockDescriptor> hotKeys,
-		List<AdaptiveTtlDescriptor> adaptiveTtls, List<LockStatisticsDescriptor> statistics,
-		@Nullable String error) implements OperationResponseBody {
+		List<AdaptiveTtlDescriptor> adaptiveTtls, List<LockStatisticsDescriptor> statistics, int statisticsCount,
+		List<BreachDescriptor> breaches, @Nullable String error) implements OperationResponseBody {
 
 	/**
 	 * A lock that this instance holds.
@@ -58,9 +64,10 @@ public record LocksDescriptor(String instance, List<String> stores, int heldCoun
 	 * @param store name of the store
 	 * @param waiters how many callers wait
 	 * @param longestWait how long the first of them has waited
+	 * @param holders who is in their way, null if the store did not tell in time
 	 */
 	public record WaitedLockDescriptor(String id, String name, List<String> key, String store, int waiters,
-			Duration longestWait) {
+			Duration longestWait, @Nullable List<HolderDescriptor> holders) {
 	}
 
 	/**
@@ -103,9 +110,66 @@ public record LocksDescriptor(String instance, List<String> stores, int heldCoun
 	 * @param localHandoffs how often the lock went from one local caller to the next
 	 * @param averageWait how long those that were granted the lock had waited
 	 * @param averageHold how long the lock was held
+	 * @param settings with which it was last asked for, null if that is not known
 	 */
 	public record LockStatisticsDescriptor(String name, long acquired, long refused, long shed, long failed, long lost,
-			long localHandoffs, Duration averageWait, Duration averageHold) {
+			long localHandoffs, Duration averageWait, Duration averageHold, @Nullable SettingsDescriptor settings) {
+	}
+
+	/**
+	 * The settings in force for a lock name.
+	 *
+	 * @param store name of the store
+	 * @param ttl how long the store keeps it without renewal
+	 * @param waitTime how long callers wait
+	 * @param minHold how long it stays taken at least
+	 * @param maxHold how long it is renewed at most
+	 * @param renew whether it is renewed
+	 * @param permits how many may hold it at once
+	 */
+	public record SettingsDescriptor(String store, Duration ttl, Duration waitTime, Duration minHold, Duration maxHold,
+			boolean renew, int permits) {
+
+	}
+
+	/**
+	 * Who has a key that callers wait for.
+	 *
+	 * @param state whether it is held, reserved or cooling
+	 * @param instance the instance, null if the key is kept by nobody
+	 * @param owner the thread or the owner, if it is of this instance
+	 * @param token its fencing token, null if it is not held
+	 * @param since when it was granted, null if the store cannot tell
+	 * @param remaining how long it lasts without a renewal
+	 * @param renewedAgo how long ago another instance renewed it, if that uses the same
+	 * ttl as this one; null if it cannot be told
+	 * @param overdue whether that is more than half of the ttl, so that the holder is
+	 * probably dead
+	 */
+	public record HolderDescriptor(StoredLock.State state, @Nullable String instance, @Nullable String owner,
+			@Nullable String token, @Nullable Instant since, Duration remaining, @Nullable Duration renewedAgo,
+			@Nullable Boolean overdue) {
+
+	}
+
+	/**
+	 * A lock that was lost under running work.
+	 *
+	 * @param id name and key in one text
+	 * @param store name of the store
+	 * @param token token of the lost lease
+	 * @param owner the thread or the owner that held it
+	 * @param noticedAt when the loss was noticed
+	 * @param cause why it was lost
+	 * @param explanation the evidence for the cause, and what to do
+	 * @param otherHolders the instances that were seen to have the lock meanwhile
+	 * @param overlap for how long, at least, the work ran beside theirs
+	 * @param running whether the work still ran at the last look
+	 */
+	public record BreachDescriptor(String id, String store, String token, String owner, Instant noticedAt,
+			LockBreachEvent.Cause cause, String explanation, List<String> otherHolders, Duration overlap,
+			boolean running) {
+
 	}
 
 }

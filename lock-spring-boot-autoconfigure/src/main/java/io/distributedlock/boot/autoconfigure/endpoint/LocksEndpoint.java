@@ -1,19 +1,27 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
+import io.distributedlock.LockInspector.LockStatistics;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.boot.autoconfigure.advisor.Findings;
+import io.distributedlock.boot.autoconfigure.advisor.LockAdvisor;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor.Result;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
+import io.distributedlock.boot.autoconfigure.incident.Breaches;
+import io.distributedlock.spring.event.LockBreachEvent;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,8 +29,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
-import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.endpoint.Sanitizer;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -51,6 +59,13 @@ public final class LocksEndpoint {
 	/** What follows the heaviest ones is hardly worth looking at. */
 	private static final int HOT_KEYS = 10;
 
+	private static final Comparator<LockStatistics> BY_IMPORTANCE = Comparator.comparingLong(LockStatistics::lost)
+		.thenComparingLong(LockStatistics::failed)
+		.thenComparingLong(LockStatistics::refused)
+		.thenComparing(LockStatistics::totalWait)
+		.thenComparingLong(LockStatistics::acquired)
+		.reversed();
+
 	private static final Logger logger = LoggerFactory.getLogger(LocksEndpoint.class);
 
 	private final LockInspector inspector;
@@ -61,6 +76,10 @@ public final class LocksEndpoint {
 
 	private final ApplicationEventPublisher publisher;
 
+	private final Supplier<List<LockBreachEvent>> breaches;
+
+	private final @Nullable LockAdvisor advisor;
+
 	/**
 	 * Makes the endpoint.
 	 * @param inspector knows the locks
@@ -70,6 +89,13 @@ public final class LocksEndpoint {
 	 */
 	public LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
 			ApplicationEventPublisher publisher) {
+		this(inspector, instance, sanitizingFunctions, publisher, null, null);
+	}
+
+	LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
+			ApplicationEventPublisher publisher, @Nullable Breaches breaches, @Nullable LockAdvisor advisor) {
+		this.breaches = (breaches != null) ? breaches::recent : List::of;
+		this.advisor = advisor;
 		this.inspector = inspector;
 		this.instance = instance;
 		this.descriptors = new LockDescriptors(new Sanitizer(sanitizingFunctions));
@@ -78,8 +104,7 @@ public final class LocksEndpoint {
 
 	/**
 	 * Shows what this instance holds and waits for.
-	 * @param limit how many held locks and how many waited-for keys to show at most, or
-	 * null for 200
+	 * @param limit how many entries of each list to show at most, or null for 200
 	 * @return this instance's locks
 	 */
 	@ReadOperation
@@ -91,13 +116,43 @@ public final class LocksEndpoint {
 		LockInspector inspector = inspector();
 		List<HeldLock> held = inspector.held();
 		List<WaitedLock> waiting = inspector.waiting();
+		List<LockStatistics> statistics = inspector.statistics();
+		Map<String, LockSettings> settings = inspector.settingsInForce();
+		Holders holders = new Holders(inspector, this.instance, held, settings);
 		return new LocksDescriptor(this.instance, inspector.stores(), held.size(),
 				held.stream().limit(most).map(this.descriptors::held).toList(), waiting.size(),
-				waiting.stream().limit(most).map(this.descriptors::waited).toList(),
+				waiting.stream().limit(most).map((lock) -> this.descriptors.waited(lock, holders.of(lock))).toList(),
 				inspector.hotKeys().stream().limit(Math.min(most, HOT_KEYS)).map(this.descriptors::hot).toList(),
-				inspector.observedHoldTimes().stream().map(this.descriptors::adaptiveTtl).toList(),
-				inspector.statistics().stream().map(this.descriptors::statistics).toList(),
+				inspector.observedHoldTimes().stream().limit(most).map(this.descriptors::adaptiveTtl).toList(),
+				statistics.stream()
+					.sorted(BY_IMPORTANCE)
+					.limit(most)
+					.map((name) -> this.descriptors.statistics(name, settings.get(name.name())))
+					.toList(),
+				statistics.size(), this.breaches.get().stream().limit(most).map(this.descriptors::breach).toList(),
 				(inspector instanceof UnavailableInspector unavailable) ? unavailable.error() : null);
+	}
+
+	/**
+	 * Tells what should be changed. Blocks until the servers of the stores have answered.
+	 * @return the findings of the advisor
+	 */
+	public AdviceDescriptor advice() {
+		LockInspector inspector = inspector();
+		if (inspector instanceof UnavailableInspector unavailable) {
+			return new AdviceDescriptor(this.instance, List.of(), List.of(unavailable.error()));
+		}
+		if (this.advisor == null) {
+			return new AdviceDescriptor(this.instance, List.of(),
+					List.of("Everything: only the auto-configured endpoint has an advisor."));
+		}
+		Findings findings = this.advisor.advise(inspector);
+		return new AdviceDescriptor(this.instance, findings.found().stream().map(this.descriptors::finding).toList(),
+				findings.unchecked());
+	}
+
+	boolean hasLockNamed(String name) {
+		return inspector().settingsInForce().containsKey(name);
 	}
 
 	/**

@@ -3,6 +3,8 @@ package io.distributedlock.boot.autoconfigure.endpoint;
 import io.distributedlock.LockInspector;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
+import io.distributedlock.boot.autoconfigure.advisor.LockAdvisor;
+import io.distributedlock.boot.autoconfigure.incident.Breaches;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -38,9 +40,11 @@ public final class LocksEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnBean(LockInspector.class)
 	LocksEndpoint locksEndpoint(@Lazy LockInspector inspector, ObjectProvider<LockInstanceId> instance,
-			ObjectProvider<SanitizingFunction> sanitizingFunctions, ApplicationEventPublisher publisher) {
+			ObjectProvider<SanitizingFunction> sanitizingFunctions, ApplicationEventPublisher publisher,
+			ObjectProvider<Breaches> breaches, ObjectProvider<LockAdvisor> advisor) {
 		return new LocksEndpoint(inspector, instance.getIfAvailable(() -> LockInstanceId.create(null)).value(),
-				sanitizingFunctions.orderedStream().toList(), publisher);
+				sanitizingFunctions.orderedStream().toList(), publisher, breaches.getIfAvailable(),
+				advisor.getIfAvailable());
 	}
 
 	@Bean

@@ -26,6 +26,11 @@ final class LocksEndpointJmxExtension {
 		return this.delegate.lock(name, parts, store, key);
 	}
 
+	@ReadOperation
+	AdviceDescriptor advice() {
+		return this.delegate.advice();
+	}
+
 	@DeleteOperation
 	ForceReleaseDescriptor forceRelease(String name, String[] parts, long token,
 			@org.springframework.lang.Nullable @Nullable String store,

@@ -1,9 +1,11 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
+import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aot.hint.annotation.RegisterReflectionForBinding;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -11,6 +13,7 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.Selector.Match;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
+import org.springframework.util.MimeType;
 
 /**
  * {@link EndpointWebExtension @EndpointWebExtension} of the {@link LocksEndpoint}: HTTP
@@ -22,6 +25,8 @@ import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExten
 public final class LocksEndpointWebExtension {
 
 	private static final int STATUS_CONFLICT = 409;
+
+	private static final MimeType HTML = new MimeType("text", "html", StandardCharsets.UTF_8);
 
 	private final LocksEndpoint delegate;
 
@@ -47,6 +52,25 @@ public final class LocksEndpointWebExtension {
 	}
 
 	/**
+	 * Shows the advice, the page or one lock. An application that has a lock of the same
+	 * name keeps the path for that.
+	 */
+	@ReadOperation
+	@RegisterReflectionForBinding(AdviceDescriptor.class)
+	WebEndpointResponse<?> read(@Selector(match = Match.ALL_REMAINING) String[] path,
+			@org.springframework.lang.Nullable @Nullable String store,
+			@org.springframework.lang.Nullable @Nullable String key) {
+		boolean ofLock = path.length != 1 || store != null || key != null || this.delegate.hasLockNamed(path[0]);
+		if (!ofLock && path[0].equals("advice")) {
+			return new WebEndpointResponse<>(this.delegate.advice());
+		}
+		if (!ofLock && path[0].equals("index.html")) {
+			return new WebEndpointResponse<>(LocksPage.of(this.delegate.locks(null), this.delegate.advice()), HTML);
+		}
+		return lock(path, store, key);
+	}
+
+	/**
 	 * Shows one lock.
 	 * @param path what the lock protects, and then the parts of its key
 	 * @param store name of the store, or null for the default store
@@ -55,10 +79,7 @@ public final class LocksEndpointWebExtension {
 	 * @return 200 with the lock, 404 if neither store nor this instance knows it, 503 if
 	 * the store gave no answer
 	 */
-	@ReadOperation
-	public WebEndpointResponse<LockDescriptor> lock(@Selector(match = Match.ALL_REMAINING) String[] path,
-			@org.springframework.lang.Nullable @Nullable String store,
-			@org.springframework.lang.Nullable @Nullable String key) {
+	public WebEndpointResponse<LockDescriptor> lock(String[] path, @Nullable String store, @Nullable String key) {
 		return lock(LockPath.name(path), LockPath.parts(path), store, key);
 	}
 

@@ -9,12 +9,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param publish When to publish application events about locks.
  */
 @ConfigurationProperties("distributed-lock.events")
-record LockEventsProperties(@DefaultValue("when-listened") Publish publish) {
+public record LockEventsProperties(@DefaultValue("when-listened") Publish publish) {
 
 	/**
 	 * When to publish.
 	 */
-	enum Publish {
+	public enum Publish {
 
 		/**
 		 * Events of a kind that some listener was interested in when the application had

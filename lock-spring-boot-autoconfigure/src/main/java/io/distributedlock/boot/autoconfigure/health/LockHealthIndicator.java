@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.health;
 import java.time.Duration;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.boot.autoconfigure.common.LockHealth;
@@ -13,14 +14,13 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 
 /**
- * Tells whether this instance can rely on the locks that it holds. It is down while
- * renewals of a store go without an answer, and {@link #DEGRADED degraded} if leases were
- * lost within the window because they expired, the store forgot them or their thread
- * ended without giving them back. Leases that ended by force or by their max-hold are
- * shown, but change nothing.
+ * Tells whether this instance can rely on the locks that it holds. It is down while the
+ * latest acquire, renewal or release in a store got no usable answer, and
+ * {@link #DEGRADED degraded} if leases were lost within the window because they expired,
+ * the store forgot them or their thread ended without giving them back. Leases that ended
+ * by force or by their max-hold are shown, but change nothing.
  * <p>
- * It asks no store: Redis and databases have indicators of their own. Details name locks,
- * never keys.
+ * It never waits for a store. Details name locks, never keys.
  */
 public final class LockHealthIndicator extends AbstractHealthIndicator implements LockListener {
 
@@ -41,6 +41,11 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 	public LockHealthIndicator(Duration window, Ticker ticker) {
 		super("Lock health check failed");
 		this.health = new LockHealth(window, ticker);
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.health.onStart(inspector);
 	}
 
 	@Override

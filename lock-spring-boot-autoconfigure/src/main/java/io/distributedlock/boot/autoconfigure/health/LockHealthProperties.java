@@ -8,8 +8,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of the health indicator.
  *
- * @param window How long lost leases make the indicator DEGRADED, and how long a failed
- * renewal that no other one followed makes it DOWN.
+ * @param window How long lost leases make the indicator DEGRADED.
  */
 @ConfigurationProperties("distributed-lock.health")
 public record LockHealthProperties(@DefaultValue("1m") Duration window) {

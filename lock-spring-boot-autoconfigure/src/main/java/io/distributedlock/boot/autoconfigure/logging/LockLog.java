@@ -10,6 +10,9 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.boot.autoconfigure.common.LeaseId;
+import io.distributedlock.boot.autoconfigure.common.LogLimit;
+import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spi.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,8 +62,8 @@ public final class LockLog implements LockListener {
 		}
 		if (logger.isDebugEnabled()) {
 			of(logger.atDebug(), lease).addKeyValue("lock.waited", waited)
-				.log("Lock '{}' acquired after {}ms, token {}, by {}", lease.key(), waited.toMillis(), token(lease),
-						lease.owner());
+				.log("Lock '{}' acquired after {}ms, token {}, by {}", lease.key(), waited.toMillis(),
+						LeaseId.tokenOf(lease), lease.owner());
 		}
 	}
 
@@ -70,19 +73,15 @@ public final class LockLog implements LockListener {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
 				.log("Lock '{}' is held by {} within this instance ONLY: the store '{}' is out, and"
 						+ " distributed-lock.locks.{}.on-outage is local. Other instances may hold it too.{}",
-						lease.key(), lease.owner(), lease.store(), lease.key().name(), more(skipped));
+						lease.key(), lease.owner(), lease.store(), lease.key().name(), LogLimit.more(skipped));
 		}
-	}
-
-	private static long token(Lease lease) {
-		return lease.isDegraded() ? 0 : lease.fencingToken();
 	}
 
 	@Override
 	public void onReleased(Lease lease, Duration held) {
 		if (logger.isDebugEnabled()) {
 			of(logger.atDebug(), lease).addKeyValue("lock.held", held)
-				.log("Lock '{}' released after {}ms, token {}", lease.key(), held.toMillis(), token(lease));
+				.log("Lock '{}' released after {}ms, token {}", lease.key(), held.toMillis(), LeaseId.tokenOf(lease));
 		}
 	}
 
@@ -111,7 +110,7 @@ public final class LockLog implements LockListener {
 			of(logger.atWarn(), lease).addKeyValue("lock.reason", exception.reason())
 				.addKeyValue("lock.held", held)
 				.log("{} It was held for {}ms by {}.{}", exception.getMessage(), held.toMillis(), lease.owner(),
-						more(skipped));
+						LogLimit.more(skipped));
 		}
 	}
 
@@ -121,8 +120,9 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.held", held)
 				.log("Lock '{}' (token {}) has been held by {} for {}s, half of its max-hold. If its work hangs, a thread"
-						+ " dump shows where; if it is that long, raise distributed-lock.locks.{}.max-hold.{}",
-						lease.key(), token(lease), lease.owner(), held.toSeconds(), lease.key().name(), more(skipped));
+						+ " dump shows where; if it is that long, raise {}.{}", lease.key(), LeaseId.tokenOf(lease),
+						lease.owner(), held.toSeconds(), LockNames.property(lease.key().name(), "max-hold"),
+						LogLimit.more(skipped));
 		}
 	}
 
@@ -135,12 +135,8 @@ public final class LockLog implements LockListener {
 		log.onRenewals(renewed, failed);
 	}
 
-	private static String more(long skipped) {
-		return (skipped > 0) ? " (" + skipped + " more of this kind were not logged)" : "";
-	}
-
 	private static LoggingEventBuilder of(LoggingEventBuilder event, Lease lease) {
-		return of(event, lease.key(), lease.store()).addKeyValue("lock.token", token(lease));
+		return of(event, lease.key(), lease.store()).addKeyValue("lock.token", LeaseId.tokenOf(lease));
 	}
 
 	private static LoggingEventBuilder of(LoggingEventBuilder event, LockKey key, String store) {

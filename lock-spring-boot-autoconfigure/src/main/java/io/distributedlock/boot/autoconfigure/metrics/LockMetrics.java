@@ -6,9 +6,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 
 import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
@@ -37,6 +39,8 @@ public final class LockMetrics implements LockListener {
 
 	private final int maxNames;
 
+	private final OpenHolds holds;
+
 	private final Map<String, StoreMeters> stores = new ConcurrentHashMap<>();
 
 	private final ReentrantLock mutex = new ReentrantLock();
@@ -52,8 +56,19 @@ public final class LockMetrics implements LockListener {
 	 * @param maxNames how many lock names get meters of their own, one or more
 	 */
 	public LockMetrics(MeterRegistry registry, int maxNames) {
+		this(registry, maxNames, (name) -> Duration.ZERO);
+	}
+
+	LockMetrics(MeterRegistry registry, int maxNames, Function<String, Duration> leakThresholds) {
+		this.holds = new OpenHolds(registry, leakThresholds);
 		this.registry = registry;
 		this.maxNames = maxNames;
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.holds.watch(inspector);
+		inspector.storeActivity().forEach((store) -> meters(store.store()).watch(inspector));
 	}
 
 	@Override
@@ -134,7 +149,7 @@ public final class LockMetrics implements LockListener {
 	private StoreMeters meters(String store) {
 		StoreMeters meters = this.stores.get(store);
 		return (meters != null) ? meters
-				: this.stores.computeIfAbsent(store, (name) -> new StoreMeters(this.registry, name));
+				: this.stores.computeIfAbsent(store, (name) -> new StoreMeters(this.registry, name, this.holds));
 	}
 
 	private NameMeters meters(LockKey key, String store) {

@@ -1,7 +1,11 @@
 package io.distributedlock.boot.autoconfigure.metrics;
 
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.LockInstanceId;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -20,13 +24,18 @@ import org.springframework.context.annotation.Bean;
 		"org.springframework.boot.actuate.autoconfigure.metrics.export.simple.SimpleMetricsExportAutoConfiguration" })
 @ConditionalOnClass(MeterRegistry.class)
 @ConditionalOnBean(MeterRegistry.class)
-@EnableConfigurationProperties(LockMetricsProperties.class)
+@EnableConfigurationProperties({ LockMetricsProperties.class, DistributedLockProperties.class })
 public final class LockMetricsAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	LockMetrics lockMetrics(MeterRegistry registry, LockMetricsProperties properties) {
-		return new LockMetrics(registry, properties.maxNames());
+	LockMetrics lockMetrics(MeterRegistry registry, LockMetricsProperties properties, DistributedLockProperties locks,
+			ObjectProvider<LockInstanceId> instance) {
+		instance.ifAvailable((id) -> Gauge.builder("lock.instance", () -> 1)
+			.description("Tells under which id this instance holds locks")
+			.tag("id", id.value())
+			.register(registry));
+		return new LockMetrics(registry, properties.maxNames(), locks::leakDetectionThresholdOf);
 	}
 
 }

@@ -10,9 +10,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * under the name "other".
  */
 @ConfigurationProperties("distributed-lock.metrics")
-record LockMetricsProperties(@DefaultValue("200") int maxNames) {
+public record LockMetricsProperties(@DefaultValue("200") int maxNames) {
 
-	LockMetricsProperties {
+	public LockMetricsProperties {
 		if (maxNames < 1) {
 			throw new IllegalArgumentException("distributed-lock.metrics.max-names is " + maxNames
 					+ ". It must be 1 or more; use management.metrics.enable.lock=false to switch the meters off.");

@@ -1,10 +1,18 @@
 package io.distributedlock.boot.autoconfigure.metrics;
 
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoreActivity;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.TimeGauge;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +32,43 @@ final class StoreMeters {
 
 	private final Map<String, NameMeters> names = new ConcurrentHashMap<>();
 
-	StoreMeters(MeterRegistry registry, String store) {
+	private final OpenHolds holds;
+
+	StoreMeters(MeterRegistry registry, String store, OpenHolds holds) {
+		this.holds = holds;
 		this.registry = registry;
 		this.store = store;
 		this.renewed = renewals("renewed");
 		this.refused = renewals("refused");
 		this.failed = renewals("failed");
+	}
+
+	/** Registers what the engine counts itself. */
+	void watch(LockInspector inspector) {
+		FunctionTimer
+			.builder("lock.store.commands", inspector, (engine) -> activity(engine).answered(),
+					(engine) -> activity(engine).totalTime().toNanos(), TimeUnit.NANOSECONDS)
+			.description("Acquires, renewals and releases that the store has answered")
+			.tag("store", this.store)
+			.register(this.registry);
+		FunctionCounter.builder("lock.store.failures", inspector, (engine) -> activity(engine).failed())
+			.description("Commands that got no usable answer")
+			.tag("store", this.store)
+			.register(this.registry);
+		TimeGauge
+			.builder("lock.store.outage", inspector, TimeUnit.NANOSECONDS,
+					(engine) -> Objects.requireNonNullElse(activity(engine).outage(), Duration.ZERO).toNanos())
+			.description("For how long the store has given no usable answer")
+			.tag("store", this.store)
+			.register(this.registry);
+	}
+
+	private StoreActivity activity(LockInspector inspector) {
+		return inspector.storeActivity()
+			.stream()
+			.filter((each) -> each.store().equals(this.store))
+			.findFirst()
+			.orElseThrow();
 	}
 
 	private Counter renewals(String outcome) {
@@ -45,7 +84,10 @@ final class StoreMeters {
 	}
 
 	NameMeters of(String name) {
-		return this.names.computeIfAbsent(name, (lock) -> new NameMeters(this.registry, this.store, lock));
+		return this.names.computeIfAbsent(name, (lock) -> {
+			this.holds.register(this.store, lock);
+			return new NameMeters(this.registry, this.store, lock);
+		});
 	}
 
 }

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.observation;
 import java.time.Instant;
 
 import io.distributedlock.LockKey;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Context of {@link LockObservationDocumentation#ACQUIRE}: the attempt to get a lock. Its
@@ -11,8 +12,22 @@ import io.distributedlock.LockKey;
  */
 public final class LockAcquireObservationContext extends LockObservationContext {
 
+	private volatile @Nullable String holder;
+
 	LockAcquireObservationContext(LockKey lockKey, String store, Instant startTime) {
 		super(lockKey, store, startTime);
+	}
+
+	/**
+	 * Returns who had the lock when the caller was refused.
+	 * @return the holder, null if it is not known or the caller was not refused
+	 */
+	public @Nullable String getHolder() {
+		return this.holder;
+	}
+
+	void setHolder(@Nullable String holder) {
+		this.holder = holder;
 	}
 
 }

@@ -22,6 +22,9 @@ final class LockKeyValues {
 
 	static KeyValues highCardinality(LockObservationContext context) {
 		KeyValues values = KeyValues.of(HighCardinalityKeyNames.LOCK_KEY.withValue(context.getLockKey().id()));
+		if (context instanceof LockAcquireObservationContext acquire && acquire.getHolder() != null) {
+			values = values.and(HighCardinalityKeyNames.LOCK_HOLDER.withValue(acquire.getHolder()));
+		}
 		return (context.getFencingToken() != 0)
 				? values.and(HighCardinalityKeyNames.LOCK_TOKEN.withValue(Long.toString(context.getFencingToken())))
 				: values;

@@ -100,7 +100,14 @@ public enum LockObservationDocumentation implements ObservationDocumentation {
 			public String asString() {
 				return "lock.token";
 			}
+		},
 
+		/** Who had the lock, if the caller was refused. */
+		LOCK_HOLDER {
+			@Override
+			public String asString() {
+				return "lock.holder";
+			}
 		}
 
 	}

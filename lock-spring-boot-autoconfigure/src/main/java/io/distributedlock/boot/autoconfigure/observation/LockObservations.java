@@ -13,8 +13,8 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockOwner;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.boot.autoconfigure.common.LeaseId;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;
@@ -62,11 +62,11 @@ public final class LockObservations implements LockListener {
 			return;
 		}
 		Observed acquire = acquire(lease.key(), lease.store(), waited);
-		acquire.context.setFencingToken(tokenOf(lease));
+		acquire.context.setFencingToken(LeaseId.tokenOf(lease));
 		acquire.stop("acquired");
 		LockHoldObservationContext hold = new LockHoldObservationContext(lease.key(), lease.store(),
 				this.clock.instant());
-		hold.setFencingToken(tokenOf(lease));
+		hold.setFencingToken(LeaseId.tokenOf(lease));
 		Observation observation = LockObservationDocumentation.HOLD.start(this.holdConvention,
 				this.defaultHoldConvention, () -> hold, this.registry);
 		if (!observation.isNoop()) {
@@ -82,7 +82,9 @@ public final class LockObservations implements LockListener {
 	@Override
 	public void onRefused(LockKey key, String store, LockNotAcquiredException exception, Duration waited) {
 		if (!this.registry.isNoop()) {
-			acquire(key, store, waited).stop(exception.reason().name().toLowerCase(Locale.ROOT));
+			Observed acquire = acquire(key, store, waited);
+			((LockAcquireObservationContext) acquire.context).setHolder(exception.holder());
+			acquire.stop(exception.reason().name().toLowerCase(Locale.ROOT));
 		}
 	}
 
@@ -142,19 +144,6 @@ public final class LockObservations implements LockListener {
 		void stop(String outcome) {
 			this.context.setOutcome(outcome);
 			this.observation.stop();
-		}
-
-	}
-
-	private static long tokenOf(Lease lease) {
-		return lease.isDegraded() ? 0 : lease.fencingToken();
-	}
-
-	// Readers share their token, and leases of this instance only have none.
-	private record LeaseId(LockKey key, String store, long token, LockOwner owner) {
-
-		static LeaseId of(Lease lease) {
-			return new LeaseId(lease.key(), lease.store(), tokenOf(lease), lease.owner());
 		}
 
 	}

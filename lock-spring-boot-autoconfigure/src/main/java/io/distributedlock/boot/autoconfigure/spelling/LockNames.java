@@ -29,6 +29,12 @@ public final class LockNames {
 		return entries.stream().filter((entry) -> canonical(entry).equals(wanted)).sorted().findFirst();
 	}
 
+	/** Writes a property of one lock. A name with a dot needs brackets. */
+	public static String property(String name, String setting) {
+		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + name + "]") + "."
+				+ setting;
+	}
+
 	public static boolean matches(String name, String entry) {
 		return canonical(name).equals(canonical(entry));
 	}

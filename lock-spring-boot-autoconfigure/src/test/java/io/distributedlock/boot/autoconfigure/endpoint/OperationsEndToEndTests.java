@@ -142,11 +142,18 @@ class OperationsEndToEndTests {
 	}
 
 	@Test
-	void failingRenewalsTakeTheInstanceDown() throws Exception {
+	void aFailedRenewalDoesNotOutweighALaterAcquire() throws Exception {
 		this.holder.bean(LockHealthIndicator.class).onRenewals("memory", 0, 0, 1);
-		HttpResponse<String> health = this.holder.get("/actuator/health");
-		assertThat(health.statusCode()).isEqualTo(503);
-		assertThat(JsonPath.<String>read(health.body(), "$.components.lock.status")).isEqualTo("DOWN");
+		this.holder.bean(LockTemplate.class).acquire(STOCK).close();
+		assertThat(this.holder.get("/actuator/health").statusCode()).isEqualTo(200);
+	}
+
+	@Test
+	void theSpanOfARefusedCallerNamesTheHolder() {
+		this.holder.bean(LockTemplate.class).acquire(STOCK);
+		assertThat(this.waiter.bean(LockTemplate.class).tryAcquire(STOCK.withWaitTime(Duration.ZERO))).isEmpty();
+		assertThat(this.waiter.bean(SimpleTracer.class).onlySpan().getTags()).containsEntry("lock.holder",
+				this.holder.bean(LockInstanceId.class).value());
 	}
 
 	@Test

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.metrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,6 +16,8 @@ import java.util.stream.Stream;
 import com.jayway.jsonpath.JsonPath;
 import io.distributedlock.boot.autoconfigure.support.LockEvents;
 import io.distributedlock.boot.autoconfigure.support.StubLease;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.test.InMemoryLockServer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,7 +38,7 @@ class DashboardTests {
 
 	private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"([^\"]*)\"");
 
-	private static final Pattern METRIC = Pattern.compile("\\block_[a-z_]+\\b");
+	private static final Pattern METRIC = Pattern.compile("\\b(store:)?lock_[a-z0-9_:]+");
 
 	private static final Pattern SELECTOR = Pattern.compile("\\{([^}]*)}");
 
@@ -51,9 +54,15 @@ class DashboardTests {
 	private static final Map<String, Set<String>> labels = new TreeMap<>();
 
 	@BeforeAll
-	static void scrape() {
+	static void scrape() throws IOException {
 		PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-		new LockEvents(new LockMetrics(registry, 200)).all(() -> StubLease.of("stock", 42));
+		LockMetrics meters = new LockMetrics(registry, 200, (name) -> Duration.ofMinutes(1));
+		LockEngine.builder().store(InMemoryLockServer.create().connect("app")).listener(meters).build().close();
+		new LockEvents(meters).all(() -> StubLease.of("stock", 42));
+		Pattern.compile("record: (\\S+)")
+			.matcher(Files.readString(DASHBOARDS.resolve("prometheus-rules.yml")))
+			.results()
+			.forEach((recorded) -> metrics.add(recorded.group(1)));
 		SAMPLE.matcher(registry.scrape()).results().forEach((sample) -> {
 			metrics.add(sample.group(1));
 			LABEL.matcher(sample.group(2))

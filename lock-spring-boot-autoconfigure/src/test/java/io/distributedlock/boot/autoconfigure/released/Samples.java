@@ -17,7 +17,7 @@ final class Samples {
 
 	private static final Map<Type, Object> VALUES = Map.of(String.class, "text", Duration.class,
 			Duration.ofMillis(1500), Instant.class, Instant.EPOCH, int.class, 1, long.class, 1L, double.class, 0.5,
-			boolean.class, true);
+			boolean.class, true, Boolean.class, true);
 
 	private Samples() {
 	}

@@ -1,13 +1,14 @@
 package io.distributedlock.store.jdbc;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import javax.sql.DataSource;
-
-import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.MessagingLockStore;
 import io.distributedlock.spi.SignallingLockStore;
@@ -30,6 +31,7 @@ import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.MessageTable;
 import io.distributedlock.store.jdbc.sql.PostgresLockStatements;
 import io.distributedlock.store.jdbc.sql.StartupChecks;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Locks in a relational database: PostgreSQL 12 or later, MySQL 8, MariaDB 10.6, H2
@@ -192,6 +194,11 @@ public final class JdbcLockStore extends JdbcCommands implements SignallingLockS
 	@Override
 	public void send(String instanceId, String message) {
 		this.messages.send(instanceId, message);
+	}
+
+	@Override
+	public Optional<Instant> grantedAt(long token) {
+		return Optional.of(Instant.EPOCH.plus(token, ChronoUnit.MICROS));
 	}
 
 	/**

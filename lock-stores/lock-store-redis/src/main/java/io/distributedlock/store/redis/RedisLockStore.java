@@ -1,6 +1,8 @@
 package io.distributedlock.store.redis;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -10,8 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-import org.springframework.data.redis.connection.RedisConnectionFactory;
-
+import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
@@ -61,9 +62,13 @@ import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.startup.ServerInfo;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
 import io.distributedlock.store.redis.startup.Transports;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
  * Locks in Redis (6.2 or later) or Valkey (7.2 or later): standalone, behind Sentinel, or
@@ -104,6 +109,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final ReplicaRule replicas;
 
+	private final ServerInfo info;
+
 	private final String instanceId;
 
 	private final AtomicBoolean closed = new AtomicBoolean();
@@ -122,6 +129,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		this.dispatcher = new Dispatcher(transport, dialect, this.replicas, this.heartbeat);
 		this.context = new StoreContext(dialect, transport.address(), settings.options, this.signals::areArriving,
 				this.dispatcher::sendAlone);
+		this.info = new ServerInfo(transport, this.layout, settings.waitReplicas, this.commandTimeout);
 		this.dispatcher.start();
 	}
 
@@ -287,6 +295,16 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public CompletionStage<Optional<StoredLock>> inspect(LockKey key, Duration timeout) {
 		return send(new InspectOperation(this.context, key, this.name, deadline(timeout)));
+	}
+
+	@Override
+	public List<StoreServer> servers(@Nullable LockKey key) {
+		return this.info.servers(key);
+	}
+
+	@Override
+	public Optional<Instant> grantedAt(long token) {
+		return Optional.of(Instant.EPOCH.plus(token, ChronoUnit.MICROS));
 	}
 
 	@Override

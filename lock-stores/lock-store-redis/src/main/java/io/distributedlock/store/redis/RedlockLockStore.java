@@ -1,14 +1,14 @@
 package io.distributedlock.store.redis;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-
-import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
@@ -27,6 +27,8 @@ import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.redis.redlock.RedlockCommands;
 import io.distributedlock.store.redis.redlock.RedlockSettings;
 import io.distributedlock.store.redis.startup.Transports;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
  * Locks that a majority of independent Redis servers has to agree on (Redlock). Three
@@ -132,6 +134,11 @@ public final class RedlockLockStore implements InspectableLockStore {
 	@Override
 	public CompletionStage<Optional<StoredLock>> inspect(LockKey key, Duration timeout) {
 		return this.commands.inspect(key, timeout);
+	}
+
+	@Override
+	public Optional<Instant> grantedAt(long token) {
+		return Optional.of(Instant.EPOCH.plus(token, ChronoUnit.MICROS));
 	}
 
 	@Override

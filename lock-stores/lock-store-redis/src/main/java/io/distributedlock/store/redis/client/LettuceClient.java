@@ -190,9 +190,9 @@ public final class LettuceClient implements AutoCloseable {
 					(theirs != null) ? theirs.nettyCustomizer() : new NettyCustomizer() {
 					}, longestSilence(timeout)));
 		if (theirs != null) {
+			// Not their tracing: each renewal would become a trace of its own.
 			builder.socketAddressResolver(theirs.socketAddressResolver())
-				.addressResolverGroup(theirs.addressResolverGroup())
-				.tracing(theirs.tracing());
+				.addressResolverGroup(theirs.addressResolverGroup());
 		}
 		return builder.build();
 	}

@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -9,11 +10,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries scripts to Redis on connections of its own, and messages back.
@@ -48,6 +48,23 @@ public interface RedisTransport extends AutoCloseable {
 	 */
 	void run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments, BooleanSupplier wanted,
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer);
+
+	/**
+	 * Runs a script outside of any lock, for somebody who will {@link #await} it.
+	 */
+	default CompletableFuture<List<byte[]>> run(ScriptText script, boolean withSource, List<byte[]> keys,
+			List<byte[]> arguments) {
+		CompletableFuture<List<byte[]>> future = new CompletableFuture<>();
+		run(script, withSource, keys, arguments, () -> true, (answer, error) -> {
+			if (answer != null) {
+				future.complete(answer);
+			}
+			else {
+				future.completeExceptionally((error != null) ? error : new IllegalStateException("no answer"));
+			}
+		});
+		return future;
+	}
 
 	/**
 	 * Runs a script like {@link #run}, and then waits on the same connection until

@@ -61,6 +61,9 @@ public enum LockScript {
 	/** Says how many replicas there should be. */
 	REPLICAS("replicas"),
 
+	/** Tells of the server that has a key. */
+	INFO("info"),
+
 	/** Tells when locks were last taken under certain names. */
 	MARKS("marks"),
 

@@ -13,10 +13,6 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
@@ -26,7 +22,9 @@ import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptClock;
-import io.distributedlock.store.redis.protocol.ScriptText;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds out what a server lets scripts do, by doing it. What a server says of itself, its
@@ -183,7 +181,7 @@ public final class ServerProbe {
 	 * Lets a grant end in a millisecond.
 	 */
 	private CompletableFuture<List<byte[]>> renew(RedisDialect dialect, String id, AttemptId attempt) {
-		return send(dialect.text(LockScript.RENEW), true, List.of(dialect.layout().record(id)),
+		return this.transport.run(dialect.text(LockScript.RENEW), true, List.of(dialect.layout().record(id)),
 				List.of(Ascii.bytes(attempt + "1")));
 	}
 
@@ -254,7 +252,8 @@ public final class ServerProbe {
 	@Nullable Duration sinceOthers(RedisDialect dialect) {
 		KeyLayout other = dialect.layout().other();
 		List<byte[]> marks = IntStream.range(0, other.buckets()).mapToObj(other::mark).toList();
-		List<byte[]> highest = await(send(LockScript.MARKS.text(ScriptClock.TIME), true, marks, List.of()));
+		List<byte[]> highest = await(
+				this.transport.run(LockScript.MARKS.text(ScriptClock.TIME), true, marks, List.of()));
 		return highest.isEmpty() ? null
 				: Duration.of(now(dialect) - Long.parseLong(Ascii.text(highest.get(0))), ChronoUnit.MICROS);
 	}
@@ -267,8 +266,8 @@ public final class ServerProbe {
 		List<byte[]> keys = new ArrayList<>();
 		dialect.addKeys(id, keys);
 		dialect.complete(LockScript.INSPECT, dialect.layout().bucket(id), keys);
-		return Long.parseLong(
-				Ascii.text(await(send(dialect.text(LockScript.INSPECT), true, keys, List.of(Ascii.ONE))).get(3)));
+		return Long.parseLong(Ascii
+			.text(await(this.transport.run(dialect.text(LockScript.INSPECT), true, keys, List.of(Ascii.ONE))).get(3)));
 	}
 
 	/**
@@ -318,21 +317,7 @@ public final class ServerProbe {
 		if (leftRecord != null) {
 			arguments.add(leftRecord);
 		}
-		return send(dialect.text(LockScript.PROBE), withSource, keys, arguments);
-	}
-
-	private CompletableFuture<List<byte[]>> send(ScriptText script, boolean withSource, List<byte[]> keys,
-			List<byte[]> arguments) {
-		CompletableFuture<List<byte[]>> future = new CompletableFuture<>();
-		this.transport.run(script, withSource, keys, arguments, () -> true, (answer, error) -> {
-			if (answer != null) {
-				future.complete(answer);
-			}
-			else {
-				future.completeExceptionally((error != null) ? error : new IllegalStateException("no answer"));
-			}
-		});
-		return future;
+		return this.transport.run(dialect.text(LockScript.PROBE), withSource, keys, arguments);
 	}
 
 	private <T> T await(CompletableFuture<T> future) {

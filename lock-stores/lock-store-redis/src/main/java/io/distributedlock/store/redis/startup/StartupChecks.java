@@ -2,13 +2,8 @@ package io.distributedlock.store.redis.startup;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
@@ -21,6 +16,9 @@ import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.replica.ReplicaProbe;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks at a server before the first lock is taken.
@@ -75,19 +73,13 @@ public final class StartupChecks {
 	 * that for locks to work.
 	 */
 	private Map<String, String> info(String section) {
-		Map<String, String> values = new HashMap<>();
 		try {
-			for (String line : this.transport.info(section).split("\\r?\\n")) {
-				int colon = line.indexOf(':');
-				if (colon > 0) {
-					values.put(line.substring(0, colon), line.substring(colon + 1).trim());
-				}
-			}
+			return ServerInfo.parse(this.transport.info(section));
 		}
 		catch (StoreException ex) {
 			logger.debug("INFO {} could not be read, so some checks were left out", section, ex);
+			return Map.of();
 		}
-		return values;
 	}
 
 	private void checkVersion(Map<String, String> server) {

@@ -1,9 +1,6 @@
 package io.distributedlock.store.redis.cluster;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-
+import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
@@ -18,6 +15,13 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The contract of all stores, on a Cluster of three primaries with a replica each.
@@ -42,6 +46,17 @@ class RedisClusterContractTests extends LockStoreContractTests implements QueueC
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(redis.connections("lettuce")).instanceId(instance).build();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lettuce", "jedis" })
+	void eachPrimaryTellsOfItself(String client) {
+		try (RedisLockStore store = RedisLockStore.builder(redis.connections(client)).build()) {
+			assertThat(store.servers(null)).hasSize(3)
+				.allMatch((server) -> server.replicas() == 1)
+				.extracting(StoreServer::id)
+				.contains(store.servers(key()).get(0).id());
+		}
 	}
 
 }

@@ -1,0 +1,112 @@
+package io.distributedlock.engine.store;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+import io.distributedlock.LockInspector.StoreActivity;
+import io.distributedlock.engine.time.Clock;
+import io.distributedlock.spi.AcquireReply;
+import io.distributedlock.spi.ExtendReply;
+import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.spi.RenewReply;
+import io.distributedlock.spi.StoreException;
+
+/**
+ * Counts a store's answers, and knows whether it is out: the latest word wins. A failure
+ * that will not pass by itself may be about one key only, so it raises a doubt, which
+ * {@link StoreProbe} settles.
+ * <p>
+ * Answers come on any thread, and none takes a lock. If an answer and a failure meet,
+ * either may win: the next command or probe corrects it, and no lock depends on it.
+ */
+public final class StoreAnswers {
+
+	private static final long NOT_OUT = Long.MIN_VALUE;
+
+	private final Clock clock;
+
+	private final LongAdder answered = new LongAdder();
+
+	private final LongAdder time = new LongAdder();
+
+	private final LongAdder failed = new LongAdder();
+
+	private final AtomicLong outSince = new AtomicLong(NOT_OUT);
+
+	private final AtomicBoolean doubted = new AtomicBoolean();
+
+	/** When the command was sent that was answered last. */
+	private final AtomicLong answeredFrom = new AtomicLong(Long.MIN_VALUE);
+
+	private volatile boolean probeFailed;
+
+	StoreAnswers(Clock clock) {
+		this.clock = clock;
+	}
+
+	long now() {
+		return this.clock.now();
+	}
+
+	void replied(Object reply, long sentAt) {
+		if (isFromServer(reply)) {
+			this.answered.increment();
+			this.time.add(now() - sentAt);
+			// A full server renews and releases, but grants nothing.
+			if (!this.probeFailed || reply instanceof AcquireReply.Granted) {
+				answering(sentAt);
+			}
+		}
+		else if (reply instanceof List<?> batch) {
+			batch.stream()
+				.filter(RenewReply.Failed.class::isInstance)
+				.findFirst()
+				.ifPresent((renewal) -> failed(((RenewReply.Failed) renewal).cause(), sentAt));
+		}
+	}
+
+	/** That a grant is gone, a store may know without its server. */
+	private static boolean isFromServer(Object reply) {
+		if (reply instanceof List<?> batch) {
+			return batch.stream().anyMatch(StoreAnswers::isFromServer);
+		}
+		return !(reply instanceof RenewReply.Failed || reply instanceof RenewReply.NotOwner
+				|| reply instanceof ReleaseReply.NotOwner || reply instanceof ExtendReply.NotOwner);
+	}
+
+	void failed(StoreException failure, long sentAt) {
+		this.failed.increment();
+		this.doubted.set(true);
+		// The timeout of an old command is no news once a later one was answered.
+		if (failure.isRetryable() && sentAt >= this.answeredFrom.get()) {
+			this.outSince.compareAndSet(NOT_OUT, sentAt);
+		}
+	}
+
+	void answering(long sentAt) {
+		this.answeredFrom.lazySet(sentAt);
+		if (this.outSince.get() != NOT_OUT) {
+			this.probeFailed = false;
+			this.outSince.set(NOT_OUT);
+		}
+	}
+
+	void probeFailed(long sentAt) {
+		this.probeFailed = true;
+		this.outSince.compareAndSet(NOT_OUT, sentAt);
+	}
+
+	boolean needsProbe() {
+		return this.doubted.getAndSet(false) || this.outSince.get() != NOT_OUT;
+	}
+
+	public StoreActivity snapshot(String store) {
+		long since = this.outSince.get();
+		return new StoreActivity(store, this.answered.sum(), Duration.ofNanos(this.time.sum()), this.failed.sum(),
+				(since != NOT_OUT) ? Duration.ofNanos(now() - since) : null);
+	}
+
+}

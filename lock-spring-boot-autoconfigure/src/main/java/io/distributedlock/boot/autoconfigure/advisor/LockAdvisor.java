@@ -1,0 +1,131 @@
+package io.distributedlock.boot.autoconfigure.advisor;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoreActivity;
+import io.distributedlock.LockInspector.StoreServer;
+import io.distributedlock.LockListener;
+import io.distributedlock.LockSettings;
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.common.Background;
+import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
+import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Runs all {@linkplain Rule rules} when it is asked. In between, a thread takes the few
+ * samples that cannot be had afterwards; it asks no store.
+ */
+public final class LockAdvisor implements LockListener, SmartInitializingSingleton, AutoCloseable {
+
+	private static final String POOL_METADATA = "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata";
+
+	private final Background background = new Background("advisor");
+
+	private final Pauses pauses = new Pauses();
+
+	private final DistributedLockProperties properties;
+
+	private final int mostNames;
+
+	private final Usage usage;
+
+	private final ServerHistory history;
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private volatile @Nullable Pools pools;
+
+	private volatile List<StoreActivity> atPreviousPeriod = List.of();
+
+	private volatile List<StoreActivity> atCurrentPeriod = List.of();
+
+	public LockAdvisor(DistributedLockProperties properties, int mostNames, Usage usage, ServerHistory history,
+			ConfigurableListableBeanFactory beans) {
+		this.properties = properties;
+		this.mostNames = mostNames;
+		this.usage = usage;
+		this.history = history;
+		this.beans = beans;
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		if (ClassUtils.isPresent(POOL_METADATA, this.beans.getBeanClassLoader())) {
+			this.pools = new Pools(this.beans);
+		}
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.atCurrentPeriod = inspector.storeActivity();
+		this.background.every(Pauses.TICK, this::sample);
+		this.background.every(Usage.PERIOD, () -> {
+			this.usage.nextPeriod();
+			this.atPreviousPeriod = this.atCurrentPeriod;
+			this.atCurrentPeriod = inspector.storeActivity();
+		});
+	}
+
+	private void sample() {
+		this.pauses.tick();
+		Pools known = this.pools;
+		if (known != null) {
+			known.sample(this.usage.waiters());
+		}
+	}
+
+	/** Blocks until the servers of the stores have answered. */
+	public Findings advise(LockInspector inspector) {
+		Findings findings = new Findings();
+		Map<String, List<StoreServer>> servers = checkStores(inspector, findings);
+		Map<String, LockSettings> names = inspector.settingsInForce();
+		LoadRules load = new LoadRules(this.properties, this.usage, findings);
+		names.forEach((name, settings) -> {
+			load.checkLoad(name, settings);
+			load.checkTtl(name, settings, this.pauses.longest());
+			this.properties.entryFor(name)
+				.ifPresent((entry) -> new NeedRules(name, entry, settings, findings)
+					.check(servers.getOrDefault(settings.store(), List.of())));
+		});
+		this.properties.locks()
+			.keySet()
+			.stream()
+			.filter((entry) -> names.keySet().stream().noneMatch((name) -> LockNames.matches(name, entry)))
+			.sorted()
+			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been asked for yet."));
+		load.checkHolders(inspector.held());
+		load.checkNames(inspector.statistics(), this.mostNames);
+		ScheduleRule.check(this.beans, findings);
+		Pools known = this.pools;
+		if (known != null) {
+			known.check(findings);
+		}
+		return findings;
+	}
+
+	private Map<String, List<StoreServer>> checkStores(LockInspector inspector, Findings findings) {
+		StoreRules rules = new StoreRules(inspector, this.history, findings);
+		Map<String, List<StoreServer>> servers = new HashMap<>();
+		for (StoreActivity now : inspector.storeActivity()) {
+			servers.put(now.store(), rules.checkServers(now));
+			this.atPreviousPeriod.stream()
+				.filter((before) -> before.store().equals(now.store()))
+				.forEach((before) -> rules.checkLatency(now, before));
+		}
+		return servers;
+	}
+
+	@Override
+	public void close() {
+		this.background.close();
+	}
+
+}

@@ -1,0 +1,105 @@
+package io.distributedlock.boot.autoconfigure.advisor;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+
+import io.distributedlock.LockInspector.StoreServer;
+import io.distributedlock.LockSettings;
+import io.distributedlock.OnOutage;
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties.StoreFailure;
+import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+
+/**
+ * Holds what is needed of one lock name against its settings and its store.
+ */
+final class NeedRules {
+
+	private final String name;
+
+	private final DistributedLockProperties.Lock entry;
+
+	private final LockSettings settings;
+
+	private final Findings findings;
+
+	NeedRules(String name, DistributedLockProperties.Lock entry, LockSettings settings, Findings findings) {
+		this.name = name;
+		this.entry = entry;
+		this.settings = settings;
+		this.findings = findings;
+	}
+
+	void check(List<StoreServer> servers) {
+		checkSettings();
+		if (this.entry.needs().critical() || mustSurvive(StoreFailure.RESTART) || mustSurvive(StoreFailure.FAILOVER)) {
+			checkServers(servers);
+		}
+	}
+
+	private void checkSettings() {
+		boolean critical = this.entry.needs().critical();
+		boolean local = this.entry.onOutage() == OnOutage.LOCAL;
+		if (critical && mustSurvive(StoreFailure.OUTAGE)) {
+			notMet("It is critical and is to survive an outage; without a store no lock can do both.",
+					"Take outage out of " + LockNames.property(this.name, "needs.survive") + ".");
+		}
+		else if (critical && local) {
+			notMet("It is critical, but each instance grants it alone while the store is out.", set("on-outage=fail"));
+		}
+		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
+			notMet("It is to survive an outage, but callers fail while the store is out.", set("on-outage=local"));
+		}
+		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
+			notMet("It is critical, but ends after its ttl whatever its work does.", set("renew=true"));
+		}
+		Duration most = this.entry.needs().maxWait();
+		Duration wait = Objects.requireNonNull(this.settings.waitTime());
+		if (most != null && wait.compareTo(most) > 0) {
+			notMet("Callers may be kept for " + Times.text(most) + ", but wait for up to " + Times.text(wait) + ".",
+					set("wait-time=" + Times.text(most)));
+		}
+	}
+
+	private void checkServers(List<StoreServer> servers) {
+		if ("memory".equals(this.settings.store())) {
+			notMet("It is kept in this JVM only.",
+					"Name another store in " + LockNames.property(this.name, "store") + ".");
+		}
+		else if (servers.isEmpty()) {
+			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' keeps lock '" + this.name
+					+ "' over a restart or failover: see docs/stores.md.");
+		}
+		if (mustSurvive(StoreFailure.RESTART) && !servers.stream().allMatch(StoreServer::persistent)) {
+			notMet("It is to survive a restart, but its server has no append-only file.",
+					"Set appendonly yes and appendfsync always in redis.conf, or keep it in a database.");
+		}
+		if (mustSurvive(StoreFailure.FAILOVER) && servers.stream().anyMatch((server) -> server.replicas() == 0)) {
+			notMet("It is to survive a failover, but its server has no replica.",
+					"Add one and set distributed-lock.redis.wait-replicas=all, or keep it in etcd or ZooKeeper.");
+		}
+		if (this.entry.needs().critical() || mustSurvive(StoreFailure.FAILOVER)) {
+			servers.stream()
+				.filter((server) -> server.awaitedReplicas() < server.replicas())
+				.findFirst()
+				.ifPresent((server) -> this.findings.add(Rule.REPLICAS_NOT_AWAITED, this.name,
+						"A grant waits for " + server.awaitedReplicas() + " of " + server.replicas() + " replicas.",
+						"Set distributed-lock.redis.wait-replicas=all."));
+		}
+	}
+
+	private boolean mustSurvive(StoreFailure failure) {
+		return this.entry.needs().survive().contains(failure);
+	}
+
+	private String set(String setting) {
+		return "Set " + LockNames.property(this.name, setting) + ".";
+	}
+
+	private void notMet(String seen, String remedy) {
+		this.findings.add(Rule.NEED_NOT_MET, this.name, seen, remedy);
+	}
+
+}

@@ -1,0 +1,82 @@
+package io.distributedlock.boot.autoconfigure.advisor;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+
+/**
+ * Notices when a pool of database connections is used up while enough callers wait for
+ * locks to be the cause. The one class of the advisor that needs Spring Boot's JDBC
+ * support.
+ */
+final class Pools {
+
+	private final Map<String, DataSourcePoolMetadata> pools = new TreeMap<>();
+
+	private final Map<String, Shortage> shortages = new ConcurrentHashMap<>();
+
+	private final List<String> names;
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private final DataSourcePoolMetadataProvider provider;
+
+	Pools(ConfigurableListableBeanFactory beans) {
+		this.beans = beans;
+		this.provider = new CompositeDataSourcePoolMetadataProvider(
+				beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream().toList());
+		this.names = List
+			.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class, false, false));
+	}
+
+	/** A lazy data source stays lazy, and is found once somebody else has made it. */
+	private @Nullable DataSourcePoolMetadata find(@Nullable BeanFactory factory, String name) {
+		if (!(factory instanceof ConfigurableListableBeanFactory level)) {
+			return null;
+		}
+		return (level.containsSingleton(name) && level.getSingleton(name) instanceof DataSource source)
+				? this.provider.getDataSourcePoolMetadata(source) : find(level.getParentBeanFactory(), name);
+	}
+
+	void sample(long waiters) {
+		if (waiters == 0) {
+			return;
+		}
+		this.names.forEach((name) -> this.pools.computeIfAbsent(name, (absent) -> find(this.beans, name)));
+		this.pools.forEach((name, pool) -> {
+			int size = Objects.requireNonNullElse(pool.getMax(), 0);
+			// The holder may have one of the connections.
+			if (size > 0 && waiters >= Math.max(1, size - 1)
+					&& Objects.requireNonNullElse(pool.getActive(), 0) >= size) {
+				this.shortages.put(name, new Shortage(System.nanoTime(), size, waiters));
+			}
+		});
+	}
+
+	void check(Findings findings) {
+		this.shortages.values().removeIf((shortage) -> System.nanoTime() - shortage.at > Usage.PERIOD.toNanos());
+		this.shortages.forEach((name, shortage) -> findings.add(Rule.POOL_EXHAUSTED, name,
+				"All " + shortage.size + " connections were in use while " + shortage.waiters
+						+ " callers waited for locks.",
+				"Take the lock before the transaction begins: put @DistributedLock on the outermost"
+						+ " @Transactional method. Or set spring.datasource.hikari.maximum-pool-size="
+						+ (shortage.waiters + shortage.size) + "."));
+	}
+
+	private record Shortage(long at, int size, long waiters) {
+	}
+
+}

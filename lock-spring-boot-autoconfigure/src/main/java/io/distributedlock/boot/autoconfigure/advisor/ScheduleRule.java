@@ -1,0 +1,73 @@
+package io.distributedlock.boot.autoconfigure.advisor;
+
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.spring.DeclaredLock;
+import io.distributedlock.spring.DistributedLockAdvisor;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.scheduling.config.CronTask;
+import org.springframework.scheduling.config.IntervalTask;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.config.Task;
+import org.springframework.scheduling.support.CronExpression;
+
+/**
+ * Holds the min-hold of scheduled methods against their schedule.
+ */
+final class ScheduleRule {
+
+	/** The gaps of a cron expression may differ. */
+	private static final int RUNS = 100;
+
+	private ScheduleRule() {
+	}
+
+	static void check(BeanFactory beans, Findings findings) {
+		List<DeclaredLock> locks = beans.getBeanProvider(DistributedLockAdvisor.class)
+			.stream()
+			.flatMap((advisor) -> advisor.declaredLocks().stream())
+			.toList();
+		List<Task> tasks = beans.getBeanProvider(ScheduledTaskHolder.class)
+			.stream()
+			.flatMap((holder) -> holder.getScheduledTasks().stream())
+			.map(ScheduledTask::getTask)
+			.toList();
+		for (DeclaredLock lock : locks) {
+			Duration minHold = Objects.requireNonNullElse(lock.settings().minHold(), Duration.ZERO);
+			// A task hides its method, but for the name that Actuator shows too.
+			tasks.stream()
+				.filter((task) -> lock.method().replace('$', '.').startsWith(task.toString().replace('$', '.') + "("))
+				.flatMap(ScheduleRule::gaps)
+				.min(Comparator.naturalOrder())
+				.filter((gap) -> minHold.compareTo(gap) > 0)
+				.ifPresent((gap) -> findings.add(Rule.MIN_HOLD_ABOVE_SCHEDULE, lock.name(),
+						lock.method() + " is due every " + Times.text(gap) + ", and its min-hold is "
+								+ Times.text(minHold) + ".",
+						"Set " + LockNames.property(lock.name(),
+								"min-hold=" + Times.text(gap.multipliedBy(9).dividedBy(10))) + "."));
+		}
+	}
+
+	private static Stream<Duration> gaps(Task task) {
+		if (task instanceof CronTask cron) {
+			CronExpression expression = CronExpression.parse(cron.getExpression());
+			List<LocalDateTime> runs = Stream
+				.iterate(expression.next(LocalDateTime.now()), Objects::nonNull, expression::next)
+				.limit(RUNS)
+				.toList();
+			return IntStream.range(1, runs.size()).mapToObj((i) -> Duration.between(runs.get(i - 1), runs.get(i)));
+		}
+		return (task instanceof IntervalTask interval) ? Stream.of(interval.getIntervalDuration()) : Stream.empty();
+	}
+
+}

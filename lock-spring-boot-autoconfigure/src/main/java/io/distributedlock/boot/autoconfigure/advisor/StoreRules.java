@@ -1,0 +1,110 @@
+package io.distributedlock.boot.autoconfigure.advisor;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoreActivity;
+import io.distributedlock.LockInspector.StoreServer;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
+
+/**
+ * The rules about a store and its servers.
+ */
+final class StoreRules {
+
+	private static final Duration SLOW = Duration.ofMillis(50);
+
+	/** The first commands of a JVM are slow by themselves. */
+	private static final int ENOUGH = 40;
+
+	private final LockInspector inspector;
+
+	private final ServerHistory history;
+
+	private final Findings findings;
+
+	StoreRules(LockInspector inspector, ServerHistory history, Findings findings) {
+		this.inspector = inspector;
+		this.history = history;
+		this.findings = findings;
+	}
+
+	void checkLatency(StoreActivity now, StoreActivity before) {
+		long commands = now.answered() - before.answered();
+		Duration mean = now.totalTime().minus(before.totalTime()).dividedBy(Math.max(1, commands));
+		if (commands >= ENOUGH && mean.compareTo(SLOW) > 0) {
+			this.findings.add(Rule.SLOW_STORE, now.store(),
+					"The last " + commands + " commands took " + Times.text(mean) + " on average.",
+					"Look at what else its server does (Redis: SLOWLOG GET), at the network, and at the CPU"
+							+ " of this instance. Give locks a server of their own in the same zone.");
+		}
+	}
+
+	/**
+	 * Asks the servers of a store, and looks at what they say.
+	 * @return their answers, empty if there are none
+	 */
+	List<StoreServer> checkServers(StoreActivity activity) {
+		String store = activity.store();
+		if (activity.outage() != null) {
+			this.findings.add(Rule.STORE_OUT, store,
+					"It has given no usable answer for " + Times.text(activity.outage()) + ".",
+					"Check that its server runs and can be reached from here; the LockStoreException of a caller"
+							+ " has its address and its error. This instance needs no restart.");
+			return List.of();
+		}
+		try {
+			List<StoreServer> servers = this.inspector.servers(store, null);
+			if (servers.isEmpty()) {
+				this.findings.couldNotCheck("The servers of store '" + store + "' are not asked for their settings.");
+			}
+			checkSettings(store, servers);
+			this.history.before(store, Duration.ofHours(1))
+				.ifPresent((reading) -> checkEvents(store, servers, reading));
+			return servers;
+		}
+		catch (LockStoreException ex) {
+			this.findings.couldNotCheck(String.valueOf(ex.getMessage()));
+			return List.of();
+		}
+	}
+
+	private void checkSettings(String store, List<StoreServer> servers) {
+		servers.stream()
+			.map(StoreServer::evictionPolicy)
+			.filter(Objects::nonNull)
+			.findFirst()
+			.ifPresent((policy) -> this.findings.add(Rule.EVICTION_POLICY, store,
+					"Its server has maxmemory-policy " + policy + ".",
+					"Run CONFIG SET maxmemory-policy noeviction, or give locks a server of their own."));
+		if (servers.stream().anyMatch((server) -> !server.persistent() && server.replicas() == 0)) {
+			this.findings.add(Rule.NO_PERSISTENCE, store, "Its server has neither an append-only file nor a replica.",
+					"Set appendonly yes in redis.conf, or check the fencing token where the data is written.");
+		}
+	}
+
+	private void checkEvents(String store, List<StoreServer> servers, ServerHistory.Reading before) {
+		long evicted = 0;
+		for (StoreServer server : servers) {
+			if (before.precedesStartOf(server)) {
+				evicted += server.evictedKeys();
+				this.findings.add(Rule.SERVER_RESTARTED, store,
+						"Its server was started " + server.uptime().toSeconds() + "s ago, while this instance ran.",
+						"Its log tells why, and 'breaches' in /actuator/locks which locks it cost."
+								+ " Set appendonly yes and appendfsync always in redis.conf.");
+			}
+			evicted += server.evictedKeys() - before.of(server).orElse(server).evictedKeys();
+		}
+		if (evicted > 0) {
+			this.findings.add(Rule.KEYS_EVICTED, store,
+					evicted + " keys were evicted in the last " + Times.text(before.age()) + ".",
+					"Raise maxmemory and run CONFIG SET maxmemory-policy noeviction."
+							+ " 'breaches' in /actuator/locks tells which locks it cost.");
+		}
+	}
+
+}

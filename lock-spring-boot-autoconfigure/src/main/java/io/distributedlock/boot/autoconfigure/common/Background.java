@@ -1,0 +1,57 @@
+package io.distributedlock.boot.autoconfigure.common;
+
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+
+/**
+ * One daemon thread for work that no caller waits for. It begins with the first task. A
+ * task that fails is logged and repeated as planned; one that comes after the end is
+ * dropped.
+ */
+public final class Background implements AutoCloseable {
+
+	private static final Logger logger = LoggerFactory.getLogger(Background.class);
+
+	private final ScheduledThreadPoolExecutor executor;
+
+	public Background(String name) {
+		CustomizableThreadFactory threads = new CustomizableThreadFactory("distributed-lock-" + name + "-");
+		threads.setDaemon(true);
+		this.executor = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
+		this.executor.setRemoveOnCancelPolicy(true);
+	}
+
+	public Future<?> after(Duration delay, Runnable task) {
+		return this.executor.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+	}
+
+	/** Runs a task now, and again after each pause. */
+	public void every(Duration pause, Runnable task) {
+		this.executor.scheduleWithFixedDelay(() -> run(task), 0, pause.toNanos(), TimeUnit.NANOSECONDS);
+	}
+
+	private void run(Runnable task) {
+		try {
+			task.run();
+		}
+		catch (RuntimeException ex) {
+			if (!this.executor.isShutdown()) {
+				logger.warn("Watching the locks failed; no lock is affected", ex);
+			}
+		}
+	}
+
+	@Override
+	public void close() {
+		this.executor.shutdownNow();
+	}
+
+}

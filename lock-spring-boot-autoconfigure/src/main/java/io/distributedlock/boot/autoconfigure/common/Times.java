@@ -1,0 +1,18 @@
+package io.distributedlock.boot.autoconfigure.common;
+
+import java.time.Duration;
+
+/**
+ * Writes durations as people type them into properties.
+ */
+public final class Times {
+
+	private Times() {
+	}
+
+	public static String text(Duration time) {
+		long millis = time.toMillis();
+		return (millis < 10_000 && millis % 1000 != 0 || millis == 0) ? millis + "ms" : time.toSeconds() + "s";
+	}
+
+}

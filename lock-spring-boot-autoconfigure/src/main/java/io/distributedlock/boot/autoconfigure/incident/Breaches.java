@@ -1,0 +1,127 @@
+package io.distributedlock.boot.autoconfigure.incident;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockListener;
+import io.distributedlock.LockLostException;
+import io.distributedlock.LossReason;
+import io.distributedlock.boot.autoconfigure.common.Background;
+import io.distributedlock.boot.autoconfigure.common.LogLimit;
+import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.spi.Ticker;
+import io.distributedlock.spring.event.LockBreachEvent;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports locks that were lost under running work: in the log, as an event, and to the
+ * endpoint. A report comes as soon as the store answers, and is kept current while the
+ * work goes on.
+ * <p>
+ * A restart takes thousands of leases at once and for one reason, so only a few are
+ * looked into. All questions to stores are asked by one thread of its own.
+ */
+public final class Breaches implements LockListener, AutoCloseable {
+
+	private static final Logger logger = LoggerFactory.getLogger(Breaches.class);
+
+	private static final int KEPT = 20;
+
+	private static final Duration PAUSE = Duration.ofMillis(500);
+
+	private static final Duration LONGEST = Duration.ofMinutes(5);
+
+	private final Background background = new Background("breaches");
+
+	private final LogLimit limit = new LogLimit(KEPT, Duration.ofSeconds(30), Ticker.SYSTEM);
+
+	private final ConcurrentSkipListMap<Long, LockBreachEvent> reports = new ConcurrentSkipListMap<>();
+
+	private final AtomicLong numbers = new AtomicLong();
+
+	private final ServerHistory history;
+
+	private final Consumer<LockBreachEvent> publisher;
+
+	private volatile @Nullable LockInspector inspector;
+
+	Breaches(ServerHistory history, Consumer<LockBreachEvent> publisher) {
+		this.history = history;
+		this.publisher = publisher;
+	}
+
+	/** Returns the last reports, newest first. */
+	public List<LockBreachEvent> recent() {
+		return List.copyOf(this.reports.descendingMap().values());
+	}
+
+	@Override
+	public void onStart(LockInspector inspector) {
+		this.inspector = inspector;
+	}
+
+	@Override
+	public void onLost(Lease lease, LockLostException exception, Duration held) {
+		LockInspector engine = this.inspector;
+		if (engine != null && exception.reason() != LossReason.OWNER_GONE && !lease.isDegraded()
+				&& this.limit.tryPass() >= 0) {
+			Investigation investigation = new Investigation(engine, this.history, lease, exception.reason(), held);
+			this.background.after(Duration.ZERO, () -> open(investigation));
+		}
+	}
+
+	private void open(Investigation investigation) {
+		LockBreachEvent breach = investigation.advance();
+		if (!investigation.isAnswered() && investigation.age().compareTo(LONGEST) < 0) {
+			this.background.after(PAUSE, () -> open(investigation));
+			return;
+		}
+		long number = this.numbers.incrementAndGet();
+		this.reports.put(number, breach);
+		this.reports.remove(number - KEPT);
+		log(breach);
+		if (breach.running()) {
+			this.background.after(PAUSE, () -> follow(number, investigation));
+		}
+		this.publisher.accept(breach);
+	}
+
+	private void follow(long number, Investigation investigation) {
+		LockBreachEvent breach = investigation.advance();
+		if (this.reports.replace(number, breach) != null && breach.running()
+				&& investigation.age().compareTo(LONGEST) < 0) {
+			this.background.after(PAUSE, () -> follow(number, investigation));
+		}
+		else if (!breach.otherHolders().isEmpty()) {
+			log(breach);
+		}
+	}
+
+	private static void log(LockBreachEvent breach) {
+		String others = breach.otherHolders().isEmpty() ? "No other holder was seen, but one may have come and gone."
+				: String.join(", ", breach.otherHolders()) + " had it meanwhile: both ran for at least "
+						+ Times.text(breach.overlap()) + ".";
+		logger.atWarn()
+			.addKeyValue("lock.name", breach.key().name())
+			.addKeyValue("lock.key", breach.key().id())
+			.addKeyValue("lock.store", breach.store())
+			.addKeyValue("lock.cause", breach.cause())
+			.addKeyValue("lock.overlap", breach.overlap())
+			.log("Breach report for lock '{}' (token {}): {}. {} {} The work of {} {}.", breach.key(),
+					breach.fencingToken(), breach.cause(), breach.explanation(), others, breach.owner(),
+					breach.running() ? "still runs" : "has ended");
+	}
+
+	@Override
+	public void close() {
+		this.background.close();
+	}
+
+}

@@ -1,0 +1,41 @@
+package io.distributedlock.boot.autoconfigure.incident;
+
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.event.LockEventsProperties;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.Bean;
+
+/**
+ * Auto-configuration of the reports of leaks and breaches.
+ */
+@AutoConfiguration
+@EnableConfigurationProperties({ DistributedLockProperties.class, LockEventsProperties.class })
+public final class LockIncidentAutoConfiguration {
+
+	@Bean
+	@ConditionalOnMissingBean
+	LeakDetector lockLeakDetector(DistributedLockProperties properties) {
+		return new LeakDetector(properties);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	ServerHistory lockServerHistory() {
+		return new ServerHistory();
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	Breaches lockBreaches(ServerHistory history, ApplicationEventPublisher publisher, LockEventsProperties events) {
+		return new Breaches(history, (breach) -> {
+			if (events.publish() != LockEventsProperties.Publish.NEVER) {
+				publisher.publishEvent(breach);
+			}
+		});
+	}
+
+}
