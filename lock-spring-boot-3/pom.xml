@@ -60,4 +60,13 @@
 			</dependency>
 		</dependencies>
 	</dependencyManagement>
+
+	<profiles>
+		<profile>
+			<id>all</id>
+			<modules>
+				<module>lock-spring-boot-3-application-tests</module>
+			</modules>
+		</profile>
+	</profiles>
 </project>

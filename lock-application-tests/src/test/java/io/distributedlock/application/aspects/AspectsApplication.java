@@ -1,11 +1,10 @@
 package io.distributedlock.application.aspects;
 
+import io.distributedlock.application.EnableAutoConfigurationWithoutDatabase;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.EnableAspectJAutoProxy;
@@ -14,7 +13,7 @@ import org.springframework.context.annotation.EnableAspectJAutoProxy;
  * An application with the aspects of Micrometer and Resilience4j, and no database.
  */
 @Configuration(proxyBeanMethods = false)
-@EnableAutoConfiguration(exclude = DataSourceAutoConfiguration.class)
+@EnableAutoConfigurationWithoutDatabase
 @EnableAspectJAutoProxy(proxyTargetClass = true, exposeProxy = true)
 class AspectsApplication {
 

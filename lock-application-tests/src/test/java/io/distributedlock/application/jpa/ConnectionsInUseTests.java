@@ -1,5 +1,6 @@
 package io.distributedlock.application.jpa;
 
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +33,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,6 +42,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Locks that are asked for while the caller works with the connection of its view.
  */
 class ConnectionsInUseTests {
+
+	private static final String CONNECTION_CONSUMER = "jakarta.persistence.ConnectionConsumer";
 
 	/** By whether the connections of their pool have auto-commit. */
 	private static final Map<Boolean, ConfigurableApplicationContext> applications = new HashMap<>();
@@ -82,11 +88,23 @@ class ConnectionsInUseTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	void workThatJpaPassesTheConnectionToGoesOn(boolean autoCommit) {
-		withinAView(autoCommit, (entities, locks) -> entities.<Connection>runWithConnection((connection) -> {
-			locks.execute(LockRequest.of("stock", "phone"), (lease) -> null);
-			execute(connection, "SELECT 1");
-		}));
+	@EnabledIf("isJpa32")
+	void workThatJpaPassesTheConnectionToGoesOn(boolean autoCommit) throws ClassNotFoundException {
+		// By reflection, since this is also compiled for Spring Boot 3.
+		Class<?>[] consumer = { Class.forName(CONNECTION_CONSUMER) };
+		withinAView(autoCommit, (entities, locks) -> {
+			Object work = Proxy.newProxyInstance(getClass().getClassLoader(), consumer, (proxy, accept, arguments) -> {
+				locks.execute(LockRequest.of("stock", "phone"), (lease) -> null);
+				execute((Connection) arguments[0], "SELECT 1");
+				return null;
+			});
+			ReflectionUtils.invokeMethod(ClassUtils.getMethod(EntityManager.class, "runWithConnection", consumer),
+					entities, work);
+		});
+	}
+
+	static boolean isJpa32() {
+		return ClassUtils.isPresent(CONNECTION_CONSUMER, null);
 	}
 
 	@ParameterizedTest

@@ -4,13 +4,12 @@ import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.application.EnableAutoConfigurationWithoutDatabase;
 import io.distributedlock.spring.DistributedLock;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -20,7 +19,7 @@ import org.springframework.context.annotation.Import;
  * says.
  */
 @Configuration(proxyBeanMethods = false)
-@EnableAutoConfiguration(exclude = DataSourceAutoConfiguration.class)
+@EnableAutoConfigurationWithoutDatabase
 @Import(EndingApplication.Batch.class)
 class EndingApplication {
 

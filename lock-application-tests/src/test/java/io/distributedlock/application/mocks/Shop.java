@@ -3,11 +3,10 @@ package io.distributedlock.application.mocks;
 import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.LockContext;
+import io.distributedlock.application.EnableAutoConfigurationWithoutDatabase;
 import io.distributedlock.spring.DistributedLock;
 import reactor.core.publisher.Mono;
 
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
@@ -41,7 +40,7 @@ class Shop {
 	}
 
 	@Configuration(proxyBeanMethods = false)
-	@EnableAutoConfiguration(exclude = DataSourceAutoConfiguration.class)
+	@EnableAutoConfigurationWithoutDatabase
 	@Import(Shop.class)
 	static class Application {
 

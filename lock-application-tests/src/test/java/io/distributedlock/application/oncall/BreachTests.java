@@ -48,7 +48,7 @@ class BreachTests {
 		List<LockBreachEvent> heard = instance.bean(Instance.Heard.class).breaches;
 		Instance.shows("breach " + cause, Duration.ofSeconds(20), () -> !heard.isEmpty());
 		assertThat(heard).extracting(LockBreachEvent::cause).containsExactly(cause);
-		assertThat(instance.json("locks").at("/breaches/0/cause").asString()).isEqualTo(cause.name());
+		assertThat(instance.json("locks", "breaches[0].cause")).isEqualTo(cause.name());
 		return heard.get(0);
 	}
 
@@ -71,7 +71,7 @@ class BreachTests {
 	}
 
 	private static Duration overlap(Instance instance) {
-		return Duration.parse(instance.json("locks").at("/breaches/0/overlap").asString());
+		return Duration.parse(instance.json("locks", "breaches[0].overlap"));
 	}
 
 	@Test
@@ -158,7 +158,7 @@ class BreachTests {
 			this.redis.command("FLUSHALL");
 			lease.release();
 			reportOf(instance, Cause.UNKNOWN);
-			assertThat(instance.json("locks/advice").get("unchecked").toString()).contains("did not tell");
+			assertThat(instance.json("locks/advice", "unchecked")).contains("did not tell");
 		}
 	}
 

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import tools.jackson.databind.JsonNode;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -63,7 +62,7 @@ class IncidentTests {
 	}
 
 	private static double meter(String path) {
-		return here.json("metrics/" + path).at("/measurements/0/value").asDouble();
+		return Double.parseDouble(here.json("metrics/" + path, "measurements[0].value"));
 	}
 
 	@Test
@@ -96,7 +95,7 @@ class IncidentTests {
 			redis.thaw();
 		}
 		healthBecomes(200, "Redis is thawed after a loss");
-		await().untilAsserted(() -> assertThat(here.json("locks").at("/breaches/0").toString()).contains("EXPIRED"));
+		await().untilAsserted(() -> assertThat(here.json("locks", "breaches[0]")).contains("EXPIRED"));
 	}
 
 	@Test
@@ -154,13 +153,13 @@ class IncidentTests {
 		Instant before = Instant.now().minusMillis(10);
 		Lease held = there.hold(stock);
 		CompletableFuture<Lease> waiting = here.locks().acquireAsync(stock);
-		JsonNode holder = here.json("locks").at("/waiting/0/holders/0");
-		assertThat(holder.get("instance").asString()).isEqualTo(there.id());
-		assertThat(Instant.parse(holder.get("since").asString())).isBetween(before, Instant.now());
-		assertThat(holder.get("overdue").asBoolean()).isFalse();
+		String holder = "waiting[0].holders[0].";
+		assertThat(here.json("locks", holder + "instance")).isEqualTo(there.id());
+		assertThat(Instant.parse(here.json("locks", holder + "since"))).isBetween(before, Instant.now());
+		assertThat(here.json("locks", holder + "overdue")).isEqualTo("false");
 		gateway.cut();
 		Instance.shows("dead holder, ttl 8 s", Duration.ofSeconds(8),
-				() -> here.json("locks").at("/waiting/0/holders/0/overdue").asBoolean(false));
+				() -> here.json("locks", holder + "overdue").equals("true"));
 		waiting.cancel(false);
 		held.release();
 	}
@@ -168,7 +167,7 @@ class IncidentTests {
 	@Test
 	void theIdOfAnInstanceIsInItsLogItsInfoAndItsMeters(CapturedOutput log) {
 		assertThat(log.getOut()).contains("holds locks as '" + here.id());
-		assertThat(here.json("info").at("/lock/instance").asString()).isEqualTo(here.id());
+		assertThat(here.json("info", "lock.instance")).isEqualTo(here.id());
 		assertThat(here.get("metrics/lock.instance").body()).contains(here.id());
 	}
 
@@ -180,11 +179,9 @@ class IncidentTests {
 			Lease lease = fresh.hold(wanted);
 			fresh.work(wanted, Duration.ZERO);
 			lease.close();
-			assertThat(fresh.json("locks?limit=1").get("statistics").valueStream()).singleElement()
-				.asString()
+			assertThat(fresh.json("locks?limit=1", "statistics")).doesNotContain("advice")
 				.contains("\"wanted\"", "\"waitTime\":\"PT0.02S\"", "\"ttl\":\"PT30S\"");
-			assertThat(fresh.json("locks/advice").get("name").asString()).as("a lock keeps its path")
-				.isEqualTo("advice");
+			assertThat(fresh.json("locks/advice", "name")).as("a lock keeps its path").isEqualTo("advice");
 		}
 	}
 

@@ -12,6 +12,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
+import com.jayway.jsonpath.JsonPath;
+import com.jayway.jsonpath.PathNotFoundException;
 import io.distributedlock.Lease;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
@@ -23,8 +25,6 @@ import io.distributedlock.spring.OnFailure;
 import io.distributedlock.spring.event.LockBreachEvent;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -93,17 +93,20 @@ final class Instance implements AutoCloseable {
 		return http.sendAsync(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString()).join();
 	}
 
-	JsonNode json(String path) {
-		return JsonMapper.shared().readTree(get(path).body());
+	/** Returns a part of an answer as text, empty if it is not there. */
+	String json(String path, String part) {
+		try {
+			return String.valueOf(JsonPath.<Object>read(get(path).body(), part));
+		}
+		catch (PathNotFoundException ex) {
+			return "";
+		}
 	}
 
 	/** Returns the texts of the findings of a rule. */
 	String findings(String rule) {
-		return json("locks/advice").get("findings")
-			.valueStream()
-			.filter((finding) -> finding.get("rule").asString().equals(rule))
-			.map(JsonNode::toString)
-			.collect(Collectors.joining());
+		List<Object> found = JsonPath.read(get("locks/advice").body(), "findings[?(@.rule == '" + rule + "')]");
+		return found.stream().map(Object::toString).collect(Collectors.joining());
 	}
 
 	/** Waits for something to show, and logs how long that took. */

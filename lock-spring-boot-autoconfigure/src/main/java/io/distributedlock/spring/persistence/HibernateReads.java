@@ -197,8 +197,10 @@ final class HibernateReads implements RememberedReads {
 			if (persister.load(entry.getId(), entity, LockMode.NONE, this.session) == null) {
 				Map<PersistentCollection<?>, CollectionEntry> collections = this.context.getCollectionEntries();
 				if (collections != null) {
-					List.copyOf(collections.keySet())
+					// In Hibernate 6 this map has no key set.
+					List.copyOf(collections.entrySet())
 						.stream()
+						.<PersistentCollection<?>>map(Map.Entry::getKey)
 						.filter((collection) -> collection.getOwner() == entity)
 						.forEach(this::remove);
 				}
