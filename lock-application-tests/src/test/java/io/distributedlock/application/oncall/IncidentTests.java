@@ -45,7 +45,8 @@ class IncidentTests {
 	static void start() {
 		redis = RedisServerProcess.start();
 		gateway = new Gateway(redis.port(), Duration.ofHours(1));
-		here = new Instance(redis.port(), "distributed-lock.locks.export.leak-detection-threshold=1s");
+		here = new Instance(redis.port(), "distributed-lock.locks.export.leak-detection-threshold=1s",
+				"distributed-lock.locks.stock.leak-detection-threshold=500ms");
 		there = new Instance(gateway.port());
 	}
 
@@ -157,6 +158,10 @@ class IncidentTests {
 		assertThat(here.json("locks", holder + "instance")).isEqualTo(there.id());
 		assertThat(Instant.parse(here.json("locks", holder + "since"))).isBetween(before, Instant.now());
 		assertThat(here.json("locks", holder + "overdue")).isEqualTo("false");
+		await().until(() -> {
+			here.work(stock.withWaitTime(Duration.ofMillis(200)), Duration.ZERO);
+			return here.findings("NOBODY_SERVED").contains("stock:42");
+		});
 		gateway.cut();
 		Instance.shows("dead holder, ttl 8 s", Duration.ofSeconds(8),
 				() -> here.json("locks", holder + "overdue").equals("true"));

@@ -16,16 +16,25 @@ final class Crowd {
 
 	private final LongAdder refused = new LongAdder();
 
+	private volatile long servedAt;
+
 	private volatile Figures figures;
 
 	Crowd(long since) {
 		this.since = since;
+		this.servedAt = since;
 		this.figures = new Figures(since, since, 0, 0, Duration.ZERO);
 	}
 
 	void served(long held) {
 		this.served.increment();
+		this.servedAt = System.nanoTime();
 		this.holdTime.add(held);
+	}
+
+	/** Readers hold side by side, and add nothing to the demand. */
+	void readerServed() {
+		this.servedAt = System.nanoTime();
 	}
 
 	void refused(long now) {
@@ -33,6 +42,11 @@ final class Crowd {
 		long count = this.served.sum();
 		this.figures = new Figures(this.since, now, count, this.refused.sum(),
 				Duration.ofNanos(this.holdTime.sum() / Math.max(1, count)));
+	}
+
+	/** Returns the time from the last caller that was served to the last refusal. */
+	Duration unserved() {
+		return Duration.ofNanos(this.figures.until - this.servedAt);
 	}
 
 	/** As of the latest refusal, so that the calm afterwards does not count. */

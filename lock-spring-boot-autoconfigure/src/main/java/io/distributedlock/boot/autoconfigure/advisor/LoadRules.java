@@ -9,9 +9,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.LockStatistics;
+import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
@@ -130,8 +132,26 @@ final class LoadRules {
 				this.findings.add(Rule.HOLDER_HANGS, lock.key(),
 						lock.owner() + " of this instance has held it for " + Times.text(lock.held()) + " with token "
 								+ lock.fencingToken() + ".",
-						"jcmd " + ProcessHandle.current().pid()
-								+ " Thread.print shows where it is; give that call a timeout. If the work is that long, raise "
+						"The log's 'Possible leak', or jcmd " + ProcessHandle.current().pid()
+								+ " Thread.print, shows where it is. Restart this instance or release it by force,"
+								+ " and give that call a timeout. If the work is that long, raise "
+								+ LockNames.property(lock.key().name(), "leak-detection-threshold") + ".");
+			}
+		}
+	}
+
+	/** Looks for keys that are still waited for, and that no caller has had for long. */
+	void checkWaiters(List<WaitedLock> waiting, List<HeldLock> held) {
+		Set<LockKey> heldHere = held.stream().map(HeldLock::key).collect(Collectors.toSet());
+		for (WaitedLock lock : waiting) {
+			Crowd crowd = this.usage.crowds().get(lock.key());
+			Duration threshold = this.properties.leakDetectionThresholdOf(lock.key().name());
+			if (crowd != null && !heldHere.contains(lock.key())
+					&& crowd.unserved().compareTo(threshold.isZero() ? LONG_HOLD : threshold) > 0) {
+				this.findings.add(Rule.NOBODY_SERVED, lock.key(),
+						"For " + Times.text(crowd.unserved()) + " all its callers here have waited in vain.",
+						"'waiting' in /actuator/locks names the holder. If that is overdue, wait for the rest of its ttl"
+								+ " or release it by force; else look at that instance. For a leader, raise "
 								+ LockNames.property(lock.key().name(), "leak-detection-threshold") + ".");
 			}
 		}

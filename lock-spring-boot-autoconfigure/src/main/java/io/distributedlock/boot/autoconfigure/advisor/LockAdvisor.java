@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockListener;
@@ -101,7 +102,9 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 			.filter((entry) -> names.keySet().stream().noneMatch((name) -> LockNames.matches(name, entry)))
 			.sorted()
 			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been asked for yet."));
-		load.checkHolders(inspector.held());
+		List<HeldLock> held = inspector.held();
+		load.checkHolders(held);
+		load.checkWaiters(inspector.waiting(), held);
 		load.checkNames(inspector.statistics(), this.mostNames);
 		ScheduleRule.check(this.beans, findings);
 		Pools known = this.pools;

@@ -15,6 +15,8 @@ public enum Rule {
 
 	HOLDER_HANGS("warning", "Nobody else gets the key until the holder comes back or its max-hold is over."),
 
+	NOBODY_SERVED("warning", "Callers of this instance fail for as long as the holder keeps the key."),
+
 	POOL_EXHAUSTED("warning", "If waiters keep connections, the holder gets none, and all wait for their timeouts."),
 
 	DEMAND_ABOVE_CAPACITY("warning",

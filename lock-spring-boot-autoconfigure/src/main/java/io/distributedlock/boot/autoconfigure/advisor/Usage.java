@@ -83,6 +83,9 @@ public final class Usage implements LockListener {
 		if (crowd != null && lease.mode() == LockMode.WRITE) {
 			crowd.served(held.toNanos());
 		}
+		else if (crowd != null) {
+			crowd.readerServed();
+		}
 	}
 
 	@Override

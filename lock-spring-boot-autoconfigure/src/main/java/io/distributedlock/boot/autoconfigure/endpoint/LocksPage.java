@@ -85,7 +85,8 @@ final class LocksPage {
 				+ ((holder.since() != null) ? " since " + holder.since() : "")
 				+ ((holder.renewedAgo() != null) ? ", renewed " + Times.text(holder.renewedAgo()) + " ago" : "")
 				+ (Boolean.TRUE.equals(holder.overdue()) ? ": OVERDUE, probably dead" : "") + ", "
-				+ Times.text(holder.remaining()) + " left";
+				+ Times.text(holder.remaining()) + " left"
+				+ ((holder.token() != null) ? ", token " + holder.token() : "");
 	}
 
 	private static String settings(@Nullable SettingsDescriptor settings) {

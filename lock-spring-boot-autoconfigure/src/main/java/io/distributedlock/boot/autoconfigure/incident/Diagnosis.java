@@ -57,7 +57,7 @@ record Diagnosis(Cause cause, String explanation) {
 			return new Diagnosis(Cause.UNKNOWN, "Its server has run for " + now.uptime().toSeconds()
 					+ "s, but was not seen before. Was the address or the key moved to another server?");
 		}
-		String within = " within " + Times.text(before.age());
+		String within = " in the last " + Times.text(before.age());
 		if (now.flushes() > then.flushes()) {
 			return new Diagnosis(Cause.FLUSH, "Somebody ran FLUSHALL or FLUSHDB" + within
 					+ ". Take these from the users of the server: ACL SETUSER <user> -flushall -flushdb.");
