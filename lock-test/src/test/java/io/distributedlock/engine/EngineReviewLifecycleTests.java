@@ -84,10 +84,12 @@ class EngineReviewLifecycleTests {
 			.store(this.faulty.store())
 			.commandTimeout(Duration.ofMillis(200))
 			.build();
-		this.faulty.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.dropReply());
+		// Of each try: on a slow machine the second comes before the stop.
+		this.faulty.otherwise((kind) -> (kind == CommandKind.ACQUIRE_OR_ENQUEUE) ? Fault.dropReply() : Fault.none());
 		CompletableFuture<Lease> waiting = engine.acquireAsync(this.request);
-		assertThat(this.server.size()).isOne();
+		int granted = this.server.size();
 		assertThat(engine.stop(SOON)).isTrue();
+		assertThat(granted).isOne();
 		engine.close();
 		assertThat(waiting).failsWithin(SOON);
 		assertThat(this.server.size()).isZero();
