@@ -132,7 +132,7 @@ class AlertRulesTests {
 		assumeTrue(
 				Stream.of(System.getenv("PATH").split(File.pathSeparator))
 					.anyMatch((folder) -> Files.isExecutable(Path.of(folder, "promtool"))),
-				"promtool is not on the PATH (Debian: apt-get install promtool)");
+				"promtool is not on the PATH (Debian: in package of prometheus)");
 		Map<String, Object> check = Map.of("expr", query, "eval_time", day.end + "s", "exp_samples",
 				expected.entrySet()
 					.stream()
