@@ -7,18 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-
-import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.data.redis.connection.RedisConnection;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
@@ -31,6 +22,22 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.NettyCustomizer;
+import io.netty.bootstrap.Bootstrap;
+import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -297,6 +304,34 @@ class RedisFaultTests {
 		this.redis.freeze();
 		CompletableFuture.delayedExecutor(1300, TimeUnit.MILLISECONDS).execute(this.redis::thaw);
 		assertThat(connect(client).acquire(KEY, this.a)).isInstanceOf(Granted.class);
+	}
+
+	@Test
+	void aJvmThatIsSlowToOpenItsFirstConnectionTriesAgain() {
+		AtomicBoolean first = new AtomicBoolean(true);
+		// Holds up the I/O thread as loading classes does, so that no timeout of Lettuce
+		// begins.
+		ClientResources slow = ClientResources.builder().nettyCustomizer(new NettyCustomizer() {
+
+			@Override
+			public void afterBootstrapInitialized(Bootstrap bootstrap) {
+				if (first.getAndSet(false)) {
+					bootstrap.config()
+						.group()
+						.forEach((thread) -> thread.execute(() -> LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(4))));
+				}
+			}
+
+		}).build();
+		LettuceConnectionFactory application = new LettuceConnectionFactory(
+				new RedisStandaloneConfiguration("127.0.0.1", this.redis.port()),
+				LettuceClientConfiguration.builder().clientResources(slow).build());
+		try (RedisLockStore store = RedisLockStore.builder(application).build()) {
+			assertThat(store.inspect(KEY, StoreFixture.TIMEOUT).toCompletableFuture().join()).isEmpty();
+		}
+		finally {
+			slow.shutdown();
+		}
 	}
 
 	@Test

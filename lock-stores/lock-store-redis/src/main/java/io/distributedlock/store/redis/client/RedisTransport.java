@@ -145,7 +145,7 @@ public interface RedisTransport extends AutoCloseable {
 			throw RedisErrors.translate((ex.getCause() != null) ? ex.getCause() : ex, address());
 		}
 		catch (TimeoutException ex) {
-			throw RedisErrors.timedOut(address(), true);
+			throw RedisErrors.timedOut(address(), true, ex);
 		}
 	}
 

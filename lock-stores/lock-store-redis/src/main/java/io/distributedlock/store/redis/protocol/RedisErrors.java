@@ -274,11 +274,18 @@ public enum RedisErrors {
 	 * Makes the exception for a command without an answer.
 	 */
 	public static StoreException timedOut(String address, boolean sent) {
+		return timedOut(address, sent, null);
+	}
+
+	/**
+	 * Makes the exception for a wait that ended without an answer.
+	 */
+	public static StoreException timedOut(String address, boolean sent, @Nullable TimeoutException cause) {
 		String message = sent ? TIMEOUT.advice
 				: "The command waited too long for its turn behind others and was not sent.";
 		return new StoreException(
 				message + " Server: " + address + ". Is it slow (SLOWLOG GET), paused, or the network overloaded?",
-				sent, true, null);
+				sent, true, cause);
 	}
 
 	/**
