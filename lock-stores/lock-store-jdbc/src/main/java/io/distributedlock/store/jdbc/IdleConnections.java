@@ -31,6 +31,9 @@ final class IdleConnections implements AutoCloseable {
 	/** A pool without a second one is not asked for it again soon. */
 	private static final int ROUNDS_WITHOUT = 10;
 
+	/** So many in a row show that there is none: one may be a pause of this JVM. */
+	private static final int MISSES = 3;
+
 	private static final Runnable NOTHING = () -> {
 	};
 
@@ -43,6 +46,8 @@ final class IdleConnections implements AutoCloseable {
 	private final AtomicBoolean first = new AtomicBoolean();
 
 	private final AtomicBoolean second = new AtomicBoolean();
+
+	private volatile int misses;
 
 	private volatile int withoutSecond;
 
@@ -74,9 +79,11 @@ final class IdleConnections implements AutoCloseable {
 		if (this.withoutSecond > 0) {
 			this.withoutSecond--;
 		}
-		else if (!this.second.get() && OwnThread.callWithin(PATIENCE, this.thread.getName() + "-2",
-				() -> use(this.second, NOTHING)) == null) {
-			this.withoutSecond = ROUNDS_WITHOUT;
+		else if (!this.second.get()) {
+			boolean used = OwnThread.callWithin(PATIENCE, this.thread.getName() + "-2",
+					() -> use(this.second, NOTHING)) != null;
+			this.misses = used ? 0 : Math.min(this.misses + 1, MISSES);
+			this.withoutSecond = (this.misses == MISSES) ? ROUNDS_WITHOUT : 0;
 		}
 	}
 
