@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,7 +39,6 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
-import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
@@ -66,15 +64,14 @@ import io.distributedlock.engine.stats.HotKeys;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.Statistics;
+import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.store.StoreProbe;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.EngineThreads;
 import io.distributedlock.engine.time.Timers;
-import io.distributedlock.spi.InspectableLockStore;
 import io.distributedlock.spi.LockStore;
-import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.Ticker;
 import org.jspecify.annotations.Nullable;
 
@@ -510,54 +507,30 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<StoreServer> servers(String store, @Nullable LockKey key) {
-		try {
-			return (gates(store).calls().store() instanceof InspectableLockStore asked) ? asked.servers(key)
-					: List.of();
-		}
-		catch (StoreException ex) {
-			throw new LockStoreException((key != null) ? key : LockKey.of(store),
-					"The servers of store '" + store + "' did not tell of themselves. " + ex.getMessage(), ex);
-		}
+		return inspection(store).servers(key);
 	}
 
 	@Override
 	public Optional<Instant> grantedAt(String store, long fencingToken) {
-		return (fencingToken > 0 && gates(store).calls().store() instanceof InspectableLockStore asked)
-				? asked.grantedAt(fencingToken) : Optional.empty();
+		return inspection(store).grantedAt(fencingToken);
 	}
 
 	@Override
 	public Optional<StoredLock> find(LockKey key, @Nullable String store) {
-		StoreGates gates = gates(store);
-		return ask(gates, key, "the store could not tell about it", inspectable(gates).inspect(key, timeout()));
+		return inspection(store).find(key);
 	}
 
 	@Override
 	public boolean forceRelease(LockKey key, @Nullable String store, long fencingToken) {
-		StoreGates gates = gates(store);
-		return ask(gates, key, "it is not known whether it was released by force",
-				inspectable(gates).forceRelease(key, fencingToken, timeout()));
+		return inspection(store).forceRelease(key, fencingToken);
 	}
 
-	private <T> T ask(StoreGates gates, LockKey key, String doing, CompletionStage<T> answer) {
-		try {
-			return Waits.get(answer.toCompletableFuture());
-		}
-		catch (StoreException ex) {
-			throw gates.calls().outage(key, doing, ex);
-		}
+	private StoreInspection inspection(@Nullable String store) {
+		return new StoreInspection(gates(store).calls(), timeout());
 	}
 
 	private Duration timeout() {
 		return Duration.ofNanos(this.context.options().commandTimeout());
-	}
-
-	private static InspectableLockStore inspectable(StoreGates gates) {
-		if (gates.calls().store() instanceof InspectableLockStore inspectable) {
-			return inspectable;
-		}
-		throw new IllegalArgumentException(
-				"The lock store '" + gates.name() + "' can neither tell about a single lock nor release one by force.");
 	}
 
 	// ---- For the rest of the engine

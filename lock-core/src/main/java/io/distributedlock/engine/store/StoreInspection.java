@@ -1,0 +1,74 @@
+package io.distributedlock.engine.store;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+import io.distributedlock.LockInspector.StoreServer;
+import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockKey;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.spi.InspectableLockStore;
+import io.distributedlock.spi.StoreException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an operator asks of a store. Unlike the commands of locks, these block their
+ * caller, and are not repeated.
+ */
+public final class StoreInspection {
+
+	private final StoreCalls calls;
+
+	private final Duration timeout;
+
+	public StoreInspection(StoreCalls calls, Duration timeout) {
+		this.calls = calls;
+		this.timeout = timeout;
+	}
+
+	public List<StoreServer> servers(@Nullable LockKey key) {
+		try {
+			return (this.calls.store() instanceof InspectableLockStore store) ? store.servers(key) : List.of();
+		}
+		catch (StoreException ex) {
+			String name = this.calls.store().name();
+			throw new LockStoreException((key != null) ? key : LockKey.of(name),
+					"The servers of store '" + name + "' did not tell of themselves. " + ex.getMessage(), ex);
+		}
+	}
+
+	public Optional<Instant> grantedAt(long fencingToken) {
+		return (fencingToken > 0 && this.calls.store() instanceof InspectableLockStore store)
+				? store.grantedAt(fencingToken) : Optional.empty();
+	}
+
+	public Optional<StoredLock> find(LockKey key) {
+		return answer(inspectable().inspect(key, this.timeout), key, "the store could not tell about it");
+	}
+
+	public boolean forceRelease(LockKey key, long fencingToken) {
+		return answer(inspectable().forceRelease(key, fencingToken, this.timeout), key,
+				"it is not known whether it was released by force");
+	}
+
+	private <T> T answer(CompletionStage<T> question, LockKey key, String otherwise) {
+		try {
+			return Waits.get(question.toCompletableFuture());
+		}
+		catch (StoreException ex) {
+			throw this.calls.outage(key, otherwise, ex);
+		}
+	}
+
+	private InspectableLockStore inspectable() {
+		if (this.calls.store() instanceof InspectableLockStore store) {
+			return store;
+		}
+		throw new IllegalArgumentException("The lock store '" + this.calls.store().name()
+				+ "' can neither tell about a single lock nor release one by force.");
+	}
+
+}
