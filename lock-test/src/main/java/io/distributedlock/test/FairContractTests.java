@@ -2,9 +2,11 @@ package io.distributedlock.test;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
@@ -202,24 +204,23 @@ public interface FairContractTests extends ContractBench {
 	@ContractTest
 	default void manyCallersAreServedExactlyInOrder() {
 		connect("jvm-4");
-		StoreClient[] clients = { client("jvm-1"), client("jvm-2"), client("jvm-3") };
-		List<AttemptId> served = new ArrayList<>();
-		List<AttemptId> expected = new ArrayList<>();
-		Deque<AttemptId> waiting = new ArrayDeque<>();
-		for (int i = 0; i < 12; i++) {
-			AttemptId attempt = AttemptId.random();
-			clients[i % 5 % 3].line(key(), attempt);
-			expected.add(attempt);
-			waiting.add(attempt);
+		List<StoreClient> arrivals = IntStream.range(0, 12).mapToObj((i) -> client("jvm-" + (1 + i % 5 % 3))).toList();
+		Map<StoreClient, Deque<AttemptId>> waiting = new HashMap<>();
+		// A JVM asks for all of its callers each time, as the engine does: that keeps
+		// their places.
+		for (StoreClient client : arrivals) {
+			Deque<AttemptId> own = waiting.computeIfAbsent(client, (first) -> new ArrayDeque<>());
+			own.add(AttemptId.random());
+			client.line(key(), own.toArray(AttemptId[]::new));
 		}
-		for (int i = 0; i < 12; i++) {
-			AttemptId head = waiting.removeFirst();
-			StoreClient client = clients[i % 5 % 3];
-			assertThat(client.line(key(), head)).as("turn %s", i).singleElement().isInstanceOf(Granted.class);
-			served.add(head);
-			client.releaseInLine(key(), head);
+		for (int turn = 0; turn < arrivals.size(); turn++) {
+			StoreClient client = arrivals.get(turn);
+			Deque<AttemptId> own = waiting.get(client);
+			List<AcquireReply> replies = client.line(key(), own.toArray(AttemptId[]::new));
+			assertThat(replies.get(0)).as("turn %s", turn).isInstanceOf(Granted.class);
+			assertThat(replies.subList(1, replies.size())).allMatch(Refused.class::isInstance);
+			client.releaseInLine(key(), own.removeFirst());
 		}
-		assertThat(served).isEqualTo(expected);
 		client("jvm-4").hold(key());
 	}
 

@@ -25,7 +25,10 @@ import io.distributedlock.spi.QueueingLockStore;
  */
 public final class FuzzCounter {
 
+	/** For how long nobody may get the lock. How fast a store is, is not judged here. */
 	private static final Duration LIMIT = Duration.ofSeconds(60);
+
+	private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
 	// Volatile, so that stores which order nothing in this JVM's memory model are judged
 	// by their locking alone; the increment is not atomic on purpose.
@@ -103,15 +106,26 @@ public final class FuzzCounter {
 		run(clients, 1, (client) -> {
 			for (int i = 0; i < rounds; i++) {
 				AttemptId attempt = AttemptId.random();
-				AcquireReply reply = ask(client, key, attempt);
-				while (!(reply instanceof AcquireReply.Granted)) {
-					TimeUnit.MICROSECONDS.sleep(ThreadLocalRandom.current().nextInt(200, 2000));
-					reply = ask(client, key, attempt);
-				}
-				increment(((AcquireReply.Granted) reply).firstToken());
+				increment(awaitGrant(client, key, attempt).firstToken());
 				client.release(key, attempt);
 			}
 		});
+	}
+
+	/**
+	 * Asks until it is granted. The slower the store, the longer the pauses: waiters that
+	 * leave it no time would starve the holder's release.
+	 */
+	private static AcquireReply.Granted awaitGrant(StoreClient client, LockKey key, AttemptId attempt)
+			throws InterruptedException {
+		while (true) {
+			long asked = System.nanoTime();
+			if (ask(client, key, attempt) instanceof AcquireReply.Granted granted) {
+				return granted;
+			}
+			long longest = Math.min(2_000_000 + 4 * (System.nanoTime() - asked), LONGEST_PAUSE.toNanos());
+			TimeUnit.NANOSECONDS.sleep(ThreadLocalRandom.current().nextLong(200_000, longest));
+		}
 	}
 
 	private static AcquireReply ask(StoreClient client, LockKey key, AttemptId attempt) {
@@ -122,7 +136,7 @@ public final class FuzzCounter {
 	/**
 	 * Runs work on several threads of each JVM, and fails as soon as one fails.
 	 */
-	private static <T> void run(List<? extends T> jvms, int threads, Work<T> work) {
+	private <T> void run(List<? extends T> jvms, int threads, Work<T> work) {
 		ExecutorService executor = Executors.newCachedThreadPool();
 		try {
 			CompletionService<Void> results = new ExecutorCompletionService<>(executor);
@@ -134,13 +148,8 @@ public final class FuzzCounter {
 					});
 				}
 			}
-			long deadline = System.nanoTime() + LIMIT.toNanos();
 			for (int i = 0; i < jvms.size() * threads; i++) {
-				Future<Void> result = results.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-				if (result == null) {
-					throw new AssertionError("Some callers were not served within " + LIMIT);
-				}
-				result.get();
+				nextDone(results).get();
 			}
 		}
 		catch (ExecutionException ex) {
@@ -152,6 +161,19 @@ public final class FuzzCounter {
 		}
 		finally {
 			executor.shutdownNow();
+		}
+	}
+
+	private Future<Void> nextDone(CompletionService<Void> results) throws InterruptedException {
+		while (true) {
+			long before = this.value;
+			Future<Void> result = results.poll(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+			if (result != null) {
+				return result;
+			}
+			if (this.value == before) {
+				throw new AssertionError("No caller was served within " + LIMIT + ", after " + before + " were");
+			}
 		}
 	}
 

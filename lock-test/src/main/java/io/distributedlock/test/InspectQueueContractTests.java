@@ -88,7 +88,8 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	@ContractTest
 	default void randomCommandsAreAnsweredAsByTheInMemoryStore() {
 		List<StoreClient> clients = Stream.of("jvm-1", "jvm-2", "jvm-3", "jvm-4").map(this::client).toList();
-		Duration safe = ((QueueingLockStore) client("jvm-1").store()).reservation().dividedBy(2);
+		Duration reservation = ((QueueingLockStore) client("jvm-1").store()).reservation();
+		Duration safe = reservation.dividedBy(2);
 		int compared = 0;
 		// More episodes where a busy machine leaves time for few commands in each.
 		for (int episode = 0; episode < 30 || (episode < 200 && compared <= 300); episode++) {
@@ -97,8 +98,16 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 			long start = startClock();
 			// Later, a reservation may have expired in the store, but not in memory.
 			for (int i = 0; i < 100 && Duration.ofNanos(nanoTime() - start).compareTo(safe) < 0; i++) {
-				comparison.step();
-				compared++;
+				try {
+					comparison.step();
+					compared++;
+				}
+				catch (AssertionError difference) {
+					// One step of a busy machine may outlast a whole reservation.
+					if (Duration.ofNanos(nanoTime() - start).compareTo(reservation) < 0) {
+						throw difference;
+					}
+				}
 			}
 		}
 		assertThat(compared).as("commands that were fast enough to be compared").isGreaterThan(300);

@@ -94,7 +94,7 @@ class LockViewTests extends EngineFixture {
 		LockEngine limiting = engine((builder) -> builder.store(this.server.connect("limiting"))
 			.defaults(shortHold.withTtl(Duration.ofMillis(500)).orElse(LockSettings.DEFAULTS))
 			.locks(Map.of("limited", shortHold)));
-		Lock unlimited = limiting.asLock(stock());
+		Lock unlimited = limiting.asLock(stock().withTtl(Duration.ofMinutes(1)));
 		unlimited.lock();
 		List<Lock> limited = List.of(limiting.asLock(LockRequest.of("limited")),
 				limiting.asLock(LockRequest.of("stock", 1).withMaxHold(Duration.ofMillis(100))));
@@ -102,6 +102,9 @@ class LockViewTests extends EngineFixture {
 		eventually().until(() -> limiting.held().size() == 1);
 		limited.forEach((lock) -> assertThatExceptionOfType(LockLostException.class).isThrownBy(lock::unlock)
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.MAX_HOLD)));
+		// Nobody enters a lock again past its max-hold.
+		assertThat(unlimited.tryLock()).isTrue();
+		unlimited.unlock();
 		unlimited.unlock();
 	}
 

@@ -119,8 +119,8 @@ class FencingTests {
 	void noUpdateIsLostWhenAProcessIsStopped() throws Exception {
 		Buyers.PRODUCTS.values().forEach((ids) -> FencedApplication.createProducts(postgres, ids.get(0), ids.size()));
 		Process process = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx256m",
-				"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), Buyers.class.getName(),
-				postgres.url(), String.valueOf(redis.port()), String.valueOf(SEED))
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				Buyers.class.getName(), postgres.url(), String.valueOf(redis.port()), String.valueOf(SEED))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		try (BufferedReader output = process.inputReader()) {

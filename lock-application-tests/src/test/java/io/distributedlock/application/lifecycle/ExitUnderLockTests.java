@@ -59,7 +59,7 @@ class ExitUnderLockTests {
 	/** Runs an application until its end, which has to come soon after its last work. */
 	private static void run(String how) throws Exception {
 		Process process = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx256m",
-				"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
 				EndingApplication.class.getName(), how, "--spring.data.redis.host=127.0.0.1",
 				"--spring.data.redis.port=" + redis.port(), "--spring.main.banner-mode=off")
 			.redirectError(ProcessBuilder.Redirect.INHERIT)

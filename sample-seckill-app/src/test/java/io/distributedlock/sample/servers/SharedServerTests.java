@@ -197,9 +197,9 @@ class SharedServerTests {
 	}
 
 	private Process memberInAnotherJvm(Kind kind) throws IOException {
-		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
-				System.getProperty("java.class.path"), MemberMain.class.getName(), kind.name(),
-				this.directory.toString())
+		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				MemberMain.class.getName(), kind.name(), this.directory.toString())
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		BufferedReader output = new BufferedReader(new InputStreamReader(process.getInputStream()));

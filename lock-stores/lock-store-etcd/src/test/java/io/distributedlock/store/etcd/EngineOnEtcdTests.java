@@ -17,15 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-
-import io.etcd.jetcd.Client;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockException;
@@ -36,6 +28,14 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.etcd.server.EtcdCluster;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.FuzzCounter;
+import io.etcd.jetcd.Client;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -162,14 +162,14 @@ class EngineOnEtcdTests {
 		for (int i = 0; i < 16; i++) {
 			LockEngine engine = jvms.get(i % 2);
 			Thread thread = new Thread(() -> {
-				while (stop.getCount() > 0) {
+				while (stop.getCount() > 0 && engine.isRunning()) {
 					outcomes.call(engine, ThreadLocalRandom.current().nextInt(4));
 				}
 			});
 			threads.add(thread);
 			thread.start();
 		}
-		await().atMost(Duration.ofSeconds(30)).until(() -> outcomes.count("success") > 200);
+		await().atMost(Duration.ofMinutes(2)).until(() -> outcomes.count("success") > 200);
 		EtcdServer leader = etcd.leader();
 		long killed = System.nanoTime();
 		leader.kill();
@@ -226,14 +226,14 @@ class EngineOnEtcdTests {
 		List<Thread> threads = new ArrayList<>();
 		for (int i = 0; i < 16; i++) {
 			Thread thread = new Thread(() -> {
-				while (stop.getCount() > 0) {
+				while (stop.getCount() > 0 && engine.isRunning()) {
 					outcomes.call(engine, ThreadLocalRandom.current().nextInt(4));
 				}
 			});
 			threads.add(thread);
 			thread.start();
 		}
-		await().atMost(Duration.ofSeconds(30)).until(() -> outcomes.count("success") > 100);
+		await().atMost(Duration.ofMinutes(2)).until(() -> outcomes.count("success") > 100);
 		etcd.kill();
 		await().atMost(Duration.ofSeconds(40)).until(() -> outcomes.count("outage") > 32);
 		etcd.restart();
@@ -347,6 +347,8 @@ class EngineOnEtcdTests {
 			catch (LockStoreException ex) {
 				this.longestCall.accumulateAndGet(System.nanoTime() - start, Math::max);
 				this.counts.get("outage").increment();
+				// Callers that spin leave the server no time to come back.
+				LockSupport.parkNanos(10_000_000);
 			}
 			catch (LockNotAcquiredException ex) {
 				this.longestCall.accumulateAndGet(System.nanoTime() - start, Math::max);

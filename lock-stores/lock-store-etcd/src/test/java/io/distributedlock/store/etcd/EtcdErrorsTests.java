@@ -91,7 +91,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aWrongPasswordIsNamedAndNotShown() {
-		EtcdServer etcd = withUsers(server());
+		EtcdServer etcd = withUsers(server("--bcrypt-cost", "4"));
 		StoreFixture shop = connect(etcd, "shop", "wrong-password");
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> shop.acquire(KEY, AttemptId.random()))
 			.withMessageContaining("user name and password")
@@ -103,7 +103,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aMissingPermissionIsNamedWithTheCommandThatGrantsIt() {
-		EtcdServer etcd = withUsers(server());
+		EtcdServer etcd = withUsers(server("--bcrypt-cost", "4"));
 		StoreFixture shop = connect(etcd, "shop", "secret");
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> shop.acquire(KEY, AttemptId.random()))
 			.withMessageContaining("etcdctl role grant-permission ROLE readwrite /distributed-lock/ --prefix=true")
@@ -114,7 +114,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aUserWithThePermissionThatTheMessageNamesCanLock() {
-		EtcdServer etcd = withUsers(server());
+		EtcdServer etcd = withUsers(server("--bcrypt-cost", "4"));
 		etcd.etcdctl("--user", "root:secret", "role", "grant-permission", "shop", "readwrite", "/distributed-lock/",
 				"--prefix=true");
 		StoreFixture shop = connect(etcd, "shop", "secret");
@@ -130,7 +130,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aUserWithThatPermissionCanShareLocksAndWaitInStrictOrder() {
-		EtcdServer etcd = withUsers(server());
+		EtcdServer etcd = withUsers(server("--bcrypt-cost", "4"));
 		etcd.etcdctl("--user", "root:secret", "role", "grant-permission", "shop", "readwrite", "/distributed-lock/",
 				"--prefix=true");
 		StoreFixture shop = connect(etcd, "shop", "secret");
@@ -158,7 +158,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aTokenThatTheServerHasForgottenIsFetchedAnew() {
-		EtcdServer etcd = withUsers(server());
+		EtcdServer etcd = withUsers(server("--bcrypt-cost", "4"));
 		etcd.etcdctl("--user", "root:secret", "role", "grant-permission", "shop", "readwrite", "/distributed-lock/",
 				"--prefix=true");
 		StoreFixture shop = connect(etcd, "shop", "secret");

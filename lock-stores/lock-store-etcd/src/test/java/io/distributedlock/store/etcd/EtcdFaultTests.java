@@ -217,6 +217,9 @@ class EtcdFaultTests {
 	@Test
 	void theLossOfThousandsOfLocksKeepsNobodyFromLocking() {
 		StoreFixture one = connect();
+		// Their lease is there before they keep the machine busy.
+		LockKey first = LockKey.of("first");
+		one.release(first, one.hold(first, Duration.ofSeconds(60)));
 		List<CompletionStage<AcquireReply>> replies = new ArrayList<>();
 		for (int i = 0; i < 3000; i++) {
 			replies.add(one.store.acquire(new AcquireCommand(LockKey.of("many", i), AttemptId.random(),
@@ -320,9 +323,9 @@ class EtcdFaultTests {
 	}
 
 	private Process holder(int ttl) throws IOException {
-		Process holder = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx128m", "-cp",
-				System.getProperty("java.class.path"), Holder.class.getName(), this.etcd.endpoint(),
-				String.valueOf(ttl))
+		Process holder = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx128m",
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				Holder.class.getName(), this.etcd.endpoint(), String.valueOf(ttl))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		this.resources.add(holder::destroyForcibly);

@@ -104,8 +104,9 @@ class ClockShiftTests {
 	@ValueSource(ints = { 600, -600 })
 	void aHostWhoseClockIsTenMinutesWrongLocksLikeAnyOther(int seconds) throws Exception {
 		Databases.execute(server.dataSource(), "TRUNCATE journal");
-		ProcessBuilder builder = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx128m", "-cp",
-				System.getProperty("java.class.path"), Shifted.class.getName(), server.url());
+		ProcessBuilder builder = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx128m",
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				Shifted.class.getName(), server.url());
 		builder.environment().put("LD_PRELOAD", library().toString());
 		builder.environment().put("CLOCK_SHIFT_SECONDS", String.valueOf(seconds));
 		Process shifted = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();

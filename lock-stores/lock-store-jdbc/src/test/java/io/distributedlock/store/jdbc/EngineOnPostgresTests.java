@@ -11,17 +11,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import io.distributedlock.Lease;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
@@ -32,6 +25,13 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.test.FuzzCounter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -193,7 +193,7 @@ class EngineOnPostgresTests {
 			}
 			for (int i = 0; i < 16; i++) {
 				Thread thread = new Thread(() -> {
-					while (this.stop.getCount() > 0) {
+					while (this.stop.getCount() > 0 && engine.isRunning()) {
 						use(engine);
 					}
 				});
@@ -215,6 +215,8 @@ class EngineOnPostgresTests {
 			catch (LockStoreException ex) {
 				took(start);
 				this.outcomes.get("outage").increment();
+				// Callers that spin leave the server no time to come back.
+				LockSupport.parkNanos(10_000_000);
 			}
 			catch (LockNotAcquiredException ex) {
 				took(start);

@@ -103,8 +103,8 @@ class PgBouncerTests {
 			new Thread(waiter).start();
 			// Long enough for it to ask as seldom as it ever does.
 			Thread.sleep(450 + 17 * round);
-			long released = System.nanoTime();
 			held.release();
+			long released = System.nanoTime();
 			handoffs.add(Duration.ofNanos(waiter.get(20, TimeUnit.SECONDS) - released));
 		}
 		handoffs.sort(null);

@@ -1,5 +1,6 @@
 package io.distributedlock.store.jdbc;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code -Dlock.test.memory=20 -Dlock.test.runs=10} takes the times of a real one.
  */
 @Tag("all")
+@Isolated("Its commands have a second each, and classes beside it start servers")
 class QuietNightTests {
 
 	private static final Duration MEMORY = Duration.ofSeconds(Integer.getInteger("lock.test.memory", 3));

@@ -45,7 +45,7 @@ class SlowDiskTests {
 			server.query("ALTER SYSTEM SET commit_delay = 100000");
 			server.query("ALTER SYSTEM SET commit_siblings = 0");
 			server.query("SELECT pg_reload_conf()");
-			try (StoreFixture holder = StoreFixture.of(pool); StoreFixture waiter = StoreFixture.of(pool)) {
+			try (StoreFixture holder = patient(pool); StoreFixture waiter = patient(pool)) {
 				List<String> barriers = new ArrayList<>();
 				for (int i = 0; i < KEYS; i++) {
 					LockKey key = LockKey.of("stock", i);
@@ -64,6 +64,17 @@ class SlowDiskTests {
 				assertThat(barriers).isEmpty();
 			}
 		}
+	}
+
+	/**
+	 * Returns a store that has time to begin listening, and whose waiter keeps its place
+	 * without asking again.
+	 */
+	private static StoreFixture patient(HikariDataSource pool) {
+		return new StoreFixture(StoreFixture.builder(pool)
+			.queueEntryTtl(Duration.ofMinutes(1))
+			.commandTimeout(StoreFixture.TIMEOUT)
+			.build());
 	}
 
 }

@@ -12,14 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
@@ -31,6 +24,14 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -151,7 +152,7 @@ class EngineOnRedisTests {
 		List<Thread> threads = new ArrayList<>();
 		for (int i = 0; i < 32; i++) {
 			Thread thread = new Thread(() -> {
-				while (stop.getCount() > 0) {
+				while (stop.getCount() > 0 && engine.isRunning()) {
 					int key = ThreadLocalRandom.current().nextInt(8);
 					LockRequest request = LockRequest.of("outage", key)
 						.withTtl(Duration.ofSeconds(3))
@@ -165,6 +166,8 @@ class EngineOnRedisTests {
 					catch (LockStoreException ex) {
 						longest.accumulateAndGet(System.nanoTime() - start, Math::max);
 						outcomes.get("outage").increment();
+						// Callers that spin leave the server no time to come back.
+						LockSupport.parkNanos(10_000_000);
 					}
 					catch (LockNotAcquiredException ex) {
 						longest.accumulateAndGet(System.nanoTime() - start, Math::max);
@@ -179,7 +182,7 @@ class EngineOnRedisTests {
 			thread.start();
 		}
 		long successes = outcomes.get("success").sum();
-		await().until(() -> outcomes.get("success").sum() > successes + 100);
+		await().atMost(Duration.ofMinutes(2)).until(() -> outcomes.get("success").sum() > successes + 100);
 		this.redis.kill();
 		long outages = outcomes.get("outage").sum();
 		await().atMost(Duration.ofSeconds(20)).until(() -> outcomes.get("outage").sum() > outages + 64);

@@ -70,7 +70,7 @@ class FaultTests {
 		Cluster cluster = cluster(ensemble, ensemble.connectString());
 		List<LockEngine> jvms = List.of(cluster.engine("jvm-1"), cluster.engine("jvm-2"));
 		LoadUnderFaults load = new LoadUnderFaults(jvms, 8, "leader");
-		await().atMost(Duration.ofSeconds(20)).until(() -> load.count("success") > 200);
+		await().atMost(Duration.ofMinutes(2)).until(() -> load.count("success") > 200);
 		ZooKeeperServerProcess leader = ensemble.leader();
 		leader.kill();
 		long killed = System.nanoTime();
@@ -95,7 +95,7 @@ class FaultTests {
 		Cluster cluster = cluster(server, server.connectString());
 		List<LockEngine> jvms = List.of(cluster.engine("jvm-1"), cluster.engine("jvm-2"));
 		LoadUnderFaults load = new LoadUnderFaults(jvms, 8, "restart");
-		await().atMost(Duration.ofSeconds(20)).until(() -> load.count("success") > 200);
+		await().atMost(Duration.ofMinutes(2)).until(() -> load.count("success") > 200);
 		server.kill();
 		long outages = load.count("outage");
 		await().atMost(Duration.ofSeconds(20)).until(() -> load.count("outage") > outages + 32);

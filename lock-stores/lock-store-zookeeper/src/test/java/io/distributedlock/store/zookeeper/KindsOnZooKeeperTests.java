@@ -95,9 +95,10 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	void aReaderWhoseJvmDiesLetsTheWriterThatWaitsGoOnSoonAfterItsTtl() throws Exception {
 		Duration ttl = Duration.ofSeconds(1);
 		LockRequest write = request("book");
-		Process reader = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx96m", "-cp",
-				System.getProperty("java.class.path"), Reader.class.getName(), server.connectString(),
-				write.key().parts().get(0), String.valueOf(ttl.toMillis()))
+		Process reader = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx96m",
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
+				Reader.class.getName(), server.connectString(), write.key().parts().get(0),
+				String.valueOf(ttl.toMillis()))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		try (BufferedReader output = reader.inputReader()) {

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockException;
@@ -20,10 +21,12 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.engine.LockEngine;
 
 /**
  * Threads of several JVMs that want a few keys, while things fail. It sees when two
  * holders overlap, when a token does not rise, and when a call takes longer than it may.
+ * They end with their engine, so that a test that fails does not leave them spinning.
  */
 final class LoadUnderFaults {
 
@@ -48,14 +51,14 @@ final class LoadUnderFaults {
 
 	private final List<Thread> threads = new ArrayList<>();
 
-	LoadUnderFaults(List<? extends LockTemplate> jvms, int threadsOfEach, String name) {
+	LoadUnderFaults(List<LockEngine> jvms, int threadsOfEach, String name) {
 		for (int i = 0; i < KEYS; i++) {
 			this.inside[i] = new AtomicInteger();
 		}
-		for (LockTemplate jvm : jvms) {
+		for (LockEngine jvm : jvms) {
 			for (int i = 0; i < threadsOfEach; i++) {
 				Thread thread = new Thread(() -> {
-					while (this.stop.getCount() > 0) {
+					while (this.stop.getCount() > 0 && jvm.isRunning()) {
 						once(jvm, name);
 					}
 				});
@@ -79,6 +82,8 @@ final class LoadUnderFaults {
 		}
 		catch (LockStoreException ex) {
 			ended(start, "outage");
+			// Callers that spin leave the server no time to come back.
+			LockSupport.parkNanos(10_000_000);
 		}
 		catch (LockNotAcquiredException ex) {
 			ended(start, "contention");

@@ -3,16 +3,6 @@ package io.distributedlock.store.zookeeper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-
-import org.apache.zookeeper.KeeperException;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
@@ -29,9 +19,16 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
-import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
+import org.apache.zookeeper.KeeperException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -212,13 +209,12 @@ class LongTtlTests {
 		ZooKeeperLockStore other = store("jvm-2");
 		Cluster.acquire(dead, this.key, this.attempt, Duration.ofMillis(1500));
 		dead.close();
-		Session session = other.sessions().main().current();
 		String node = other.context().layout().held(this.key.id());
-		await().pollInterval(200, TimeUnit.MILLISECONDS).until(() -> {
-			for (int i = 0; i < Layout.BUCKETS; i++) {
-				other.leftovers().sweep();
-			}
-			return isGone(session, node);
+		// One bucket, then its answer: all at once would flood a session this short.
+		await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(1)).until(() -> {
+			other.leftovers().sweep();
+			Session session = other.sessions().main().current();
+			return session != null && isGone(session, node);
 		});
 	}
 

@@ -83,7 +83,6 @@ class ReconnectionsTests {
 			logger.info("{} connections in {} s: {}, before {}", CONNECTIONS, taken.toSeconds(), after, before);
 			// One may be that of this wait.
 			assertThat(after.threads()).as("threads").isLessThanOrEqualTo(before.threads() + 2);
-			assertThat(after.connections()).as("connections").isEqualTo(before.connections());
 			assertThat(after.watches()).as("watches").isEqualTo(before.watches());
 			assertThat(after.nodes()).as("nodes").isEqualTo(before.nodes());
 			// One that runs at this moment does not count.
@@ -133,20 +132,26 @@ class ReconnectionsTests {
 		}
 		int sessions = STORES * TTLS.size();
 		// The server keeps what belongs to an abandoned session until its timeout.
-		await().atMost(Duration.ofSeconds(20))
-			.until(() -> metric("global_sessions") == sessions && metric("num_alive_connections") <= sessions + 1);
+		// It is read once, and before the collections, whose pauses may cost connections.
+		String metrics = await("one connection for each session, and one that asks").atMost(Duration.ofSeconds(20))
+			.until(() -> server.command("mntr"), (read) -> metric(read, "global_sessions") == sessions
+					&& metric(read, "num_alive_connections") == sessions + 1);
+		int threads = Thread.getAllStackTraces().size();
 		for (int i = 0; i < 3; i++) {
 			System.gc();
 		}
 		Runtime runtime = Runtime.getRuntime();
 		int timers = this.stores.stream().mapToInt((store) -> store.context().timer().getQueue().size()).sum();
-		return new Usage(runtime.totalMemory() - runtime.freeMemory(), Thread.getAllStackTraces().size(),
-				metric("num_alive_connections"), metric("watch_count"), metric("znode_count"), timers);
+		return new Usage(runtime.totalMemory() - runtime.freeMemory(), threads, metric(metrics, "watch_count"),
+				metric(metrics, "znode_count"), timers);
 	}
 
 	private static long metric(String name) {
-		return server.command("mntr")
-			.lines()
+		return metric(server.command("mntr"), name);
+	}
+
+	private static long metric(String metrics, String name) {
+		return metrics.lines()
 			.filter((line) -> line.startsWith("zk_" + name + "\t"))
 			.map((line) -> line.substring(line.indexOf('\t') + 1))
 			.mapToLong((value) -> (long) Double.parseDouble(value))
@@ -154,7 +159,7 @@ class ReconnectionsTests {
 			.orElseThrow(() -> new IllegalStateException("No metric " + name));
 	}
 
-	private record Usage(long heap, int threads, long connections, long watches, long nodes, int timers) {
+	private record Usage(long heap, int threads, long watches, long nodes, int timers) {
 	}
 
 	private static final class Deaf implements SignalReceiver {

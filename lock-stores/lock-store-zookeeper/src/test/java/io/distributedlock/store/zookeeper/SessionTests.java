@@ -178,9 +178,9 @@ class SessionTests {
 	}
 
 	private Process holder(Duration ttl) throws Exception {
-		return new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx96m", "-cp",
-				System.getProperty("java.class.path"), Holder.class.getName(), server.connectString(),
-				this.key.parts().get(0), String.valueOf(ttl.toMillis()))
+		return new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx96m", "-XX:+UseSerialGC",
+				"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), Holder.class.getName(),
+				server.connectString(), this.key.parts().get(0), String.valueOf(ttl.toMillis()))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 	}

@@ -1,10 +1,8 @@
 package io.distributedlock.store.jdbc.mariadb;
 
-import com.zaxxer.hikari.HikariDataSource;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import java.time.Duration;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.test.DowngradeContractTests;
@@ -18,6 +16,9 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The contract of all stores, on MariaDB.
@@ -41,7 +42,13 @@ class MariaDbContractTests extends LockStoreContractTests implements QueueContra
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).build();
+		return JdbcLockStore.builder(pool).instanceId(instance).queueEntryTtl(queueEntryTtl()).build();
+	}
+
+	/** A place has to outlast a dozen slow commands of others. */
+	@Override
+	public Duration queueEntryTtl() {
+		return Duration.ofSeconds(3);
 	}
 
 }

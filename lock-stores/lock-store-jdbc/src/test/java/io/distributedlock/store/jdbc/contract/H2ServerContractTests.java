@@ -2,14 +2,9 @@ package io.distributedlock.store.jdbc.contract;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 
 import com.zaxxer.hikari.HikariDataSource;
-import org.h2.tools.Server;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.JdbcLockStore;
@@ -24,6 +19,11 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import org.h2.tools.Server;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The contract of all stores, on an H2 server with a file.
@@ -55,7 +55,13 @@ class H2ServerContractTests extends LockStoreContractTests implements QueueContr
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).build();
+		return JdbcLockStore.builder(pool).instanceId(instance).queueEntryTtl(queueEntryTtl()).build();
+	}
+
+	/** A place has to outlast a dozen slow commands of others. */
+	@Override
+	public Duration queueEntryTtl() {
+		return Duration.ofSeconds(3);
 	}
 
 }

@@ -1,10 +1,8 @@
 package io.distributedlock.store.jdbc.contract;
 
-import com.zaxxer.hikari.HikariDataSource;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import java.time.Duration;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.JdbcLockStore;
@@ -20,6 +18,9 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The contract of all stores, on PostgreSQL without its notifications, with a driver that
@@ -49,7 +50,13 @@ class PostgresPollingContractTests extends LockStoreContractTests implements Que
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).listen(false).build();
+		return JdbcLockStore.builder(pool).instanceId(instance).queueEntryTtl(queueEntryTtl()).listen(false).build();
+	}
+
+	/** A place has to outlast a dozen slow commands of others. */
+	@Override
+	public Duration queueEntryTtl() {
+		return Duration.ofSeconds(3);
 	}
 
 }

@@ -13,12 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
@@ -30,6 +25,11 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.test.FuzzCounter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -148,7 +148,7 @@ class RedlockEngineTests {
 		List<Thread> threads = new ArrayList<>();
 		for (int i = 0; i < 16; i++) {
 			Thread thread = new Thread(() -> {
-				while (stop.getCount() > 0) {
+				while (stop.getCount() > 0 && engine.isRunning()) {
 					LockRequest request = LockRequest.of("outage", ThreadLocalRandom.current().nextInt(8))
 						.withTtl(Duration.ofSeconds(3))
 						.withWaitTime(wait);
@@ -162,6 +162,8 @@ class RedlockEngineTests {
 					catch (LockStoreException | LockNotAcquiredException ex) {
 						longest.accumulateAndGet(System.nanoTime() - start, Math::max);
 						outcome = (ex instanceof LockStoreException) ? "outage" : "contention";
+						// Callers that spin leave the server no time to come back.
+						LockSupport.parkNanos(10_000_000);
 					}
 					catch (RuntimeException ex) {
 						unexpected.add(ex);

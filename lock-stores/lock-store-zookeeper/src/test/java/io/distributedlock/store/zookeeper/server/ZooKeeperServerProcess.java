@@ -132,7 +132,7 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 
 	void launch() {
 		List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java", "-Xmx192m",
-				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (this.options.isEmpty() ? "4" : "1")));
+				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
 		command.add("-Dzookeeper.serverCnxnFactory=" + DataFirstConnections.class.getName());
 		command.addAll(this.options);
 		command.addAll(List.of("-cp", System.getProperty("java.class.path"),
