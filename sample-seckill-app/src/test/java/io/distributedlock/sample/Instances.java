@@ -6,7 +6,9 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
+import io.distributedlock.test.outage.Freezer;
 import tools.jackson.databind.JsonNode;
 
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -76,10 +78,31 @@ final class Instances implements AutoCloseable {
 	static ProcessHandle[] processes(Path directory, String server) {
 		String programs = directory.resolve(server) + "/";
 		ProcessHandle[] processes = ProcessHandle.allProcesses()
-			.filter((process) -> process.info().command().filter((program) -> program.startsWith(programs)).isPresent())
+			.filter((process) -> belongsTo(process, programs))
 			.toArray(ProcessHandle[]::new);
 		assertThat(processes).as("processes of " + programs).isNotEmpty();
 		return processes;
+	}
+
+	// By its program, or, where that is not in the directory, by an option.
+	private static boolean belongsTo(ProcessHandle process, String directory) {
+		ProcessHandle.Info info = process.info();
+		return info.command().orElse("").startsWith(directory) || Arrays.stream(info.arguments().orElse(new String[0]))
+			.anyMatch((argument) -> argument.contains("=" + directory));
+	}
+
+	/** Lets embedded servers stand still while something runs. */
+	static void whileFrozen(Path directory, List<String> servers, Runnable meanwhile) {
+		ProcessHandle[] processes = servers.stream()
+			.flatMap((server) -> Stream.of(processes(directory, server)))
+			.toArray(ProcessHandle[]::new);
+		Freezer.freeze(processes);
+		try {
+			meanwhile.run();
+		}
+		finally {
+			Freezer.thaw(processes);
+		}
 	}
 
 	@Override

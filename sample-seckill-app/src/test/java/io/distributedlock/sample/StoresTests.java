@@ -1,11 +1,9 @@
 package io.distributedlock.sample;
 
-import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
+import io.distributedlock.sample.servers.Programs;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,7 +37,8 @@ class StoresTests {
 	@ValueSource(strings = { "redis", "jdbc", "etcd", "zookeeper", "redlock" })
 	void twoInstancesTogetherSellExactlyTheStockAndPassAllProofs(String store) {
 		if (store.equals("etcd")) {
-			assumeThat(isInstalled("etcd")).as("etcd is installed (Debian: apt-get install etcd-server)").isTrue();
+			assumeThat(Programs.find("etcd").isPresent()).as("etcd is installed (Debian: apt-get install etcd-server)")
+				.isTrue();
 		}
 		Class<?>[] sources = { SeckillApplication.class };
 		// The fence would hide a lock that keeps nobody out.
@@ -61,11 +60,6 @@ class StoresTests {
 				.containsPattern("lock_acquire_seconds_count\\{[^}]*outcome=\"acquired\",store=\"" + store + "\"");
 		}
 		Proofs.LOCKED.forEach((proof, size) -> Proofs.run(one, proof, size).assertHoldsOverTwoInstances());
-	}
-
-	private static boolean isInstalled(String program) {
-		return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-			.anyMatch((directory) -> Files.isExecutable(Path.of(directory, program)));
 	}
 
 	@Test

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /**
  * Finds programs as a shell does.
  */
-final class Programs {
+public final class Programs {
 
 	private Programs() {
 	}
@@ -20,7 +20,7 @@ final class Programs {
 	 * @param name its name
 	 * @return where it is
 	 */
-	static Optional<Path> find(String name) {
+	public static Optional<Path> find(String name) {
 		return find(name, Objects.requireNonNullElse(System.getenv("PATH"), ""));
 	}
 
