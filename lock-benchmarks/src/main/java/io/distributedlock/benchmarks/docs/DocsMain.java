@@ -64,33 +64,38 @@ public final class DocsMain {
 			}
 		}
 		Page page = new Page(path);
+		Path directory = Files.createDirectories(path.toAbsolutePath().resolveSibling("benchmarks"));
 		if (!redis.runs.isEmpty() || !jmh.isEmpty()) {
 			page.replace("machine", machine(redis.environments, jmh));
 			page.replace("goals", goals(Goals.check(redis.runs), jmh));
-			page.replace("charts", charts(redis.runs, path));
-			page.replace("scenarios", new ScenarioTables(redis.runs).toString());
+			page.replace("charts", charts(redis.runs, directory));
+			ScenarioTables tables = new ScenarioTables(redis.runs);
+			page.replace("scenarios", tables.throughput() + "\n" + tables.others());
+			Files.writeString(directory.resolve("redis.tsv"), tables.details().toTsv());
 			page.replace("jmh", jmh(jmh));
 		}
 		if (!stores.runs.isEmpty()) {
 			page.replace("stores-machine", machine(stores.environments, JmhResults.none()));
 			page.replace("stores-goals", goals(Goals.checkStores(stores.runs), JmhResults.none()));
-			page.replace("stores", new StoreTables(stores.runs).toString());
+			StoreTables tables = new StoreTables(stores.runs);
+			page.replace("stores", tables.overview().toString());
+			Files.writeString(directory.resolve("stores.tsv"), tables.details().toTsv());
 		}
 		page.write();
 	}
 
 	private static String machine(List<Environment> environments, JmhResults jmh) {
 		String runs = environments.stream()
-			.map((here) -> "- " + here.started() + ", commit `" + here.commit() + "`: " + here.processors() + " x "
-					+ here.processor() + ", " + here.system() + ", Java " + here.java() + ", "
-					+ String.join(", ", here.servers()))
+			.map((here) -> "- " + here.started().split("T")[0] + ", commit `" + here.commit() + "`: "
+					+ here.processors() + " x " + here.processor() + ", " + here.system() + ", Java " + here.java()
+					+ ", " + String.join(", ", here.servers()))
 			.distinct()
 			.collect(Collectors.joining("\n"));
 		return runs + jmh.all().stream().findFirst().map((first) -> "\n- JMH: Java " + first.java()).orElse("");
 	}
 
 	private static String goals(List<Goals.Outcome> outcomes, JmhResults jmh) {
-		MarkdownTable table = new MarkdownTable(
+		Table table = new Table(
 				List.of("scenario", "figure", "against", "wanted", "min", "median", "max", "rounds", "verdict"));
 		for (Goals.Outcome outcome : outcomes) {
 			table.add(List.of(outcome.scenario(), outcome.what(), outcome.against(), outcome.goal(),
@@ -108,26 +113,25 @@ public final class DocsMain {
 		return table.toString();
 	}
 
-	private static void difference(MarkdownTable table, String unit, Spread spread, double limit, int forks) {
+	private static void difference(Table table, String unit, Spread spread, double limit, int forks) {
 		table.add(List.of("interceptor", unit + " beyond `LockTemplate.execute`", "", "<= " + Spread.format(limit),
 				Spread.format(spread.min()), "**" + Spread.format(spread.median()) + "**", Spread.format(spread.max()),
 				String.valueOf(forks),
 				((spread.median() <= limit) ? Goals.Verdict.MET : Goals.Verdict.NOT_MET).toString()));
 	}
 
-	private static String charts(List<RunResult> runs, Path page) throws IOException {
-		Path directory = page.toAbsolutePath().resolveSibling("benchmarks");
+	private static String charts(List<RunResult> runs, Path directory) throws IOException {
 		return new Charts(runs, directory).write()
 			.stream()
 			.map((file) -> "![" + file.replace(".svg", "").replace('-', ' ') + "](benchmarks/" + file + ")")
-			.collect(Collectors.joining("\n\n"));
+			.collect(Collectors.joining("\n"));
 	}
 
 	private static String jmh(JmhResults jmh) {
 		if (jmh.isEmpty()) {
 			return "Not measured.";
 		}
-		MarkdownTable table = new MarkdownTable(List.of("benchmark", "ns/op", "min to max", "bytes/op", "forks"));
+		Table table = new Table(List.of("benchmark", "ns/op", "min to max", "bytes/op", "forks"));
 		for (Benchmark benchmark : jmh.all()) {
 			String parameters = benchmark.parameters().isEmpty() ? "" : " (" + benchmark.parameters() + ")";
 			table.add(List.of("`" + benchmark.name() + "`" + parameters, Spread.format(benchmark.time().median()),

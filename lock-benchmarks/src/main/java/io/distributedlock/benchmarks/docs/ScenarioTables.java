@@ -4,8 +4,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
+import io.distributedlock.benchmarks.peer.Peer;
 import io.distributedlock.benchmarks.peer.Peers;
 import io.distributedlock.benchmarks.report.Results;
 import io.distributedlock.benchmarks.report.RunResult;
@@ -13,7 +16,8 @@ import io.distributedlock.benchmarks.report.Spread;
 import io.distributedlock.benchmarks.scenario.Scenarios;
 
 /**
- * A table of Markdown for each scenario and length of its critical section.
+ * Tables of the scenarios on Redis: two for the page, and one with all figures of
+ * throughput.
  */
 final class ScenarioTables {
 
@@ -49,8 +53,7 @@ final class ScenarioTables {
 		this.runs = runs;
 	}
 
-	@Override
-	public String toString() {
+	private List<Group> groups(boolean ofThroughput) {
 		Set<Group> groups = new LinkedHashSet<>();
 		// In the order of scenarios, whatever order they were measured in.
 		Scenarios.all()
@@ -60,45 +63,86 @@ final class ScenarioTables {
 				.distinct()
 				.sorted()
 				.forEach((section) -> groups.add(new Group(scenario.name(), section))));
-		StringBuilder text = new StringBuilder();
-		for (Group group : groups) {
-			Results results = Results.of(this.runs, group.scenario(), group.sectionMicros());
-			text.append("#### ").append(group.title()).append("\n\n").append(table(group, results)).append('\n');
-		}
-		return text.toString();
+		return groups.stream().filter((group) -> (columns(group.scenario()) == LOAD) == ofThroughput).toList();
 	}
 
-	private static MarkdownTable table(Group group, Results results) {
-		List<Column> columns = columns(group.scenario());
-		boolean load = columns == LOAD;
-		List<String> header = new ArrayList<>(List.of("peer"));
-		if (load) {
-			header.addAll(List.of(group.scenario().startsWith("try") ? "tries/s" : "cycles/s", "min to max", "x raw"));
-		}
-		columns.forEach((column) -> header.add(column.title()));
-		header.addAll(List.of("violations", "runs"));
-		MarkdownTable table = new MarkdownTable(header);
-		for (String peer : results.peers()) {
-			List<String> row = new ArrayList<>(List.of(Peers.get(peer).title()));
-			if (load) {
-				Spread throughput = results.spread(peer, RunResult::cyclesPerSecond);
-				row.add(Spread.format(throughput.median()));
-				row.add(Spread.format(throughput.min()) + " to " + Spread.format(throughput.max()));
-				row.add(results.ratio(peer, Peers.RAW, RunResult::cyclesPerSecond)
-					.map((ratio) -> Spread.format(ratio.median()))
-					.orElse("-"));
-			}
-			columns.forEach((column) -> row.add(Spread.format(results.median(peer, column.figure()))));
-			row.add(String.valueOf(results.of(peer).stream().mapToLong(RunResult::violations).sum()));
-			row.add(runs(results.of(peer)));
-			table.add(row);
+	private Results of(Group group) {
+		return Results.of(this.runs, group.scenario(), group.sectionMicros());
+	}
+
+	private List<String> peersOf(List<Group> groups) {
+		return Peers.all()
+			.stream()
+			.map(Peer::name)
+			.filter((peer) -> groups.stream().anyMatch((group) -> of(group).has(peer)))
+			.toList();
+	}
+
+	/** Returns a row for each scenario of throughput, and a column for each peer. */
+	Table throughput() {
+		List<String> peers = peersOf(groups(true));
+		Table table = new Table(row("cycles/s", peers, (peer) -> Peers.get(peer).title()));
+		groups(true).forEach((group) -> table.add(medians(group.title(), group, peers, RunResult::cyclesPerSecond)));
+		return table;
+	}
+
+	/**
+	 * Returns a row for each figure of the other scenarios, and a column for each peer.
+	 */
+	Table others() {
+		List<String> peers = peersOf(groups(false));
+		Table table = new Table(row("figure", peers, (peer) -> Peers.get(peer).title()));
+		for (Group group : groups(false)) {
+			columns(group.scenario()).forEach((column) -> table
+				.add(medians("`" + group.scenario() + "`: " + column.title(), group, peers, column.figure())));
 		}
 		return table;
 	}
 
+	private List<String> medians(String title, Group group, List<String> peers, ToDoubleFunction<RunResult> figure) {
+		Results results = of(group);
+		return row(title, peers, (peer) -> results.has(peer)
+				? Spread.format(results.median(peer, figure)) + failures(results.of(peer)) : "-");
+	}
+
+	private static List<String> row(String title, List<String> peers, Function<String, String> cell) {
+		return Stream.concat(Stream.of(title), peers.stream().map(cell)).toList();
+	}
+
+	/** Returns a row for each scenario of throughput and each peer, with all figures. */
+	Table details() {
+		List<String> header = new ArrayList<>(
+				List.of("scenario", "critical section µs", "peer", "cycles/s", "min to max", "x raw"));
+		LOAD.forEach((column) -> header.add(column.title()));
+		header.addAll(List.of("violations", "runs"));
+		Table table = new Table(header);
+		groups(true).forEach((group) -> of(group).peers().forEach((peer) -> table.add(details(group, peer))));
+		return table;
+	}
+
+	private List<String> details(Group group, String peer) {
+		Results results = of(group);
+		Spread throughput = results.spread(peer, RunResult::cyclesPerSecond);
+		List<String> row = new ArrayList<>(
+				List.of(group.scenario(), String.valueOf(Math.round(group.sectionMicros())), Peers.get(peer).title()));
+		row.add(Spread.format(throughput.median()));
+		row.add(Spread.format(throughput.min()) + " to " + Spread.format(throughput.max()));
+		row.add(results.ratio(peer, Peers.RAW, RunResult::cyclesPerSecond)
+			.map((ratio) -> Spread.format(ratio.median()))
+			.orElse("-"));
+		LOAD.forEach((column) -> row.add(Spread.format(results.median(peer, column.figure()))));
+		row.add(String.valueOf(results.of(peer).stream().mapToLong(RunResult::violations).sum()));
+		row.add(runs(results.of(peer)));
+		return row;
+	}
+
 	static String runs(List<RunResult> runs) {
+		return runs.size() + failures(runs);
+	}
+
+	private static String failures(List<RunResult> runs) {
 		long failed = runs.stream().filter((run) -> !run.sound()).count();
-		return runs.size() + ((failed > 0) ? " (" + failed + " failed)" : "");
+		return (failed > 0) ? " (" + failed + " failed)" : "";
 	}
 
 	private static List<Column> columns(String scenario) {

@@ -12,8 +12,8 @@ import io.distributedlock.benchmarks.report.RunResult;
 import io.distributedlock.benchmarks.report.Spread;
 
 /**
- * Tables of Markdown about stores: this library on all of them, and for each kind of
- * server this library beside others.
+ * Tables about stores: this library on all of them, and for each kind of server this
+ * library beside others.
  */
 final class StoreTables {
 
@@ -31,18 +31,6 @@ final class StoreTables {
 		this.runs = runs;
 	}
 
-	@Override
-	public String toString() {
-		StringBuilder text = new StringBuilder("#### This library on its stores\n\n").append(overview());
-		for (Backend backend : Backend.values()) {
-			List<Peer> peers = measured().stream().filter((peer) -> peer.backend() == backend).toList();
-			if (peers.stream().anyMatch((peer) -> peer.role() == Peer.Role.PEER)) {
-				text.append("\n#### ").append(backend.title()).append("\n\n").append(sideBySide(backend, peers));
-			}
-		}
-		return text.toString();
-	}
-
 	/** In the order of peers, whatever order they were measured in. */
 	private List<Peer> measured() {
 		List<String> names = this.runs.stream().map(RunResult::peer).distinct().toList();
@@ -53,9 +41,9 @@ final class StoreTables {
 		return Results.of(this.runs, scenario, 0);
 	}
 
-	private MarkdownTable overview() {
-		MarkdownTable table = new MarkdownTable(List.of("store", "own-1 cycles/s", "own-1 p50 µs", "own-16 cycles/s",
-				"own-16 p99 µs", "hot-32 cycles/s", "hot-32 p99 µs", "requests per cycle: own-1", "own-16", "hot-32",
+	Table overview() {
+		Table table = new Table(List.of("store", "own-1 cycles/s", "own-1 p50 µs", "own-16 cycles/s", "own-16 p99 µs",
+				"hot-32 cycles/s", "hot-32 p99 µs", "requests per cycle: own-1", "own-16", "hot-32",
 				"syncs per cycle: own-1", "own-16", "hot-32", "runs"));
 		for (Peer peer : measured()) {
 			if (peer.role() == Peer.Role.OURS) {
@@ -79,15 +67,17 @@ final class StoreTables {
 		return peer.name().equals(Peers.OURS) ? peer.backend().title() : peer.title().replace("this library, ", "");
 	}
 
-	private MarkdownTable sideBySide(Backend backend, List<Peer> peers) {
-		MarkdownTable table = new MarkdownTable(
-				List.of("scenario", "peer", "cycles/s", "min to max", "p50 µs", "p99 µs", "max µs", "Jain threads",
-						backend.requests(), "syncs", "server CPU µs", "client CPU µs", "bytes", "violations", "runs"));
-		for (String scenario : SCENARIOS) {
-			Results results = of(scenario);
-			for (Peer peer : peers) {
-				if (results.has(peer.name())) {
-					table.add(row(scenario, peer, results));
+	Table details() {
+		Table table = new Table(List.of("scenario", "peer", "cycles/s", "min to max", "p50 µs", "p99 µs", "max µs",
+				"Jain threads", "requests", "syncs", "server CPU µs", "client CPU µs", "bytes", "violations", "runs"));
+		for (Backend backend : Backend.values()) {
+			List<Peer> peers = measured().stream().filter((peer) -> peer.backend() == backend).toList();
+			if (peers.stream().anyMatch((peer) -> peer.role() == Peer.Role.PEER)) {
+				for (String scenario : SCENARIOS) {
+					Results results = of(scenario);
+					peers.stream()
+						.filter((peer) -> results.has(peer.name()))
+						.forEach((peer) -> table.add(row(scenario, peer, results)));
 				}
 			}
 		}

@@ -6,33 +6,30 @@ package io.distributedlock.benchmarks.peer;
 public enum Backend {
 
 	/** Redis. */
-	REDIS("Redis", "commands"),
+	REDIS("Redis"),
 
 	/** Redis with a replica. */
-	REDIS_REPLICATED("Redis with a replica", "commands"),
+	REDIS_REPLICATED("Redis with a replica"),
 
 	/** Five Redis servers that know nothing of each other. */
-	REDIS_FIVE("Five Redis servers", "commands"),
+	REDIS_FIVE("Five Redis servers"),
 
 	/** PostgreSQL. */
-	POSTGRES("PostgreSQL", "statements"),
+	POSTGRES("PostgreSQL"),
 
 	/** etcd. */
-	ETCD("etcd", "requests"),
+	ETCD("etcd"),
 
 	/** ZooKeeper. */
-	ZOOKEEPER("ZooKeeper", "requests"),
+	ZOOKEEPER("ZooKeeper"),
 
 	/** None: locks are in the memory of one JVM. */
-	MEMORY("In memory", "requests");
+	MEMORY("In memory");
 
 	private final String title;
 
-	private final String requests;
-
-	Backend(String title, String requests) {
+	Backend(String title) {
 		this.title = title;
-		this.requests = requests;
 	}
 
 	/**
@@ -41,14 +38,6 @@ public enum Backend {
 	 */
 	public String title() {
 		return this.title;
-	}
-
-	/**
-	 * Returns what its counter of requests counts.
-	 * @return a plural
-	 */
-	public String requests() {
-		return this.requests;
 	}
 
 }

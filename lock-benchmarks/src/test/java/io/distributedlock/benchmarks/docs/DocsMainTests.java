@@ -86,13 +86,15 @@ class DocsMainTests {
 	void tablesShowMediansGoalsAndTheMachine() throws Exception {
 		DocsMain.write(this.page, List.of(this.results));
 		assertThat(text()).contains("commit `abc`: 2 x a processor")
-			.contains("| this library | 40,000 | 30,000 to 50,000 |")
+			.contains("| cycles/s | this library | Redisson RLock |", "32 threads | 40,000 | 1,000 |")
 			.contains("| hot-32 | throughput / best peer | redisson |")
 			.contains("| **40.0** | 50.0 | 2 | met, stretch too |")
 			.contains("| held-100000 | client CPU per renewal / Redisson | redisson | <= 0.500 | 0.250 | **0.250** |")
 			.contains(
 					"| held-100000 | heap per lease / Redisson | redisson | <= 0.500 | 1.13 | **1.13** | 1.13 | 1 | not met |")
-			.contains("| Redisson RLock | - | 16.0 | - | 800 | 7.00 |");
+			.contains("| `held-100000`: lost | 0.00 | 7.00 |");
+		assertThat(this.directory.resolve("benchmarks/redis.tsv")).content()
+			.contains("hot-32\t0\tthis library\t40,000\t30,000 to 50,000\t");
 	}
 
 	@Test
@@ -110,11 +112,11 @@ class DocsMainTests {
 
 		assertThat(text()).contains("<!-- generated: goals -->\nold")
 			.contains("17, etcd 3.4")
-			.contains("| in memory | 700,000 |")
-			.contains("#### etcd")
-			.contains("| hot-32 | jetcd Lock | 300 | 300 to 300 | 10.0 | 20.0 | 30.0 | 1.00 | 0.100 | 0.031 |")
-			.contains("| hot-32 | Curator InterProcessMutex | 200 |")
-			.doesNotContain("#### In memory");
+			.contains("| in memory | 700,000 |");
+		assertThat(this.directory.resolve("benchmarks/stores.tsv")).content()
+			.contains("hot-32\tjetcd Lock\t300\t300 to 300\t10.0\t20.0\t30.0\t1.00\t0.100\t0.031\t")
+			.contains("hot-32\tCurator InterProcessMutex\t200\t")
+			.doesNotContain("in memory");
 	}
 
 	@Test
