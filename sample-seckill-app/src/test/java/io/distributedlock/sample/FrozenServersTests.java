@@ -3,6 +3,7 @@ package io.distributedlock.sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Supplier;
 
 import io.distributedlock.sample.Client.Answer;
@@ -80,8 +81,7 @@ class FrozenServersTests {
 	private static Answer whileFrozen(String server, Supplier<Answer> request) {
 		// Connections that were used a moment ago are not tested by their pool.
 		shop.openSale("frozen", 1);
-		ProcessHandle[] processes = Instances.processes(directory, server);
-		Freezer.freeze(processes);
+		ProcessHandle[] processes = Instances.freeze(directory, List.of(server));
 		try {
 			long start = System.nanoTime();
 			Answer answer = request.get();

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import io.distributedlock.test.outage.Freezer;
@@ -75,7 +76,7 @@ final class Instances implements AutoCloseable {
 	 * @param server which server
 	 * @return its processes, at least one
 	 */
-	static ProcessHandle[] processes(Path directory, String server) {
+	private static ProcessHandle[] processes(Path directory, String server) {
 		String programs = directory.resolve(server) + "/";
 		ProcessHandle[] processes = ProcessHandle.allProcesses()
 			.filter((process) -> belongsTo(process, programs))
@@ -91,12 +92,21 @@ final class Instances implements AutoCloseable {
 			.anyMatch((argument) -> argument.contains("=" + directory));
 	}
 
-	/** Lets embedded servers stand still while something runs. */
-	static void whileFrozen(Path directory, List<String> servers, Runnable meanwhile) {
-		ProcessHandle[] processes = servers.stream()
+	/** Lets embedded servers stand still, and returns the processes to thaw. */
+	static ProcessHandle[] freeze(Path directory, List<String> servers) {
+		Supplier<ProcessHandle[]> running = () -> servers.stream()
 			.flatMap((server) -> Stream.of(processes(directory, server)))
 			.toArray(ProcessHandle[]::new);
-		Freezer.freeze(processes);
+		Freezer.freeze(running.get());
+		// PostgreSQL has a process for each connection, and may just have started one.
+		ProcessHandle[] all = running.get();
+		Freezer.freeze(all);
+		return all;
+	}
+
+	/** Lets embedded servers stand still while something runs. */
+	static void whileFrozen(Path directory, List<String> servers, Runnable meanwhile) {
+		ProcessHandle[] processes = freeze(directory, servers);
 		try {
 			meanwhile.run();
 		}

@@ -136,13 +136,13 @@ class PageTests {
 			awaitText("stock-left", "7");
 			awaitText("store-state", "free");
 			assertThat(silent()).isEmpty();
-			whileFrozen(Instances.processes(directory, "redis"), "store");
-			whileFrozen(Instances.processes(directory, "postgres"), "sale");
+			whileFrozen(directory, "redis", "store");
+			whileFrozen(directory, "postgres", "sale");
 		}
 	}
 
-	private static void whileFrozen(ProcessHandle[] server, String source) throws IOException {
-		Freezer.freeze(server);
+	private static void whileFrozen(Path directory, String name, String source) throws IOException {
+		ProcessHandle[] server = Instances.freeze(directory, List.of(name));
 		try {
 			new WebDriverWait(browser, Duration.ofSeconds(30)).until((driver) -> silent().equals(List.of(source)));
 			assertThat(browser.findElement(By.cssSelector(".old .silence")).getText()).contains("No answer since")
