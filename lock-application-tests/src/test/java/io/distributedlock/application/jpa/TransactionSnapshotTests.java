@@ -117,6 +117,8 @@ class TransactionSnapshotTests {
 				.setPort(0)
 				.setDeletingTemporaryBaseAndDataDirsOnShutdown(true)
 				.addArg("--bind-address=127.0.0.1");
+			// Else it makes a key for TLS at each start, which can take a minute.
+			configuration.addArg("--skip-ssl");
 			if ("root".equals(System.getProperty("user.name"))) {
 				configuration.addArg("--user=root");
 			}

@@ -92,6 +92,8 @@ final class MariaDbServer {
 		builder.setPort(0);
 		builder.setDeletingTemporaryBaseAndDataDirsOnShutdown(true);
 		builder.addArg("--bind-address=127.0.0.1");
+		// Else it makes a key for TLS at each start, which can take a minute.
+		builder.addArg("--skip-ssl");
 		List.of(arguments).forEach(builder::addArg);
 		if ("root".equals(System.getProperty("user.name"))) {
 			builder.addArg("--user=root");
