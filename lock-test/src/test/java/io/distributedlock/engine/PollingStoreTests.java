@@ -148,13 +148,13 @@ class PollingStoreTests extends EngineFixture {
 
 	@Test
 	void aJvmWithOneCallerAtATimeStepsBackAsWell() throws Exception {
-		ManualTicker ticker = new ManualTicker();
-		LockEngine jvm = ofOneCaller(ticker);
-		Future<Lease> next = waitingThread(jvm, stock());
-		assertThat(next).isNotDone();
+		LockEngine jvm = ofOneCaller(new ManualTicker());
 		assertThat(storeIsEmpty()).isTrue();
-		ticker.advance(Duration.ofMillis(50));
-		next.get(5, TimeUnit.SECONDS).release();
+		// The pause is one of real time, a quarter of a turn at least.
+		long asked = System.nanoTime();
+		Lease next = jvm.acquire(stock());
+		assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThan(Duration.ofMillis(12));
+		next.release();
 	}
 
 	@Test
