@@ -81,7 +81,7 @@ final class ScenarioTables {
 	/** Returns a row for each scenario of throughput, and a column for each peer. */
 	Table throughput() {
 		List<String> peers = peersOf(groups(true));
-		Table table = new Table(row("cycles/s", peers, (peer) -> Peers.get(peer).title()));
+		Table table = new Table(row("cycles or tries/s", peers, (peer) -> Peers.get(peer).title()));
 		groups(true).forEach((group) -> table.add(medians(group.title(), group, peers, RunResult::cyclesPerSecond)));
 		return table;
 	}
@@ -102,7 +102,14 @@ final class ScenarioTables {
 	private List<String> medians(String title, Group group, List<String> peers, ToDoubleFunction<RunResult> figure) {
 		Results results = of(group);
 		return row(title, peers, (peer) -> results.has(peer)
-				? Spread.format(results.median(peer, figure)) + failures(results.of(peer)) : "-");
+				? Spread.format(results.median(peer, figure)) + remarks(results.of(peer)) : "-");
+	}
+
+	/** Returns what a reader has to know of a median. */
+	private static String remarks(List<RunResult> runs) {
+		long violations = runs.stream().mapToLong(RunResult::violations).sum();
+		return ((runs.size() == 1) ? " (1 run)" : "") + failures(runs)
+				+ ((violations > 0) ? " (" + violations + " violations)" : "");
 	}
 
 	private static List<String> row(String title, List<String> peers, Function<String, String> cell) {
@@ -112,7 +119,7 @@ final class ScenarioTables {
 	/** Returns a row for each scenario of throughput and each peer, with all figures. */
 	Table details() {
 		List<String> header = new ArrayList<>(
-				List.of("scenario", "critical section µs", "peer", "cycles/s", "min to max", "x raw"));
+				List.of("scenario", "critical section µs", "peer", "cycles or tries/s", "min to max", "x raw"));
 		LOAD.forEach((column) -> header.add(column.title()));
 		header.addAll(List.of("violations", "runs"));
 		Table table = new Table(header);

@@ -86,13 +86,13 @@ class DocsMainTests {
 	void tablesShowMediansGoalsAndTheMachine() throws Exception {
 		DocsMain.write(this.page, List.of(this.results));
 		assertThat(text()).contains("commit `abc`: 2 x a processor")
-			.contains("| cycles/s | this library | Redisson RLock |", "32 threads | 40,000 | 1,000 |")
+			.contains("| cycles or tries/s | this library | Redisson RLock |", "32 threads | 40,000 | 1,000 |")
 			.contains("| hot-32 | throughput / best peer | redisson |")
 			.contains("| **40.0** | 50.0 | 2 | met, stretch too |")
 			.contains("| held-100000 | client CPU per renewal / Redisson | redisson | <= 0.500 | 0.250 | **0.250** |")
 			.contains(
 					"| held-100000 | heap per lease / Redisson | redisson | <= 0.500 | 1.13 | **1.13** | 1.13 | 1 | not met |")
-			.contains("| `held-100000`: lost | 0.00 | 7.00 |");
+			.contains("| `held-100000`: lost | 0.00 (1 run) | 7.00 (1 run) |");
 		assertThat(this.directory.resolve("benchmarks/redis.tsv")).content()
 			.contains("hot-32\t0\tthis library\t40,000\t30,000 to 50,000\t");
 	}
