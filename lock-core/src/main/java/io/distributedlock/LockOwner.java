@@ -1,11 +1,7 @@
 package io.distributedlock;
 
 import java.lang.ref.WeakReference;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -22,9 +18,6 @@ public final class LockOwner {
 
 	private static final AtomicLong SEQUENCE = new AtomicLong();
 
-	/** Up to so many leases are looked through one by one. */
-	private static final int FEW = 16;
-
 	private final String description;
 
 	private final @Nullable WeakReference<Thread> thread;
@@ -34,15 +27,9 @@ public final class LockOwner {
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
-	// Innermost last. Guarded by mutex, since a lease may be closed on another thread
-	// than it was opened on.
-	private final List<Opened> opened = new ArrayList<>(2);
-
-	// The same by their keys, null as long as there are few. Guarded by mutex.
-	private @Nullable Map<LockKey, List<Opened>> byKey;
-
-	// Some of them may have been forgotten. Guarded by mutex.
-	private boolean anyLost;
+	// Guarded by mutex, since a lease may be closed on another thread than it was opened
+	// on.
+	private final OpenLeases open = new OpenLeases();
 
 	private LockOwner(String description, @Nullable Thread thread) {
 		this.description = description;
@@ -98,7 +85,7 @@ public final class LockOwner {
 	public List<Lease> leases() {
 		this.mutex.lock();
 		try {
-			return snapshot(this.opened);
+			return this.open.all();
 		}
 		finally {
 			this.mutex.unlock();
@@ -114,39 +101,11 @@ public final class LockOwner {
 	public List<Lease> leases(LockKey key) {
 		this.mutex.lock();
 		try {
-			return snapshot(ofKey(key));
+			return this.open.of(key);
 		}
 		finally {
 			this.mutex.unlock();
 		}
-	}
-
-	private List<Opened> ofKey(LockKey key) {
-		if (this.byKey != null) {
-			return this.byKey.getOrDefault(key, List.of());
-		}
-		List<Opened> found = List.of();
-		for (Opened each : this.opened) {
-			if (each.key.equals(key)) {
-				found = found.isEmpty() ? new ArrayList<>(2) : found;
-				found.add(each);
-			}
-		}
-		return found;
-	}
-
-	private static List<Lease> snapshot(List<Opened> opened) {
-		if (opened.isEmpty()) {
-			return List.of();
-		}
-		List<Lease> leases = new ArrayList<>(opened.size());
-		for (Opened each : opened) {
-			Lease lease = each.lease();
-			if (lease != null) {
-				leases.add(lease);
-			}
-		}
-		return Collections.unmodifiableList(leases);
 	}
 
 	/**
@@ -171,18 +130,7 @@ public final class LockOwner {
 	public void opened(Lease lease) {
 		this.mutex.lock();
 		try {
-			forgetAbandoned();
-			Opened added = new Opened(lease);
-			this.opened.add(added);
-			if (this.byKey != null) {
-				this.byKey.computeIfAbsent(added.key, (absent) -> new ArrayList<>(1)).add(added);
-			}
-			else if (this.opened.size() > FEW) {
-				this.byKey = new HashMap<>();
-				for (Opened each : this.opened) {
-					this.byKey.computeIfAbsent(each.key, (absent) -> new ArrayList<>(1)).add(each);
-				}
-			}
+			this.open.add(lease);
 		}
 		finally {
 			this.mutex.unlock();
@@ -198,15 +146,9 @@ public final class LockOwner {
 		if (together.size() < 2) {
 			return;
 		}
-		Object group = new Object();
 		this.mutex.lock();
 		try {
-			for (Lease lease : together) {
-				Opened found = find(lease);
-				if (found != null) {
-					found.group = group;
-				}
-			}
+			this.open.group(together);
 		}
 		finally {
 			this.mutex.unlock();
@@ -220,16 +162,7 @@ public final class LockOwner {
 	List<Lease> innermost(String name) {
 		this.mutex.lock();
 		try {
-			for (int i = this.opened.size() - 1; i >= 0; i--) {
-				Opened last = this.opened.get(i);
-				if (last.key.name().equals(name) && last.lease() != null) {
-					return snapshot((last.group == null) ? List.of(last)
-							: this.opened.stream()
-								.filter((each) -> each.group == last.group && each.key.name().equals(name))
-								.toList());
-				}
-			}
-			return List.of();
+			return this.open.innermost(name);
 		}
 		finally {
 			this.mutex.unlock();
@@ -245,12 +178,7 @@ public final class LockOwner {
 	public void lost(Lease lease) {
 		this.mutex.lock();
 		try {
-			Opened found = find(lease);
-			if (found != null && found.held != null && !found.kept) {
-				found.lost = new WeakReference<>(lease);
-				found.held = null;
-				this.anyLost = true;
-			}
+			this.open.lost(lease);
 		}
 		finally {
 			this.mutex.unlock();
@@ -266,12 +194,7 @@ public final class LockOwner {
 	public void kept(Lease lease) {
 		this.mutex.lock();
 		try {
-			Opened found = find(lease);
-			if (found != null) {
-				found.kept = true;
-				found.held = lease;
-				found.lost = null;
-			}
+			this.open.keep(lease);
 		}
 		finally {
 			this.mutex.unlock();
@@ -286,45 +209,10 @@ public final class LockOwner {
 	public void closed(Lease lease) {
 		this.mutex.lock();
 		try {
-			Opened found = find(lease);
-			if (found != null) {
-				remove(found);
-			}
+			this.open.remove(lease);
 		}
 		finally {
 			this.mutex.unlock();
-		}
-	}
-
-	private @Nullable Opened find(Lease lease) {
-		List<Opened> among = (this.byKey != null) ? ofKey(lease.key()) : this.opened;
-		for (int i = among.size() - 1; i >= 0; i--) {
-			if (among.get(i).lease() == lease) {
-				return among.get(i);
-			}
-		}
-		return null;
-	}
-
-	private void remove(Opened closed) {
-		this.opened.remove(this.opened.lastIndexOf(closed));
-		if (this.opened.isEmpty()) {
-			this.byKey = null;
-			this.anyLost = false;
-		}
-		else if (this.byKey != null) {
-			this.byKey.computeIfPresent(closed.key, (key, same) -> {
-				same.remove(closed);
-				return same.isEmpty() ? null : same;
-			});
-		}
-	}
-
-	/** Lost leases that nobody can close any more must not pile up. */
-	private void forgetAbandoned() {
-		if (this.anyLost) {
-			this.opened.stream().filter((each) -> each.lease() == null).toList().forEach(this::remove);
-			this.anyLost = this.opened.stream().anyMatch((each) -> each.held == null);
 		}
 	}
 
@@ -334,38 +222,6 @@ public final class LockOwner {
 	@Override
 	public String toString() {
 		return this.description;
-	}
-
-	/**
-	 * A lease that was opened. Guarded by the mutex.
-	 */
-	private static final class Opened {
-
-		private final LockKey key;
-
-		private @Nullable Lease held;
-
-		private @Nullable WeakReference<Lease> lost;
-
-		/** Nobody else has it in hand. */
-		private boolean kept;
-
-		/** The same for all that were taken together. */
-		private @Nullable Object group;
-
-		Opened(Lease lease) {
-			this.key = lease.key();
-			this.held = lease;
-		}
-
-		/** Returns the lease, null if it was lost and nobody has it any more. */
-		@Nullable Lease lease() {
-			if (this.held != null) {
-				return this.held;
-			}
-			return (this.lost != null) ? this.lost.get() : null;
-		}
-
 	}
 
 }
