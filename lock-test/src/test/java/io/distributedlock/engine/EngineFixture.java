@@ -16,10 +16,11 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.deadlock.DeadlockDetector;
+import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
-import io.distributedlock.engine.gate.StoreGates;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +107,10 @@ public abstract class EngineFixture {
 
 	protected static StoreGates gates(LockEngine engine) {
 		return engine.gates(null);
+	}
+
+	protected static DeadlockDetector deadlocks(LockEngine engine) {
+		return engine.deadlocks();
 	}
 
 	/** Returns what is left of the key in the store. */

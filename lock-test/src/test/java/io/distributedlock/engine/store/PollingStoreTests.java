@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.store;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +14,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.OnOutage;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.deadlock;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +23,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -120,7 +121,7 @@ class DeadlockRaceTests extends DeadlockFixture {
 		if (mix != Mix.ALL_KINDS) {
 			assertThat(this.timeouts).hasValue(0);
 		}
-		eventually().untilAsserted(() -> assertThat(jvms).allMatch((engine) -> engine.deadlocks().size() == 0));
+		eventually().untilAsserted(() -> assertThat(jvms).allMatch((engine) -> deadlocks(engine).size() == 0));
 	}
 
 	/** A busy machine takes longer. */

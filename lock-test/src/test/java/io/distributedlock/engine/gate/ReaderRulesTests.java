@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +20,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -58,7 +60,7 @@ class ReaderRulesTests extends EngineFixture {
 		readers.get(4).close();
 		assertThat(this.faults.count(CommandKind.RELEASE_SHARED)).isOne();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -258,7 +260,7 @@ class ReaderRulesTests extends EngineFixture {
 		assertThat(first.isHeld()).isFalse();
 		first.release();
 		second.release();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test

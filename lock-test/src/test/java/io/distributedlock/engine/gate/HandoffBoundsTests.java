@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +11,8 @@ import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.Tag;

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -10,6 +10,8 @@ import io.distributedlock.LeaseState;
 import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.deadlock;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.deadlock.DeadlockDetector;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -404,7 +404,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 			sender.send("one", message.toString());
 			sent++;
 		}
-		assertThat(one.deadlocks().ignored()).isBetween(sent / 2L, (long) sent);
+		assertThat(deadlocks(one).ignored()).isBetween(sent / 2L, (long) sent);
 		assertThat(first.isDone()).isFalse();
 		second.waits();
 		assertThat(second.outcome()).isNull();
@@ -419,7 +419,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		for (int i = 0; i < 10 * DeadlockDetector.RATE; i++) {
 			sender.send("one", "nonsense");
 		}
-		assertThat(one.deadlocks().ignored()).isBetween((long) DeadlockDetector.RATE, 5L * DeadlockDetector.RATE);
+		assertThat(deadlocks(one).ignored()).isBetween((long) DeadlockDetector.RATE, 5L * DeadlockDetector.RATE);
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,9 +13,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.gate.LeaseHandle;
-import io.distributedlock.engine.gate.StoreGates;
-import io.distributedlock.engine.gate.Waiter;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.test.ManualTicker;
@@ -51,7 +50,7 @@ class OvertakingRulesTests extends EngineFixture {
 	}
 
 	private Waiter sleeper(Profile profile) {
-		StoreGates gates = this.jvm.gates(null);
+		StoreGates gates = gates(this.jvm);
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("sleeper"), false, profile,
 				gates.context().clock().now(), 1_000_000_000, null);
 		gates.enter(key(), waiter);
@@ -89,7 +88,7 @@ class OvertakingRulesTests extends EngineFixture {
 		assertThat(sleeper.settled()).isTrue();
 		assertThat(sleeper.lease().isHeld()).isTrue();
 		sleeper.lease().close();
-		eventually().until(() -> storeIsEmpty() && this.jvm.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(this.jvm) == 0);
 	}
 
 	@Test
@@ -179,9 +178,9 @@ class OvertakingRulesTests extends EngineFixture {
 		Lease lease = acquire();
 		assertThat(sleeper.cancel()).isTrue();
 		lease.close();
-		this.jvm.gates(null).all().forEach((gate) -> gate.left(sleeper));
+		gates(this.jvm).all().forEach((gate) -> gate.left(sleeper));
 		acquire().close();
-		eventually().until(() -> storeIsEmpty() && this.jvm.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(this.jvm) == 0);
 	}
 
 	@Test
@@ -230,7 +229,7 @@ class OvertakingRulesTests extends EngineFixture {
 		}
 		assertThat(acquired).hasPositiveValue();
 		assertThat(again).as("turns in which somebody overtook").hasPositiveValue();
-		eventually().until(() -> storeIsEmpty() && hot.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(hot) == 0);
 	}
 
 	private Future<Lease> threadThatWaits() {

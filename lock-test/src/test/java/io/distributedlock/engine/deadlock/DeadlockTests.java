@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.deadlock;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -21,6 +21,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.CommandKind;
 import org.junit.jupiter.api.Test;
@@ -217,7 +218,7 @@ class DeadlockTests extends DeadlockFixture {
 		Lease held = heldByAnother(this.engine, lock("a"));
 		Future<Lease> waiting = waitingThread(this.engine, lock("a"));
 		Thread.sleep(150);
-		assertThat(this.engine.deadlocks().size()).isZero();
+		assertThat(deadlocks(this.engine).size()).isZero();
 		assertThat(this.faults.count(CommandKind.INSPECT)).isZero();
 		held.release();
 		waiting.get().release();
@@ -308,8 +309,8 @@ class DeadlockTests extends DeadlockFixture {
 	}
 
 	private void nothingIsLeft() {
-		eventually().until(() -> this.engine.gateCount() == 0 && storeIsEmpty());
-		assertThat(this.engine.deadlocks().size()).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+		assertThat(deadlocks(this.engine).size()).isZero();
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,11 +15,13 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
-import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -61,7 +63,7 @@ class WaiterRulesTests extends EngineFixture {
 		eventually().until(() -> stored().queue().isEmpty());
 		assertThat(elsewhere.release()).isTrue();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -75,7 +77,7 @@ class WaiterRulesTests extends EngineFixture {
 		held.close();
 		first.get(5, TimeUnit.SECONDS).close();
 		third.get(5, TimeUnit.SECONDS).close();
-		eventually().until(() -> this.engine.gateCount() == 0);
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -92,7 +94,7 @@ class WaiterRulesTests extends EngineFixture {
 		assertThat(late).failsWithin(Duration.ofSeconds(10));
 		eventually().until(() -> waiters(this.engine) == 0);
 		held.close();
-		eventually().until(() -> this.engine.gateCount() == 0 && storeIsEmpty());
+		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -172,7 +174,7 @@ class WaiterRulesTests extends EngineFixture {
 		assertThatExceptionOfType(LockStoreException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withTtl(Duration.ofSeconds(3)).withWaitTime(Duration.ZERO)));
 		eventually().until(this::storeIsEmpty);
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -196,7 +198,7 @@ class WaiterRulesTests extends EngineFixture {
 		attempt.cancel(false);
 		HeldRequest request = this.faults.heldBack().get(0);
 		assertThat(request.deliver()).isTrue();
-		eventually().until(() -> storeIsEmpty() && this.engine.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -214,7 +216,7 @@ class WaiterRulesTests extends EngineFixture {
 			release.get(5, TimeUnit.SECONDS);
 			next.get(5, TimeUnit.SECONDS).close();
 		}
-		eventually().until(() -> this.engine.gateCount() == 0 && storeIsEmpty());
+		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -236,7 +238,7 @@ class WaiterRulesTests extends EngineFixture {
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(200))))
 			.withMessageContaining("stock:42")
 			.withMessageContaining("Redis is away");
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -272,7 +274,7 @@ class WaiterRulesTests extends EngineFixture {
 		assertThat(flag.get()).isTrue();
 		assertThat(thrown.get()).isInstanceOfSatisfying(LockNotAcquiredException.class,
 				(ex) -> assertThat(ex.reason()).isEqualTo(Reason.INTERRUPTED));
-		eventually().until(() -> stored().queue().isEmpty() && this.engine.gateCount() == 0);
+		eventually().until(() -> stored().queue().isEmpty() && gateCount(this.engine) == 0);
 		elsewhere.close();
 	}
 

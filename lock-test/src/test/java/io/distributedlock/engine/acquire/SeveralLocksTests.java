@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.acquire;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,6 +22,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -64,7 +66,7 @@ class SeveralLocksTests extends EngineFixture {
 			assertThat(this.engine.held()).hasSize(3);
 		}
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test

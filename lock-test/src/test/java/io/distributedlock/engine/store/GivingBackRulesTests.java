@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.store;
 
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +10,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;

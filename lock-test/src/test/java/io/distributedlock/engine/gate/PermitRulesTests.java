@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +11,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockStore;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +52,7 @@ class PermitRulesTests extends EngineFixture {
 		}
 		assertThat(most).hasValue(3);
 		eventually().until(this::storeIsEmpty);
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -149,7 +151,7 @@ class PermitRulesTests extends EngineFixture {
 		assertThat(second.isHeld()).isTrue();
 		first.release();
 		second.close();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -20,6 +20,8 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.DowngradeReply;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
@@ -83,7 +85,7 @@ class DowngradeRulesTests extends EngineFixture {
 		reader.close();
 		assertThat(reader.state()).isEqualTo(LeaseState.RELEASED);
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -140,7 +142,7 @@ class DowngradeRulesTests extends EngineFixture {
 		reader.close();
 		next.get(10, TimeUnit.SECONDS).close();
 		eventually().until(this::storeIsEmpty);
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -267,7 +269,7 @@ class DowngradeRulesTests extends EngineFixture {
 		engine.acquire(writing()).close();
 		reader.close();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(engine.gateCount()).isZero();
+		assertThat(gateCount(engine)).isZero();
 	}
 
 	@Test
@@ -332,7 +334,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(reader.isHeld()).isFalse();
 		reader.release();
 		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> this.engine.gateCount() == 0);
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -357,7 +359,7 @@ class DowngradeRulesTests extends EngineFixture {
 			assertThat(storeIsEmpty()).isTrue();
 			assertThat(stopped.join()).isTrue();
 		}
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -425,7 +427,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(reader.state()).isEqualTo(LeaseState.LOST);
 		reader.release();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -440,7 +442,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(this.other.forceRelease(key(), null, seen.shares().get(0).token())).isTrue();
 		eventually().until(() -> reader.state() == LeaseState.LOST);
 		reader.release();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +16,8 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -72,7 +74,7 @@ class LateAnswerRulesTests extends EngineFixture {
 				}
 
 			}));
-		made.gates(null).context().watchdog().close();
+		gates(made).context().watchdog().close();
 		return made;
 	}
 
@@ -188,7 +190,7 @@ class LateAnswerRulesTests extends EngineFixture {
 		assertThat(expired.release()).isFalse();
 		assertThat(lease.release()).isTrue();
 		eventually().until(this::isEmpty);
-		eventually().until(() -> this.jvm.gateCount() == 0);
+		eventually().until(() -> gateCount(this.jvm) == 0);
 	}
 
 	@Test
@@ -226,7 +228,7 @@ class LateAnswerRulesTests extends EngineFixture {
 		assertThat(isFreeForOthers()).isFalse();
 		assertThat(again.release()).isTrue();
 		eventually().until(this::isEmpty);
-		assertThat(this.jvm.gateCount()).isZero();
+		assertThat(gateCount(this.jvm)).isZero();
 	}
 
 	@Test

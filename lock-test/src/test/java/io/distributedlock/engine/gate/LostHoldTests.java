@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +19,8 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -92,7 +94,7 @@ class LostHoldTests extends EngineFixture {
 				.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.FORCE_RELEASED));
 		}
 		assertThat(LockContext.leases()).containsExactly(lost);
-		eventually().until(() -> storeIsEmpty() && this.engine.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(this.engine) == 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lost::close);
 		way.accept(this.engine, stock());
 	}

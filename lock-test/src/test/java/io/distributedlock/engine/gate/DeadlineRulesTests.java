@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +17,8 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -134,7 +136,7 @@ class DeadlineRulesTests extends EngineFixture {
 		assertThat(late.abandoned).containsExactly(new Abandoned(attempt, Duration.ofMillis(510)),
 				new Abandoned(attempt, Duration.ofMillis(1001)));
 		assertThat(late.inspect(key(), Duration.ofSeconds(1)).toCompletableFuture().join()).isEmpty();
-		eventually().until(() -> engine.gateCount() == 0);
+		eventually().until(() -> gateCount(engine) == 0);
 	}
 
 	@Test
@@ -257,7 +259,7 @@ class DeadlineRulesTests extends EngineFixture {
 	void aCallbackThatIsRegisteredAfterTheLossStillRuns() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(1)).withRenew(false));
 		this.ticker.advance(Duration.ofSeconds(2));
-		eventually().until(() -> this.manual.gateCount() == 0);
+		eventually().until(() -> gateCount(this.manual) == 0);
 		AtomicReference<LockLostException> told = new AtomicReference<>();
 		lease.onLost(told::set);
 		eventually().until(() -> told.get() != null);

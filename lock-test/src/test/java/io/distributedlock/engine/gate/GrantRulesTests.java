@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +13,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -58,7 +60,7 @@ class GrantRulesTests extends EngineFixture {
 			assertThat(this.engine.held()).isEmpty();
 		}
 		assertThat(this.engine.waiting()).isEmpty();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 		assertThat(storeIsEmpty()).isTrue();
 	}
 

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -9,8 +9,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.gate.StoreGates;
-import io.distributedlock.engine.gate.Waiter;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.test.ManualTicker;
@@ -110,7 +110,7 @@ class SharedOwnerRulesTests extends EngineFixture {
 		lease.close();
 		assertThat(sleeper.settled()).isTrue();
 		sleeper.lease().close();
-		eventually().until(() -> storeIsEmpty() && this.quick.gateCount() == 0);
+		eventually().until(() -> storeIsEmpty() && gateCount(this.quick) == 0);
 	}
 
 	private Future<Lease> boundTo(LockOwner owner) {
@@ -127,7 +127,7 @@ class SharedOwnerRulesTests extends EngineFixture {
 
 	/** A caller whose thread does not look at what became of it. */
 	private Waiter sleeper() {
-		StoreGates gates = this.quick.gates(null);
+		StoreGates gates = gates(this.quick);
 		HoldTerms terms = new HoldTerms(Duration.ofSeconds(30).toNanos(), true, 0, Duration.ofHours(1).toNanos(), 0);
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("sleeper"), false,
 				new Profile(terms, Duration.ofSeconds(5).toNanos()), gates.context().clock().now(), 1_000_000_000,

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +14,8 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Test;
@@ -34,7 +36,7 @@ class FairRulesTests extends EngineFixture {
 	void callersOfAllJvmsAreServedInTheOrderInWhichTheyCame() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		assertThat(order(this.engine, other)).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 	}
 
 	@Test
@@ -138,7 +140,7 @@ class FairRulesTests extends EngineFixture {
 			.matches((refused) -> refused.reason() == Reason.TIMED_OUT)
 			.withMessageContaining("jvm-2");
 		holder.close();
-		assertThat(this.engine.gateCount()).isZero();
+		assertThat(gateCount(this.engine)).isZero();
 		eventually().until(this::storeIsEmpty);
 	}
 
@@ -206,7 +208,7 @@ class FairRulesTests extends EngineFixture {
 		assertThatExceptionOfType(LockStoreException.class)
 			.isThrownBy(() -> this.engine.acquire(fair().withTtl(SHORT_TTL).withWaitTime(Duration.ofMillis(150))));
 		this.faults.heal();
-		eventually().until(() -> this.engine.gateCount() == 0);
+		eventually().until(() -> gateCount(this.engine) == 0);
 		this.engine.acquire(fair()).close();
 	}
 

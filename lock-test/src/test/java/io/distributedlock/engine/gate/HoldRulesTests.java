@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +19,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -100,7 +102,7 @@ class HoldRulesTests extends EngineFixture {
 		long start = System.nanoTime();
 		this.engine.acquire(stock()).close();
 		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
-		eventually().until(() -> this.engine.gateCount() == 0);
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -393,7 +395,7 @@ class HoldRulesTests extends EngineFixture {
 		Thread careless = new Thread(() -> leaked.set(this.engine.acquire(stock().withTtl(SHORT_TTL))));
 		careless.start();
 		careless.join();
-		eventually().until(() -> this.engine.gateCount() == 0);
+		eventually().until(() -> gateCount(this.engine) == 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> leaked.get().assertHeld())
 			.withMessageContaining("try-with-resources")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.OWNER_GONE));

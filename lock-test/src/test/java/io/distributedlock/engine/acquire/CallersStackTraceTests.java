@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.acquire;
 
 import java.time.Duration;
 import java.util.List;
@@ -8,6 +8,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;

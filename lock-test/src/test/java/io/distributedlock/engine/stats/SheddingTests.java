@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.stats;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +14,8 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Test;
@@ -143,7 +145,7 @@ class SheddingTests extends EngineFixture {
 	@Test
 	void aGateThatWasIdleHasForgottenWhatItKnew() throws Exception {
 		busyFor(100).close();
-		eventually().until(() -> this.shedding.gateCount() == 0);
+		eventually().until(() -> gateCount(this.shedding) == 0);
 		this.shedding.acquire(wanted(Duration.ofSeconds(10)));
 		line(20);
 		assertThat(refused(Duration.ofMillis(100))).isFalse();

@@ -1,4 +1,4 @@
-package io.distributedlock.engine;
+package io.distributedlock.engine.deadlock;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -11,6 +11,8 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.LockEngine;
 
 /**
  * Callers that take one lock, and a second one when they are told to.
