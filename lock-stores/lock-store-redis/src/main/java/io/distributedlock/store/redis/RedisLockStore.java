@@ -46,10 +46,10 @@ import io.distributedlock.store.redis.operation.AcquireOperation;
 import io.distributedlock.store.redis.operation.DowngradeOperation;
 import io.distributedlock.store.redis.operation.ExchangeOperation;
 import io.distributedlock.store.redis.operation.ExtendOperation;
+import io.distributedlock.store.redis.operation.FairAcquireOperation;
+import io.distributedlock.store.redis.operation.FairReleaseOperation;
 import io.distributedlock.store.redis.operation.ForceReleaseOperation;
 import io.distributedlock.store.redis.operation.InspectOperation;
-import io.distributedlock.store.redis.operation.LineOperation;
-import io.distributedlock.store.redis.operation.LineReleaseOperation;
 import io.distributedlock.store.redis.operation.ReleaseOperation;
 import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.ShareAcquireOperation;
@@ -269,12 +269,12 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			.map(AcquireCommand::timeout)
 			.min(Comparator.naturalOrder())
 			.orElse(this.commandTimeout);
-		return send(new LineOperation(this.context, List.copyOf(commands), deadline(timeout)));
+		return send(new FairAcquireOperation(this.context, List.copyOf(commands), deadline(timeout)));
 	}
 
 	@Override
 	public CompletionStage<ReleaseReply> releaseInOrder(ReleaseCommand command, Duration ttl) {
-		return send(new LineReleaseOperation(this.context, command, ttl, deadline(command.timeout())));
+		return send(new FairReleaseOperation(this.context, command, ttl, deadline(command.timeout())));
 	}
 
 	@Override

@@ -47,10 +47,10 @@ public enum LockScript {
 	DOWNGRADE("record", "clock", "next", "share", "downgrade"),
 
 	/** Asks for a lock for callers in strict order. */
-	LINE("record", "clock", "mark", "tokens", "next", "enqueue", "line"),
+	FAIR("record", "clock", "mark", "tokens", "next", "enqueue", "fair"),
 
 	/** Gives a grant back to the next caller in strict order. */
-	LINE_RELEASE("record", "clock", "mark", "tokens", "next", "line-release"),
+	FAIR_RELEASE("record", "clock", "mark", "tokens", "next", "fair-release"),
 
 	/** Tells what is known of a lock. */
 	INSPECT("record", "clock", "inspect"),

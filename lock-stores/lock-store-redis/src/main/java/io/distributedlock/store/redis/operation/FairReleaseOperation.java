@@ -16,14 +16,14 @@ import io.distributedlock.store.redis.protocol.LockScript;
  * Gives a grant back; the next caller in strict order has the lock at once if it is of
  * this instance.
  */
-public final class LineReleaseOperation extends StoreOperation<ReleaseReply> {
+public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 
 	private final ReleaseCommand command;
 
 	private final Duration ttl;
 
-	public LineReleaseOperation(StoreContext context, ReleaseCommand command, Duration ttl, long deadline) {
-		super(context, LockScript.LINE_RELEASE, command.key(), deadline);
+	public FairReleaseOperation(StoreContext context, ReleaseCommand command, Duration ttl, long deadline) {
+		super(context, LockScript.FAIR_RELEASE, command.key(), deadline);
 		this.command = command;
 		this.ttl = ttl;
 	}

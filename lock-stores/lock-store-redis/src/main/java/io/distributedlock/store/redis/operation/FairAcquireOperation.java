@@ -13,12 +13,12 @@ import io.distributedlock.store.redis.protocol.LockScript;
 /**
  * Asks for one lock for callers in strict order.
  */
-public final class LineOperation extends StoreOperation<List<AcquireReply>> {
+public final class FairAcquireOperation extends StoreOperation<List<AcquireReply>> {
 
 	private final List<AcquireCommand> commands;
 
-	public LineOperation(StoreContext context, List<AcquireCommand> commands, long deadline) {
-		super(context, LockScript.LINE, commands.get(0).key(), deadline);
+	public FairAcquireOperation(StoreContext context, List<AcquireCommand> commands, long deadline) {
+		super(context, LockScript.FAIR, commands.get(0).key(), deadline);
 		this.commands = commands;
 	}
 

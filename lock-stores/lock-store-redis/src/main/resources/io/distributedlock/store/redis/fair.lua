@@ -18,7 +18,7 @@ local function grant(attempt, ttl)
   return format('g%.0f', first)
 end
 
-local function line()
+local function fair()
   if now() > tonumber(ARGV[7]) then return format('L%.0f', now()) end
   local record = pcall('GET', record_key)
   local failure = record and unusable(record)
@@ -78,4 +78,4 @@ local function line()
   return table.concat(lines, '\n')
 end
 
-return { line() }
+return { fair() }
