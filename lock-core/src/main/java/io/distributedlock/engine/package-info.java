@@ -14,6 +14,7 @@
  * <li><em>gate</em>: where the callers of this JVM meet that want one key in one way.
  * They wait there in a <em>line</em>; JVMs, and some single callers, wait in the
  * <em>queue</em> of the store.</li>
+ * <li><em>reservation</em>: keeps a released lock for the first in the queue.</li>
  * <li><em>turn</em>: the time in which this JVM hands a lock on among its own
  * callers.</li>
  * <li><em>share</em>: a grant that others may have at the same time, as readers or with a

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A gate whose callers each have an attempt of their own in the store: those that want
  * strict order (rule S4), those that want a permit, and readers whose grants are not
- * renewed. The store decides whose turn it is; nothing is handed on without it.
+ * renewed. The store decides who is next; nothing is handed on without it.
  *
  * <h2>The life of a seat</h2> <pre>
  * WAITING --granted, or passed on by a release--> HOLDING --closed--> (gone)
@@ -309,7 +309,7 @@ final class CallerGate extends KeyGate {
 	}
 
 	/**
-	 * Others who wait on behalf of the same owner need no turn of their own (rule E11).
+	 * Others who wait on behalf of the same owner need no place of their own (rule E11).
 	 */
 	private void nestWaiting(Hold begun, Effects effects) {
 		for (Seat other : List.copyOf(this.waiting.values())) {

@@ -735,7 +735,7 @@ public final class Gate extends LineGate {
 	/**
 	 * The successor of a released grant waits in the store's queue, or may do so.
 	 * @param answered the store has said that others are first
-	 * @param signals it will say when the successor's turn has come
+	 * @param signals it will say when the successor is next
 	 */
 	private void waitInQueue(Effects effects, Successor queued, boolean answered, boolean signals, long ghosts) {
 		boolean signalled = this.askAgain;

@@ -37,7 +37,7 @@ public record HandoffRules(int leases, long time) {
 	/**
 	 * Tells whether a caller that is awake may go before one that was granted the lock
 	 * and sleeps (docs/design/engine.md, overtaking). Only if it could have been handed
-	 * the lock in the same way, and the sleeper still has its turn.
+	 * the lock in the same way, and the sleeper keeps its place.
 	 * @param given the sleeper's hold
 	 */
 	boolean mayOvertake(Waiter awake, Waiter sleeper, Grant grant, Hold given, long now) {

@@ -14,7 +14,7 @@ import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One owner's turn on a grant: a fencing token, and the leases that the owner has opened
+ * One owner's use of a grant: a fencing token, and the leases that the owner has opened
  * under it (more than one if it re-entered, rule E11).
  * <p>
  * There is one for every lease that an application holds, so what only nested leases and

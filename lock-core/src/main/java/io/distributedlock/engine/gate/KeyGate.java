@@ -228,7 +228,7 @@ public abstract class KeyGate {
 	// ---- What the store and the watchdog bring
 
 	/**
-	 * It may be an attempt's turn.
+	 * An attempt may be next.
 	 * @param signalled which attempt, null for all
 	 */
 	abstract void signalled(@Nullable AttemptId signalled);

@@ -59,7 +59,7 @@ final class Notifications {
 	}
 
 	/**
-	 * Sends messages of JVMs to each other. Versions that know none ignore them.
+	 * Sends messages of JVMs to each other.
 	 */
 	static void sendMessages(Connection connection, TableNames names, List<Message> messages) throws SQLException {
 		send(connection, messages.stream().map((message) -> channel(names, message.instance())).toArray(),

@@ -14,10 +14,9 @@ import io.distributedlock.store.jdbc.database.TableNames;
 
 /**
  * Messages for JVMs that poll, as rows of the table of those that wait, so that no other
- * table is needed: under a key that is no lock's, since keys are percent-encoded, and
- * that JVMs of the versions before do not read either. Rows are short, so that a message
- * is cut into pieces, each with its number and how many there are: they need no
- * transaction, and whoever reads waits for the last one.
+ * table is needed: under a key that is no lock's, since keys are percent-encoded. Rows
+ * are short, so that a message is cut into pieces, each with its number and how many
+ * there are: they need no transaction, and whoever reads waits for the last one.
  */
 public final class MessageTable {
 

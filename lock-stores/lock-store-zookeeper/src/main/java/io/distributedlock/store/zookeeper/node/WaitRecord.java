@@ -18,9 +18,9 @@ import io.distributedlock.spi.AttemptId;
  * What the node of a key says that is waited for, reserved or cooling. It is written only
  * under the version that it was read with.
  * <p>
- * As long as there is nothing in it but waiters that want to be alone, it has the form
- * that versions without shares know. They refuse any other, and so keep away from keys
- * that are in use in a way that they do not understand.
+ * As long as there is nothing in it but waiters that want to be alone, it has its short
+ * form. A JVM refuses a form that it does not know, and so keeps away from keys that are
+ * in use in a way that it does not understand.
  *
  * @param state what keeps the key from being granted, apart from a holder
  * @param whom for whom it is reserved, or null

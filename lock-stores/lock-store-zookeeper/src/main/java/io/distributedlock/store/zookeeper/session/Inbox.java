@@ -43,8 +43,7 @@ public final class Inbox {
 	}
 
 	/**
-	 * A message about several attempts is not understood by versions without shares; then
-	 * all that waits asks again.
+	 * Where a message is not understood, all that waits asks again.
 	 */
 	private static byte[] message(String kind, String keyId, List<AttemptId> attempts) {
 		StringBuilder text = new StringBuilder("1 ").append(kind).append(' ').append(keyId);
