@@ -405,9 +405,10 @@
 				<maven.javadoc.skip>false</maven.javadoc.skip>
 				<test.left-out/>
 				<test.chosen>all</test.chosen>
-				<!-- Races among threads want the machine for themselves. -->
-				<test.forks>1</test.forks>
-				<test.forks-for-rules>1</test.forks-for-rules>
+				<!-- Races among threads need more of the processors than tests of rules. -->
+				<test.forks-for-rules>4</test.forks-for-rules>
+				<!-- A class may have tests in both parts, whose reports must not replace each other. -->
+				<surefire.reportNameSuffix>all</surefire.reportNameSuffix>
 			</properties>
 		</profile>
 		<!-- What a public repository asks for; see "A release" in CONTRIBUTING.md. -->
