@@ -32,11 +32,11 @@
 		<module>lock-core</module>
 		<module>lock-embedded-postgres</module>
 		<module>lock-test</module>
-		<!-- Built two at a time, the longest should not begin last. -->
+		<!-- Built two at a time: the longest begins first, and beside it the one whose tests mostly wait. -->
 		<module>lock-stores/lock-store-redis</module>
-		<module>lock-stores/lock-store-etcd</module>
-		<module>lock-stores/lock-store-jdbc</module>
 		<module>lock-stores/lock-store-zookeeper</module>
+		<module>lock-stores/lock-store-jdbc</module>
+		<module>lock-stores/lock-store-etcd</module>
 		<module>lock-stores/lock-store-jdbc-mariadb</module>
 		<module>lock-spring-boot-autoconfigure</module>
 		<module>lock-spring-boot-starter</module>
