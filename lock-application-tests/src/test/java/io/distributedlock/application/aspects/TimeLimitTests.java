@@ -50,10 +50,11 @@ class TimeLimitTests {
 
 	private static ConfigurableApplicationContext application;
 
-	private static final ExecutorService threads = Executors.newCachedThreadPool();
+	private static ExecutorService threads;
 
 	@BeforeAll
 	static void start() {
+		threads = Executors.newCachedThreadPool();
 		redis = RedisServerProcess.start();
 		application = AspectsApplication.start(redis, Shop.class, Impatience.class);
 	}

@@ -2,6 +2,7 @@ package io.distributedlock.spring.reactive;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 import io.distributedlock.spring.held.AbandonedWork;
@@ -18,6 +19,11 @@ import reactor.util.context.ContextView;
  * There are two exceptions, since both want to undo what was done: the lock is lost, and
  * a transaction between advice and method, which rolls back when it is cancelled. Then
  * the work is cancelled as well.
+ * <p>
+ * Advice may give up on another thread at any moment, also while a subscription is being
+ * made. So a subscription is counted first, then listens for its cancellation, and starts
+ * the work last: who ends the lock either finds it counted and waits, or has cancelled it
+ * before its work could begin.
  */
 final class OwnMonos {
 
@@ -30,6 +36,12 @@ final class OwnMonos {
 	private final AtomicReference<CompletableFuture<Void>> last = new AtomicReference<>(
 			CompletableFuture.completedFuture(null));
 
+	// Subscriptions whose work has neither ended nor been cancelled.
+	private final AtomicInteger unfinished = new AtomicInteger();
+
+	// Whether the last subscription was given up.
+	private volatile AtomicBoolean lastLeft = new AtomicBoolean();
+
 	OwnMonos(ReactiveWork whole) {
 		this.whole = whole;
 	}
@@ -41,36 +53,41 @@ final class OwnMonos {
 	private <T> Mono<T> begin(Mono<T> own, ContextView context) {
 		CompletableFuture<Void> end = new CompletableFuture<>();
 		CompletableFuture<Void> before = this.last.getAndSet(end);
-		// Who is first: the work, or advice that gives up before.
-		AtomicBoolean entered = new AtomicBoolean();
 		AtomicBoolean left = new AtomicBoolean();
-		Mono<T> first = Mono.defer(() -> {
-			if (!entered.compareAndSet(false, true)) {
-				return Mono.empty();
-			}
-			// What was given up before is over.
-			this.whole.setCutShort(false);
-			return own;
-		});
-		Mono<T> next = before.isDone() ? first : Mono.fromFuture(before, true).then(first);
-		CompletableFuture<Signal<T>> work = next.materialize().contextWrite(context).toFuture();
-		work.whenComplete((signal, thrown) -> {
-			if (left.get() && signal != null && signal.getThrowable() != null) {
-				AbandonedWork.failed(this.whole.owner(), signal.getThrowable());
-			}
-			before.whenComplete((none, never) -> end.complete(null));
-		});
+		this.lastLeft = left;
+		this.unfinished.incrementAndGet();
 		return Mono.<Signal<T>>create((sink) -> {
+			// Who is first: the work, or advice that gives up before.
+			AtomicBoolean entered = new AtomicBoolean();
+			CompletableFuture<Void> stop = new CompletableFuture<>();
 			sink.onCancel(() -> {
 				left.set(true);
-				this.whole.setCutShort(true);
 				if (entered.compareAndSet(false, true) || this.whole.isLost() || isInTransaction(context)) {
-					work.cancel(true);
+					stop.complete(null);
 				}
 			});
+			Mono<T> first = Mono.defer(() -> entered.compareAndSet(false, true) ? own : Mono.empty());
+			Mono<T> next = before.isDone() ? first : Mono.fromFuture(before, true).then(first);
+			CompletableFuture<Signal<T>> work = next.materialize().contextWrite(context).toFuture();
+			stop.thenRun(() -> work.cancel(true));
+			// First, so that who gets the result finds the work over.
+			CompletableFuture<Signal<T>> over = work.whenComplete((any, thrown) -> this.unfinished.decrementAndGet());
+			over.whenComplete((signal, thrown) -> {
+				if (left.get() && signal != null && signal.getThrowable() != null) {
+					AbandonedWork.failed(this.whole.owner(), signal.getThrowable());
+				}
+				before.whenComplete((none, never) -> end.complete(null));
+			});
 			// It is cancelled here only, when nobody waits for it.
-			work.whenComplete((signal, cancelled) -> sink.success(signal));
+			over.whenComplete((signal, cancelled) -> sink.success(signal));
 		}).dematerialize();
+	}
+
+	/**
+	 * Tells whether some work has not ended, or the last one was given up.
+	 */
+	boolean areCutShort() {
+		return this.unfinished.get() > 0 || this.lastLeft.get();
 	}
 
 	/**

@@ -91,8 +91,8 @@ public final class ReactiveCalls {
 			ContextView context) {
 		LockContext.Scope scope = LockContext.bind(section.owner());
 		try {
-			return isKotlin(operation) ? proceedInCoroutine(operation, call, section, context)
-					: publisher(call.proceed(call.arguments(), (method) -> watched(method.call(), section)));
+			return isKotlin(operation) ? proceedInCoroutine(operation, call, section, context) : publisher(
+					call.proceed(call.arguments(), (method) -> watched(section.work().call(method), section)));
 		}
 		catch (Throwable ex) {
 			Exceptions.throwIfJvmFatal(ex);

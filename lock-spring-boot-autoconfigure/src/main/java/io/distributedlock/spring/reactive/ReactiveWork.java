@@ -3,15 +3,18 @@ package io.distributedlock.spring.reactive;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.spring.held.HeldLocks;
+import io.distributedlock.spring.method.LockedCall;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
@@ -37,6 +40,10 @@ final class ReactiveWork {
 
 	private volatile @Nullable Coroutine coroutine;
 
+	// Calls of the method that have not returned.
+	private final AtomicInteger calls = new AtomicInteger();
+
+	// Whether a Flux or a coroutine was cancelled before its end.
 	private volatile boolean cutShort;
 
 	/**
@@ -84,6 +91,20 @@ final class ReactiveWork {
 	}
 
 	/**
+	 * Calls the method, whose body is work as well: advice may have begun to count its
+	 * time before.
+	 */
+	@Nullable Object call(LockedCall.Body method) throws Throwable {
+		this.calls.incrementAndGet();
+		try {
+			return this.threads.call(method);
+		}
+		finally {
+			this.calls.decrementAndGet();
+		}
+	}
+
+	/**
 	 * Watches what the method itself has returned.
 	 */
 	<T> Publisher<T> watched(Publisher<T> own) {
@@ -94,7 +115,11 @@ final class ReactiveWork {
 			Mono<T> joined = Mono.deferContextual((context) -> isBehindLock(context) ? join().then(mono) : mono);
 			return isCoroutine() ? joined.doOnTerminate(end).doOnCancel(cancelled) : this.monos.follow(joined);
 		}
-		return Flux.deferContextual((context) -> isBehindLock(context) ? join().thenMany(own) : Flux.from(own))
+		// Something comes first in any case, so that a cancellation is heard also while
+		// the source is being subscribed to.
+		return Flux
+			.deferContextual(
+					(context) -> (isBehindLock(context) ? join() : Mono.<Void>create(MonoSink::success)).thenMany(own))
 			.doOnTerminate(end)
 			.doOnCancel(cancelled);
 	}
@@ -112,15 +137,11 @@ final class ReactiveWork {
 	}
 
 	/**
-	 * Tells whether what the method has returned was cancelled before its end, by advice
-	 * behind the lock or since the lock was lost. Then it may be at work still.
+	 * Tells whether the method, or what it has returned, was given up before its end, by
+	 * advice behind the lock or since the lock was lost. Then it may be at work still.
 	 */
 	boolean isCutShort() {
-		return this.cutShort;
-	}
-
-	void setCutShort(boolean cutShort) {
-		this.cutShort = cutShort;
+		return this.calls.get() > 0 || this.cutShort || this.monos.areCutShort();
 	}
 
 	boolean isLost() {

@@ -3,6 +3,7 @@ package io.distributedlock.spring.reactive;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
+import io.distributedlock.spring.method.LockedCall;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Schedulers;
 
@@ -51,6 +52,19 @@ final class SourceThreads {
 		}
 		finally {
 			restore(previous);
+			leave();
+		}
+	}
+
+	/**
+	 * Calls the method that makes the source, on whichever thread advice does that.
+	 */
+	@Nullable Object call(LockedCall.Body method) throws Throwable {
+		enter();
+		try {
+			return method.call();
+		}
+		finally {
 			leave();
 		}
 	}
