@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leases that one owner has opened and not closed, in the order in which it opened
- * them. Opening, finding and closing one take the same time however many there are and
- * however many of them are lost: an owner may have hundreds of thousands, and the loss of
- * some must not slow down the work on the others.
+ * them. Opening, finding and closing one take the same time however many keys there are
+ * and however many leases are lost: an owner may have hundreds of thousands, and the loss
+ * of some must not slow down the work on the others.
  * <p>
  * Not safe for use by many threads: {@link LockOwner} guards it.
  */

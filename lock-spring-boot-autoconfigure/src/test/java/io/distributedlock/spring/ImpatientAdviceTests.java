@@ -6,6 +6,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
+import io.distributedlock.LockNotAcquiredException;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,10 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
+import org.springframework.aop.ProxyMethodInvocation;
+
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
  * Advice between lock and method that gives up just while the work is being started: the
@@ -40,7 +44,7 @@ class ImpatientAdviceTests extends LockedProxies {
 
 	@ParameterizedTest
 	@EnumSource
-	void theLockStaysUntilWorkIsOverThatBlocksWhileItIsStarted(Kind kind) {
+	void nobodyRunsBesideWorkThatBlocksWhileItIsStarted(Kind kind) {
 		CompletableFuture<?> result = kind.call(this.shop);
 		eventually().until(() -> this.work.begun.get() == 1);
 		this.patience.complete("over");
@@ -84,6 +88,45 @@ class ImpatientAdviceTests extends LockedProxies {
 		assertThat(result).succeedsWithin(SOON).isEqualTo("done");
 		assertThat(retrying.once().toFuture()).failsWithin(SOON);
 		assertThat(this.work.begun).hasValue(2);
+	}
+
+	@Test
+	void theKeyIsKeptAfterASecondCallThatSucceedsWhileTheBodyOfTheFirstBlocks() {
+		Shop retrying = exposedProxy(new Shop(this.work), (call) -> {
+			MethodInvocation again = ((ProxyMethodInvocation) call).invocableClone();
+			return like(call, afterAnotherStep(call).cast(Object.class)
+				.timeout(Mono.fromFuture(this.patience, true), (value) -> Mono.never(), afterAnotherStep(again)));
+		});
+		CompletableFuture<String> result = retrying.onceAndSlowAtFirst().toFuture();
+		eventually().until(() -> this.work.begun.get() == 1);
+		this.patience.complete("over");
+		assertThat(result).succeedsWithin(SOON).isEqualTo("quick");
+		this.work.end.complete("done");
+		eventually().until(() -> held() == 0);
+		assertThat(this.shop.once().toFuture()).failsWithin(SOON)
+			.withThrowableThat()
+			.withCauseInstanceOf(LockNotAcquiredException.class);
+	}
+
+	@Test
+	void aMethodThatAdviceCallsAfterTheEndIsNotRunWithoutItsLock() {
+		this.work.end.complete("done");
+		CompletableFuture<MethodInvocation> late = new CompletableFuture<>();
+		Shop answered = exposedProxy(new Shop(this.work), (call) -> {
+			late.complete(call);
+			return Mono.just("at once");
+		});
+		assertThat(answered.bodyBeforeMono().toFuture()).succeedsWithin(SOON);
+		assertThatIllegalStateException().isThrownBy(late.join()::proceed).withMessageContaining("lock is gone");
+		assertThat(this.work.begun).hasValue(0);
+	}
+
+	@Test
+	void anErrorThatReactorDoesNotSignalEndsTheCallAndItsLock() {
+		assertThat(this.shop.unlinked().toFuture()).failsWithin(SOON)
+			.withThrowableThat()
+			.withCauseInstanceOf(NoClassDefFoundError.class);
+		assertThat(held()).isZero();
 	}
 
 	private Object withTimeLimit(MethodInvocation call) {
@@ -176,6 +219,18 @@ class ImpatientAdviceTests extends LockedProxies {
 		@DistributedLock(name = "stock")
 		public Flux<String> bodyBeforeFlux() {
 			return Flux.just(this.work.run());
+		}
+
+		@DistributedLock(name = "stock")
+		public Mono<String> unlinked() {
+			return Mono.fromCallable(() -> {
+				throw new NoClassDefFoundError("Warehouse");
+			});
+		}
+
+		@DistributedLock(name = "order", keep = "true", ttl = "1m", waitTime = "0s")
+		public Mono<String> onceAndSlowAtFirst() {
+			return Mono.just((this.work.begun.get() == 0) ? this.work.run() : "quick");
 		}
 
 		@DistributedLock(name = "order", keep = "true", ttl = "1m", waitTime = "0s")

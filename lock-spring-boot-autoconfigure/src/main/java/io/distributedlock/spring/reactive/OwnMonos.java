@@ -42,6 +42,11 @@ final class OwnMonos {
 	// Whether the last subscription was given up.
 	private volatile AtomicBoolean lastLeft = new AtomicBoolean();
 
+	// Whether work was cancelled that had begun. Its threads may go on.
+	private volatile boolean cancelled;
+
+	private volatile boolean succeeded;
+
 	OwnMonos(ReactiveWork whole) {
 		this.whole = whole;
 	}
@@ -62,16 +67,25 @@ final class OwnMonos {
 			CompletableFuture<Void> stop = new CompletableFuture<>();
 			sink.onCancel(() -> {
 				left.set(true);
-				if (entered.compareAndSet(false, true) || this.whole.isLost() || isInTransaction(context)) {
+				if (entered.compareAndSet(false, true)) {
+					stop.complete(null);
+				}
+				else if (this.whole.isLost() || isInTransaction(context)) {
+					this.cancelled = true;
 					stop.complete(null);
 				}
 			});
 			Mono<T> first = Mono.defer(() -> entered.compareAndSet(false, true) ? own : Mono.empty());
 			Mono<T> next = before.isDone() ? first : Mono.fromFuture(before, true).then(first);
-			CompletableFuture<Signal<T>> work = next.materialize().contextWrite(context).toFuture();
+			CompletableFuture<Signal<T>> work = start(next, context);
 			stop.thenRun(() -> work.cancel(true));
 			// First, so that who gets the result finds the work over.
-			CompletableFuture<Signal<T>> over = work.whenComplete((any, thrown) -> this.unfinished.decrementAndGet());
+			CompletableFuture<Signal<T>> over = work.whenComplete((signal, thrown) -> {
+				if (!left.get() && signal != null && !signal.isOnError()) {
+					this.succeeded = true;
+				}
+				this.unfinished.decrementAndGet();
+			});
 			over.whenComplete((signal, thrown) -> {
 				if (left.get() && signal != null && signal.getThrowable() != null) {
 					AbandonedWork.failed(this.whole.owner(), signal.getThrowable());
@@ -79,15 +93,31 @@ final class OwnMonos {
 				before.whenComplete((none, never) -> end.complete(null));
 			});
 			// It is cancelled here only, when nobody waits for it.
-			over.whenComplete((signal, cancelled) -> sink.success(signal));
+			over.whenComplete((signal, thrown) -> sink.success(signal));
 		}).dematerialize();
 	}
 
+	private static <T> CompletableFuture<Signal<T>> start(Mono<T> work, ContextView context) {
+		try {
+			return work.materialize().contextWrite(context).toFuture();
+		}
+		catch (Throwable ex) {
+			// Reactor throws what it takes for fatal, such as a LinkageError, and gives
+			// no
+			// signal. The lock would wait for one for ever.
+			return CompletableFuture.completedFuture(Signal.error(ex));
+		}
+	}
+
+	boolean haveSucceeded() {
+		return this.succeeded;
+	}
+
 	/**
-	 * Tells whether some work has not ended, or the last one was given up.
+	 * Tells whether some work may not have ended, or the last one was given up.
 	 */
 	boolean areCutShort() {
-		return this.unfinished.get() > 0 || this.lastLeft.get();
+		return this.unfinished.get() > 0 || this.cancelled || this.lastLeft.get();
 	}
 
 	/**

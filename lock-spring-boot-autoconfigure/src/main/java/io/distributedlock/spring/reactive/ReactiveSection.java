@@ -294,7 +294,11 @@ public final class ReactiveSection {
 			if (held == null) {
 				return Mono.empty();
 			}
+			this.work.close();
 			if (this.work.isCutShort()) {
+				if (this.work.hasSucceeded()) {
+					before.accept(held);
+				}
 				this.work.whenStopped(held::releaseAsync);
 				return Mono.justOrEmpty(held.loss());
 			}

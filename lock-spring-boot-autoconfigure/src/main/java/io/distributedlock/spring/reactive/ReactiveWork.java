@@ -14,7 +14,6 @@ import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
@@ -42,6 +41,8 @@ final class ReactiveWork {
 
 	// Calls of the method that have not returned.
 	private final AtomicInteger calls = new AtomicInteger();
+
+	private volatile boolean closed;
 
 	// Whether a Flux or a coroutine was cancelled before its end.
 	private volatile boolean cutShort;
@@ -97,7 +98,16 @@ final class ReactiveWork {
 	@Nullable Object call(LockedCall.Body method) throws Throwable {
 		this.calls.incrementAndGet();
 		try {
-			return this.threads.call(method);
+			// Counted before, so that who closes either finds this call or refuses it.
+			return this.threads.call(() -> {
+				if (this.closed) {
+					throw new IllegalStateException("The locked method of " + this.owner
+							+ " is not run: advice behind the lock has called it after the call had ended, so its"
+							+ " lock is gone. After a timeout there is nothing to do; else put that advice before"
+							+ " the lock, with @Order.");
+				}
+				return method.call();
+			});
 		}
 		finally {
 			this.calls.decrementAndGet();
@@ -116,10 +126,11 @@ final class ReactiveWork {
 			return isCoroutine() ? joined.doOnTerminate(end).doOnCancel(cancelled) : this.monos.follow(joined);
 		}
 		// Something comes first in any case, so that a cancellation is heard also while
-		// the source is being subscribed to.
-		return Flux
-			.deferContextual(
-					(context) -> (isBehindLock(context) ? join() : Mono.<Void>create(MonoSink::success)).thenMany(own))
+		// the source is being subscribed to. Not by thenMany, which may lose a request or
+		// a cancellation that comes while it changes to the source.
+		return Mono.deferContextual((context) -> isBehindLock(context) ? join() : Mono.empty())
+			.thenReturn(true)
+			.flatMapMany((ready) -> Flux.from(own).hide())
 			.doOnTerminate(end)
 			.doOnCancel(cancelled);
 	}
@@ -134,6 +145,20 @@ final class ReactiveWork {
 
 	void endsAfter(CompletableFuture<Void> transaction) {
 		this.transaction = transaction;
+	}
+
+	/**
+	 * Says that its result is there: from now on the method is not called any more.
+	 */
+	void close() {
+		this.closed = true;
+	}
+
+	/**
+	 * Tells whether a {@code Mono} of the method has succeeded before it was given up.
+	 */
+	boolean hasSucceeded() {
+		return this.monos.haveSucceeded();
 	}
 
 	/**
