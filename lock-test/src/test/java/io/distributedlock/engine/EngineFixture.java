@@ -42,7 +42,7 @@ public abstract class EngineFixture {
 	protected final ExecutorService threads = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 0, TimeUnit.NANOSECONDS,
 			new SynchronousQueue<>());
 
-	protected final LockEngine engine = engine((builder) -> builder.store(this.faults.store()));
+	protected final LockEngine engine = LockEngine.builder().store(this.faults.store()).build();
 
 	protected LockEngine engine(Consumer<LockEngine.Builder> customizer) {
 		LockEngine.Builder builder = LockEngine.builder();
@@ -61,6 +61,7 @@ public abstract class EngineFixture {
 	protected void closeAll() {
 		this.threads.shutdownNow();
 		LockContext.leases().forEach(Lease::release);
+		this.engine.close();
 		this.engines.forEach(LockEngine::close);
 	}
 
