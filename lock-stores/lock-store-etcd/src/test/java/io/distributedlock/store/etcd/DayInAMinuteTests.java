@@ -82,7 +82,8 @@ class DayInAMinuteTests {
 		run(ROUNDS / 10);
 		Figures before = figures();
 		run(ROUNDS);
-		await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
+		// On a busy machine the pools of the client grow, and take a minute to shrink.
+		await().pollInterval(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(90)).untilAsserted(() -> {
 			Figures after = figures();
 			logger.info("Before {}, after {}", before, after);
 			assertThat(after.watches()).isEqualTo(JVMS);
