@@ -103,8 +103,7 @@ final class OwnMonos {
 		}
 		catch (Throwable ex) {
 			// Reactor throws what it takes for fatal, such as a LinkageError, and gives
-			// no
-			// signal. The lock would wait for one for ever.
+			// no signal. The lock would wait for one for ever.
 			return CompletableFuture.completedFuture(Signal.error(ex));
 		}
 	}
