@@ -86,7 +86,9 @@ class ImpatientAdviceTests extends LockedProxies {
 		assertThat(this.work.begun).as("tries while the first one runs").hasValue(1);
 		this.work.end.complete("done");
 		assertThat(result).succeedsWithin(SOON).isEqualTo("done");
-		assertThat(retrying.once().toFuture()).failsWithin(SOON);
+		assertThat(retrying.once().toFuture()).failsWithin(SOON)
+			.withThrowableThat()
+			.withCauseInstanceOf(LockNotAcquiredException.class);
 		assertThat(this.work.begun).hasValue(2);
 	}
 
@@ -119,6 +121,35 @@ class ImpatientAdviceTests extends LockedProxies {
 		assertThat(answered.bodyBeforeMono().toFuture()).succeedsWithin(SOON);
 		assertThatIllegalStateException().isThrownBy(late.join()::proceed).withMessageContaining("lock is gone");
 		assertThat(this.work.begun).hasValue(0);
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "MONO", "FLUX" })
+	void workThatAdviceSubscribesToAfterTheEndIsNotRunWithoutItsLock(Kind kind) {
+		this.work.end.complete("done");
+		CompletableFuture<Publisher<?>> late = new CompletableFuture<>();
+		Shop answered = exposedProxy(new Shop(this.work), (call) -> {
+			late.complete(proceed(call));
+			return like(call, Flux.just("at once"));
+		});
+		assertThat(kind.call(answered)).succeedsWithin(SOON);
+		assertThatIllegalStateException().isThrownBy(() -> Flux.from(late.join()).blockLast(SOON))
+			.withMessageContaining("lock is gone");
+		assertThat(this.work.begun).hasValue(0);
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "MONO", "DEFERRED_FLUX" })
+	void aResultThatAdviceHasCachedRunsAgainUnderTheNextLock(Kind kind) {
+		this.work.end.complete("done");
+		CompletableFuture<Publisher<?>> cache = new CompletableFuture<>();
+		Shop cached = exposedProxy(new Shop(this.work), (call) -> {
+			cache.complete(proceed(call));
+			return cache.join();
+		});
+		assertThat(kind.call(cached)).succeedsWithin(SOON);
+		assertThat(kind.call(cached)).succeedsWithin(SOON);
+		assertThat(this.work.begun).hasValue(2);
 	}
 
 	@Test

@@ -14,23 +14,32 @@ import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.asContextElement
 import kotlinx.coroutines.async
 import kotlinx.coroutines.awaitAll
+import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.emitAll
+import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.flow
+import kotlinx.coroutines.flow.flowOf
 import kotlinx.coroutines.flow.toList
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.withContext
 import kotlinx.coroutines.withTimeout
 import kotlinx.coroutines.yield
+import org.aopalliance.intercept.MethodInvocation
 import org.assertj.core.api.Assertions.assertThat
+import org.assertj.core.api.Assertions.assertThatIllegalStateException
 import org.junit.jupiter.api.Test
 import org.springframework.aop.ProxyMethodInvocation
 import org.springframework.aop.framework.AopContext
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor
+import org.springframework.transaction.TransactionManager
+import org.springframework.transaction.interceptor.MatchAlwaysTransactionAttributeSource
+import org.springframework.transaction.interceptor.TransactionInterceptor
+import reactor.core.publisher.Mono
 
 /**
  * Tests for annotated suspend functions and functions that return a flow.
@@ -117,6 +126,32 @@ internal class SuspendMethodTests : LockedProxies() {
 		assertThat(exposed.conditional(false)).isEqualTo("nothing")
 		assertThat(exposed.flowing().toList()).hasSize(3)
 		assertThat(found).hasSize(6).containsOnly(true)
+	}
+
+	@Test
+	fun aFunctionThatAdviceCallsAfterTheEndIsNotRunWithoutItsLock() = test {
+		val late = CopyOnWriteArrayList<MethodInvocation>()
+		val answered = exposedProxy(target) { call ->
+			late.add(call)
+			if (call.method.returnType == Flow::class.java) flowOf(0) else Mono.just("at once")
+		}
+		assertThat(answered.flowing().toList()).containsExactly(0)
+		assertThat(answered.conditional(true)).isEqualTo("at once")
+		assertThat(late).hasSize(2)
+		for (call in late) {
+			assertThatIllegalStateException().isThrownBy { call.proceed() }.withMessageContaining("lock is gone")
+		}
+	}
+
+	@Test
+	fun lockOfACancelledFlowStaysUntilItsTransactionHasRolledBack() = test {
+		val transactions = SlowTransactions()
+		val advice = TransactionInterceptor(transactions as TransactionManager, MatchAlwaysTransactionAttributeSource())
+		assertThat(exposedProxy(target, advice).endless().first()).isEqualTo(1)
+		eventually().until { transactions.ending.contains("rollback") }
+		eventually().during(Duration.ofMillis(100)).until { held() == 1 }
+		transactions.firstEnd.complete(null)
+		eventually().until { held() == 0 }
 	}
 
 	@Test
@@ -403,6 +438,12 @@ open class CoroutineShop {
 			seen.add(current())
 			emit(i)
 		}
+	}
+
+	@DistributedLock(name = "stock")
+	open fun endless(): Flow<Int> = flow {
+		emit(1)
+		awaitCancellation()
 	}
 
 	@DistributedLock(name = "stock")

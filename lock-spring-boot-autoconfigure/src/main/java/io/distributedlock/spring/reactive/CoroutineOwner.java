@@ -14,10 +14,12 @@ import kotlinx.coroutines.channels.BufferOverflow;
 import kotlinx.coroutines.flow.Flow;
 import kotlinx.coroutines.flow.FlowKt;
 import kotlinx.coroutines.reactive.ReactiveFlowKt;
+import kotlinx.coroutines.reactor.MonoKt;
 import kotlinx.coroutines.reactor.ReactorFlowKt;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
@@ -88,6 +90,15 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 			return FlowKt.buffer(ReactiveFlowKt.asFlow(within), 0, BufferOverflow.SUSPEND)
 				.collect(collector, continuation);
 		});
+	}
+
+	/**
+	 * Makes a flow that awaits something, in the context of its collector, before it
+	 * gives the values of another one.
+	 */
+	static Object after(Mono<Void> first, Object flow) {
+		return FlowKt.onStart(cast(flow),
+				(collector, continuation) -> MonoKt.awaitSingle(first.thenReturn(Unit.INSTANCE), continuation));
 	}
 
 	@SuppressWarnings("unchecked")

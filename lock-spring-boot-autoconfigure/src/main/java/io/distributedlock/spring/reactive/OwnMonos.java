@@ -1,12 +1,14 @@
 package io.distributedlock.spring.reactive;
 
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 
 import io.distributedlock.spring.held.AbandonedWork;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Signal;
 import reactor.util.context.ContextView;
 
@@ -21,125 +23,190 @@ import reactor.util.context.ContextView;
  * the work is cancelled as well.
  * <p>
  * Advice may give up on another thread at any moment, also while a subscription is being
- * made. So a subscription is counted first, then listens for its cancellation, and starts
- * the work last: who ends the lock either finds it counted and waits, or has cancelled it
- * before its work could begin.
+ * made. So an attempt is known first, then listens for its cancellation, and starts the
+ * work last: who ends the lock either finds it and waits, or has cancelled it before its
+ * work could begin. Attempts run one after the other, so when the last one has come to
+ * its own end, all have. Every change of a state is a {@link #move}; no code of others
+ * runs under the monitor.
  */
 final class OwnMonos {
 
-	// By name, since it need not be there.
-	private static final String TRANSACTION = "org.springframework.transaction.reactive.TransactionContext";
-
 	private final ReactiveWork whole;
 
-	// Completes when all work so far is over.
-	private final AtomicReference<CompletableFuture<Void>> last = new AtomicReference<>(
-			CompletableFuture.completedFuture(null));
+	// The states that any attempt has moved to.
+	private final Set<State> reached = EnumSet.noneOf(State.class);
 
-	// Subscriptions whose work has neither ended nor been cancelled.
-	private final AtomicInteger unfinished = new AtomicInteger();
-
-	// Whether the last subscription was given up.
-	private volatile AtomicBoolean lastLeft = new AtomicBoolean();
-
-	// Whether work was cancelled that had begun. Its threads may go on.
-	private volatile boolean cancelled;
-
-	private volatile boolean succeeded;
+	private @Nullable Attempt<?> last;
 
 	OwnMonos(ReactiveWork whole) {
 		this.whole = whole;
 	}
 
 	<T> Mono<T> follow(Mono<T> own) {
-		return Mono.deferContextual((context) -> begin(own, context));
+		return Mono.deferContextual((context) -> {
+			Attempt<T> attempt = new Attempt<>(own, context);
+			CompletableFuture<Void> before = append(attempt);
+			return Mono.<Signal<T>>create((sink) -> {
+				sink.onCancel(attempt::giveUp);
+				before.thenRun(() -> attempt.run(sink));
+			}).<T>dematerialize();
+		});
 	}
 
-	private <T> Mono<T> begin(Mono<T> own, ContextView context) {
-		CompletableFuture<Void> end = new CompletableFuture<>();
-		CompletableFuture<Void> before = this.last.getAndSet(end);
-		AtomicBoolean left = new AtomicBoolean();
-		this.lastLeft = left;
-		this.unfinished.incrementAndGet();
-		return Mono.<Signal<T>>create((sink) -> {
-			// Who is first: the work, or advice that gives up before.
-			AtomicBoolean entered = new AtomicBoolean();
-			CompletableFuture<Void> stop = new CompletableFuture<>();
-			sink.onCancel(() -> {
-				left.set(true);
-				if (entered.compareAndSet(false, true)) {
-					stop.complete(null);
-				}
-				else if (this.whole.isLost() || isInTransaction(context)) {
-					this.cancelled = true;
-					stop.complete(null);
-				}
-			});
-			Mono<T> first = Mono.defer(() -> entered.compareAndSet(false, true) ? own : Mono.empty());
-			Mono<T> next = before.isDone() ? first : Mono.fromFuture(before, true).then(first);
-			CompletableFuture<Signal<T>> work = start(next, context);
-			stop.thenRun(() -> work.cancel(true));
-			// First, so that who gets the result finds the work over.
-			CompletableFuture<Signal<T>> over = work.whenComplete((signal, thrown) -> {
-				if (!left.get() && signal != null && !signal.isOnError()) {
-					this.succeeded = true;
-				}
-				this.unfinished.decrementAndGet();
-			});
-			over.whenComplete((signal, thrown) -> {
-				if (left.get() && signal != null && signal.getThrowable() != null) {
-					AbandonedWork.failed(this.whole.owner(), signal.getThrowable());
-				}
-				before.whenComplete((none, never) -> end.complete(null));
-			});
-			// It is cancelled here only, when nobody waits for it.
-			over.whenComplete((signal, thrown) -> sink.success(signal));
-		}).dematerialize();
+	// Returns the end of the attempts before it.
+	private synchronized CompletableFuture<Void> append(Attempt<?> attempt) {
+		Attempt<?> before = this.last;
+		this.last = attempt;
+		return (before != null) ? before.end : CompletableFuture.completedFuture(null);
 	}
 
-	private static <T> CompletableFuture<Signal<T>> start(Mono<T> work, ContextView context) {
-		try {
-			return work.materialize().contextWrite(context).toFuture();
+	private synchronized boolean move(Attempt<?> attempt, State from, State to) {
+		if (attempt.state != from) {
+			return false;
 		}
-		catch (Throwable ex) {
-			// Reactor throws what it takes for fatal, such as a LinkageError, and gives
-			// no signal. The lock would wait for one for ever.
-			return CompletableFuture.completedFuture(Signal.error(ex));
-		}
+		attempt.state = to;
+		this.reached.add(to);
+		return true;
 	}
 
-	boolean haveSucceeded() {
-		return this.succeeded;
+	synchronized boolean haveSucceeded() {
+		return this.reached.contains(State.SUCCEEDED);
 	}
 
 	/**
 	 * Tells whether some work may not have ended, or the last one was given up.
 	 */
-	boolean areCutShort() {
-		return this.unfinished.get() > 0 || this.cancelled || this.lastLeft.get();
-	}
-
-	/**
-	 * Tells whether a subscription has a transaction of Spring around it.
-	 */
-	static boolean isInTransaction(ContextView context) {
-		return context.stream()
-			.anyMatch((entry) -> entry.getKey() instanceof Class<?> type && type.getName().equals(TRANSACTION));
+	synchronized boolean areCutShort() {
+		Attempt<?> attempt = this.last;
+		return this.reached.contains(State.CANCELLED)
+				|| (attempt != null && attempt.state != State.SUCCEEDED && attempt.state != State.FAILED);
 	}
 
 	/**
 	 * Runs an action when all work is over.
 	 */
 	void whenOver(Runnable action) {
-		CompletableFuture<Void> end = this.last.get();
-		end.whenComplete((none, never) -> {
-			if (this.last.get() == end) {
+		Attempt<?> attempt = last();
+		if (attempt == null) {
+			action.run();
+			return;
+		}
+		attempt.end.thenRun(() -> {
+			if (last() == attempt) {
 				action.run();
 			}
 			else {
 				whenOver(action);
 			}
 		});
+	}
+
+	private synchronized @Nullable Attempt<?> last() {
+		return this.last;
+	}
+
+	/**
+	 * Of one attempt. All but the first two are final.
+	 */
+	private enum State {
+
+		/** It waits for the attempts before it. */
+		WAITING,
+
+		/** Its work has begun, and advice waits for it. */
+		RUNNING,
+
+		/** It was given up while it waited; its work never begins. */
+		SKIPPED,
+
+		/** It was given up while it ran; its work goes on to its end. */
+		ABANDONED,
+
+		/** Its work was cancelled. The threads of that may go on. */
+		CANCELLED,
+
+		/** Its work has ended normally while advice waited. */
+		SUCCEEDED,
+
+		/** Its work has failed while advice waited. */
+		FAILED
+
+	}
+
+	/**
+	 * One subscription of advice to a {@code Mono} of the method. It is there before the
+	 * work is subscribed to, so a cancellation also reaches work that blocks in that.
+	 */
+	private final class Attempt<T> extends BaseSubscriber<Signal<T>> {
+
+		private final Mono<T> work;
+
+		private final ContextView context;
+
+		private final CompletableFuture<Signal<T>> result = new CompletableFuture<>();
+
+		// Completes when this attempt and all before it are over.
+		private final CompletableFuture<Void> end = new CompletableFuture<>();
+
+		private State state = State.WAITING;
+
+		Attempt(Mono<T> work, ContextView context) {
+			this.work = work;
+			this.context = context;
+		}
+
+		void run(MonoSink<Signal<T>> advice) {
+			if (!move(this, State.WAITING, State.RUNNING)) {
+				this.end.complete(null);
+				return;
+			}
+			try {
+				this.work.materialize().contextWrite(this.context).subscribe(this);
+			}
+			catch (Throwable ex) {
+				// Reactor throws what it takes for fatal, such as a LinkageError, and
+				// gives no signal. The lock would wait for one for ever.
+				this.result.complete(Signal.error(ex));
+			}
+			// Only now: work that blocks in its subscription is not over before that.
+			this.result.thenAccept((signal) -> finish(signal, advice));
+		}
+
+		@Override
+		protected void hookOnNext(Signal<T> signal) {
+			this.result.complete(signal);
+		}
+
+		@Override
+		protected void hookOnError(Throwable failure) {
+			this.result.complete(Signal.error(failure));
+		}
+
+		private void finish(Signal<T> signal, MonoSink<Signal<T>> advice) {
+			Throwable failure = signal.getThrowable();
+			// First, so that who gets the result finds the work over.
+			boolean awaited = move(this, State.RUNNING, (failure != null) ? State.FAILED : State.SUCCEEDED);
+			if (!awaited && failure != null) {
+				AbandonedWork.failed(OwnMonos.this.whole.owner(), failure);
+			}
+			// Before the result as well: a retry then finds nothing to wait for.
+			this.end.complete(null);
+			if (awaited) {
+				advice.success(signal);
+			}
+		}
+
+		void giveUp() {
+			if (move(this, State.WAITING, State.SKIPPED)) {
+				return;
+			}
+			boolean undoes = OwnMonos.this.whole.isLost() || OwnTransactions.isInTransaction(this.context);
+			if (move(this, State.RUNNING, undoes ? State.CANCELLED : State.ABANDONED) && undoes) {
+				cancel();
+				this.result.complete(Signal.complete());
+			}
+		}
+
 	}
 
 }

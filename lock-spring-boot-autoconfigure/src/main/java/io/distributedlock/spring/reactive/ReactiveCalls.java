@@ -116,9 +116,12 @@ public final class ReactiveCalls {
 			arguments = coroutine.putInto(arguments);
 		}
 		Object returned = call.proceed(arguments, (method) -> {
-			Object own = method.call();
-			// A flow is watched when it has become a publisher.
-			return CoroutineOwner.isFlow(own) ? own : watched(own, section);
+			Object own = section.work().call(method);
+			// A flow is watched when it has become a publisher, after the advice. But
+			// only
+			// here does it see a transaction of that advice.
+			return (own != null && CoroutineOwner.isFlow(own)) ? CoroutineOwner.after(section.work().admission(), own)
+					: watched(own, section);
 		});
 		return CoroutineOwner.isFlow(returned) ? section.work().watched(coroutine.publisher(returned, context))
 				: publisher(returned);

@@ -277,6 +277,7 @@ public final class ReactiveSection {
 		return Mono.fromRunnable(() -> {
 			HeldLocks held = end();
 			if (held != null) {
+				this.work.close();
 				this.work.whenStopped(held::releaseAsync);
 			}
 		});

@@ -1,49 +1,103 @@
 package io.distributedlock.spring.reactive;
 
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 import org.springframework.core.Ordered;
-import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 
 /**
  * Takes part in a reactive transaction between a lock and its work. It lets none commit
  * whose lock is known to be lost (rule E15). And it tells when the transaction is over:
- * one that is cancelled ends later than its subscription, and the lock must stay until
+ * one that is given up ends later than its subscription, and the lock must stay until
  * then.
+ * <p>
+ * Spring does not call {@link #afterCompletion} when an {@code afterCommit} fails, or the
+ * commit with a checked exception ({@code processCommit} of
+ * {@code AbstractReactiveTransactionManager}). But it drops the synchronizations in every
+ * case, and otherwise only after it has suspended them. So that is an end as well.
  */
 final class ReactiveTransactionGuard implements TransactionSynchronization, Ordered {
 
+	// How often who waits for the end looks for one without a callback.
+	private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
 	private final ReactiveWork work;
+
+	private final TransactionContext transaction;
 
 	private final CompletableFuture<Void> end = new CompletableFuture<>();
 
-	private ReactiveTransactionGuard(ReactiveWork work) {
+	// The synchronizations of which this is one; null while they are suspended.
+	private volatile @Nullable Set<TransactionSynchronization> registered;
+
+	private ReactiveTransactionGuard(ReactiveWork work, TransactionContext transaction) {
 		this.work = work;
+		this.transaction = transaction;
+		this.registered = transaction.getSynchronizations();
 	}
 
 	/**
-	 * Joins the transaction around the subscription to the result.
+	 * Returns the name of the transaction in a context, which is that of the method that
+	 * has begun it, or empty; null if none is running that could be joined.
 	 */
-	static Mono<Void> join(ReactiveWork work) {
-		return TransactionSynchronizationManager.forCurrentTransaction()
-			.filter(TransactionSynchronizationManager::isSynchronizationActive)
-			.doOnNext((transaction) -> {
-				ReactiveTransactionGuard guard = new ReactiveTransactionGuard(work);
-				transaction.registerSynchronization(guard);
-				work.endsAfter(guard.end);
-			})
-			.onErrorComplete(NoTransactionException.class)
-			.then();
+	static @Nullable String nameOfTransaction(ContextView context) {
+		TransactionContext transaction = context.get(TransactionContext.class);
+		return (transaction.getSynchronizations() != null)
+				? Objects.requireNonNullElse(transaction.getCurrentTransactionName(), "") : null;
+	}
+
+	/**
+	 * Joins the running transaction of a context.
+	 */
+	static ReactiveTransactionGuard join(ReactiveWork work, ContextView context) {
+		TransactionContext transaction = context.get(TransactionContext.class);
+		ReactiveTransactionGuard guard = new ReactiveTransactionGuard(work, transaction);
+		new TransactionSynchronizationManager(transaction).registerSynchronization(guard);
+		return guard;
+	}
+
+	boolean isOver() {
+		Set<TransactionSynchronization> own = this.registered;
+		// Read twice, since a suspension may come in between.
+		return this.end.isDone()
+				|| (own != null && own != this.transaction.getSynchronizations() && own == this.registered);
+	}
+
+	void whenOver(Runnable action) {
+		Disposable polling = Flux.interval(POLL_INTERVAL)
+			.filter((tick) -> isOver())
+			.subscribe((tick) -> this.end.complete(null));
+		this.end.thenRun(() -> {
+			polling.dispose();
+			action.run();
+		});
 	}
 
 	// After all others, which may take long.
 	@Override
 	public int getOrder() {
 		return LOWEST_PRECEDENCE;
+	}
+
+	@Override
+	public Mono<Void> suspend() {
+		return Mono.fromRunnable(() -> this.registered = null);
+	}
+
+	@Override
+	public Mono<Void> resume() {
+		return Mono.fromRunnable(() -> this.registered = this.transaction.getSynchronizations());
 	}
 
 	@Override

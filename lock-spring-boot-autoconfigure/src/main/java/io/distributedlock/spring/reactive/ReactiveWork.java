@@ -1,6 +1,5 @@
 package io.distributedlock.spring.reactive;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,15 +24,11 @@ final class ReactiveWork {
 
 	private final LockOwner owner;
 
-	// Whether the caller has begun a transaction before. The lock does not wait for it.
-	private final boolean withinTransaction;
-
 	private final SourceThreads threads = new SourceThreads();
 
 	private final OwnMonos monos = new OwnMonos(this);
 
-	// Completes when a transaction behind the lock is over, after a cancellation as well.
-	private volatile CompletableFuture<Void> transaction = CompletableFuture.completedFuture(null);
+	private final OwnTransactions transactions;
 
 	private volatile @Nullable HeldLocks held;
 
@@ -47,13 +42,16 @@ final class ReactiveWork {
 	// Whether a Flux or a coroutine was cancelled before its end.
 	private volatile boolean cutShort;
 
+	// Whether a Flux or a coroutine has come to its normal end.
+	private volatile boolean completed;
+
 	/**
 	 * Makes the work of a subscription that has not begun.
 	 * @param context the context of the subscription
 	 */
 	ReactiveWork(LockOwner owner, ContextView context) {
 		this.owner = owner;
-		this.withinTransaction = OwnMonos.isInTransaction(context);
+		this.transactions = new OwnTransactions(this, context);
 	}
 
 	LockOwner owner() {
@@ -101,10 +99,7 @@ final class ReactiveWork {
 			// Counted before, so that who closes either finds this call or refuses it.
 			return this.threads.call(() -> {
 				if (this.closed) {
-					throw new IllegalStateException("The locked method of " + this.owner
-							+ " is not run: advice behind the lock has called it after the call had ended, so its"
-							+ " lock is gone. After a timeout there is nothing to do; else put that advice before"
-							+ " the lock, with @Order.");
+					throw tooLate();
 				}
 				return method.call();
 			});
@@ -112,6 +107,13 @@ final class ReactiveWork {
 		finally {
 			this.calls.decrementAndGet();
 		}
+	}
+
+	private IllegalStateException tooLate() {
+		return new IllegalStateException("The locked method of " + this.owner
+				+ " is not run: advice behind the lock has started it after the call had ended, so its"
+				+ " lock is gone. After a timeout there is nothing to do; else put that advice before"
+				+ " the lock, with @Order.");
 	}
 
 	/**
@@ -122,51 +124,63 @@ final class ReactiveWork {
 		Runnable end = () -> over.set(true);
 		Runnable cancelled = () -> this.cutShort |= !over.get();
 		if (own instanceof Mono<T> mono) {
-			Mono<T> joined = Mono.deferContextual((context) -> isBehindLock(context) ? join().then(mono) : mono);
-			return isCoroutine() ? joined.doOnTerminate(end).doOnCancel(cancelled) : this.monos.follow(joined);
+			Mono<T> admitted = Mono.deferContextual((context) -> {
+				admit(context);
+				return mono;
+			});
+			return isCoroutine()
+					? admitted.doOnSuccess((value) -> this.completed = true).doOnTerminate(end).doOnCancel(cancelled)
+					: this.monos.follow(admitted);
 		}
 		// Something comes first in any case, so that a cancellation is heard also while
 		// the source is being subscribed to. Not by thenMany, which may lose a request or
 		// a cancellation that comes while it changes to the source.
-		return Mono.deferContextual((context) -> isBehindLock(context) ? join() : Mono.empty())
-			.thenReturn(true)
+		return admission().thenReturn(true)
 			.flatMapMany((ready) -> Flux.from(own).hide())
+			.doOnComplete(() -> this.completed = true)
 			.doOnTerminate(end)
 			.doOnCancel(cancelled);
 	}
 
-	private boolean isBehindLock(ContextView context) {
-		return !this.withinTransaction && OwnMonos.isInTransaction(context);
+	/**
+	 * Returns what must be subscribed to before the method's result, in its context.
+	 */
+	Mono<Void> admission() {
+		return Mono.deferContextual((context) -> {
+			admit(context);
+			return Mono.empty();
+		});
 	}
 
-	private Mono<Void> join() {
-		return ReactiveTransactionGuard.join(this);
-	}
-
-	void endsAfter(CompletableFuture<Void> transaction) {
-		this.transaction = transaction;
+	private void admit(ContextView context) {
+		// A cache may have kept the result, and subscribe to it under a later lock.
+		if (this.closed && !context.hasKey(ReactiveSection.OWNER)) {
+			throw tooLate();
+		}
+		this.transactions.join(context);
 	}
 
 	/**
-	 * Says that its result is there: from now on the method is not called any more.
+	 * Says that the call is over: from now on the method is not started any more.
 	 */
 	void close() {
 		this.closed = true;
 	}
 
 	/**
-	 * Tells whether a {@code Mono} of the method has succeeded before it was given up.
+	 * Tells whether work of the method has succeeded before it was given up.
 	 */
 	boolean hasSucceeded() {
-		return this.monos.haveSucceeded();
+		return this.completed || this.monos.haveSucceeded();
 	}
 
 	/**
-	 * Tells whether the method, or what it has returned, was given up before its end, by
-	 * advice behind the lock or since the lock was lost. Then it may be at work still.
+	 * Tells whether the method, what it has returned, or its transaction was given up
+	 * before its end, by advice behind the lock or since the lock was lost. Then it may
+	 * be at work still.
 	 */
 	boolean isCutShort() {
-		return this.calls.get() > 0 || this.cutShort || this.monos.areCutShort();
+		return this.calls.get() > 0 || this.cutShort || this.monos.areCutShort() || !this.transactions.areOver();
 	}
 
 	boolean isLost() {
@@ -202,7 +216,7 @@ final class ReactiveWork {
 	void whenStopped(Runnable action) {
 		Coroutine work = this.coroutine;
 		Runnable left = (work != null) ? () -> work.whenEnded(action) : action;
-		this.monos.whenOver(() -> this.transaction.whenComplete((none, never) -> this.threads.whenLeft(left)));
+		this.monos.whenOver(() -> this.transactions.whenOver(() -> this.threads.whenLeft(left)));
 	}
 
 	/**
