@@ -173,6 +173,17 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 		assertThat(held()).isZero();
 	}
 
+	@Test
+	void theLockEndsWithWorkThatHasGivenUpATransactionWithinItsOwn() {
+		Mono<String> inner = operator("audit").transactional(Mono.<String>never())
+			.timeout(Mono.delay(Duration.ofMillis(20)));
+		// The inner rollback hangs, so the outer transaction ends while it is suspended.
+		assertThat(shopWith(UnaryOperator.identity()).run(inner).toFuture()).failsWithin(SOON)
+			.withThrowableThat()
+			.isInstanceOf(ExecutionException.class);
+		assertThat(held()).isZero();
+	}
+
 	// Longer than it takes to notice the end of a transaction that has no callback.
 	private void staysHeld() {
 		eventually().during(Duration.ofMillis(250)).until(() -> held() == 1);

@@ -25,7 +25,8 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  * Spring does not call {@link #afterCompletion} when an {@code afterCommit} fails, or the
  * commit with a checked exception ({@code processCommit} of
  * {@code AbstractReactiveTransactionManager}). But it drops the synchronizations in every
- * case, and otherwise only after it has suspended them. So that is an end as well.
+ * case, so that is an end as well. So is a suspension that outlasts the work, which has
+ * then given up an inner transaction: Spring may never resume the outer one.
  */
 final class ReactiveTransactionGuard implements TransactionSynchronization, Ordered {
 
@@ -38,7 +39,7 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 
 	private final CompletableFuture<Void> end = new CompletableFuture<>();
 
-	// The synchronizations of which this is one; null while they are suspended.
+	// The synchronizations of which this is one. A resumed transaction has new ones.
 	private volatile @Nullable Set<TransactionSynchronization> registered;
 
 	private ReactiveTransactionGuard(ReactiveWork work, TransactionContext transaction) {
@@ -67,11 +68,12 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 		return guard;
 	}
 
+	/**
+	 * Tells whether the transaction is over, once the work has ended or was cancelled.
+	 */
 	boolean isOver() {
 		Set<TransactionSynchronization> own = this.registered;
-		// Read twice, since a suspension may come in between.
-		return this.end.isDone()
-				|| (own != null && own != this.transaction.getSynchronizations() && own == this.registered);
+		return this.end.isDone() || own == null || own != this.transaction.getSynchronizations();
 	}
 
 	void whenOver(Runnable action) {
@@ -88,11 +90,6 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 	@Override
 	public int getOrder() {
 		return LOWEST_PRECEDENCE;
-	}
-
-	@Override
-	public Mono<Void> suspend() {
-		return Mono.fromRunnable(() -> this.registered = null);
 	}
 
 	@Override
