@@ -175,13 +175,15 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 
 	@Test
 	void theLockEndsWithWorkThatHasGivenUpATransactionWithinItsOwn() {
-		Mono<String> inner = operator("audit").transactional(Mono.<String>never())
-			.timeout(Mono.delay(Duration.ofMillis(20)));
+		CompletableFuture<Void> begun = new CompletableFuture<>();
+		Mono<String> audit = Mono.<String>never().doOnRequest((any) -> begun.complete(null));
+		Mono<String> inner = operator("audit").transactional(audit).timeout(patience());
+		CompletableFuture<String> result = shopWith(UnaryOperator.identity()).run(inner).toFuture();
+		assertThat(begun).succeedsWithin(SOON);
 		// The inner rollback hangs, so the outer transaction ends while it is suspended.
-		assertThat(shopWith(UnaryOperator.identity()).run(inner).toFuture()).failsWithin(SOON)
-			.withThrowableThat()
-			.isInstanceOf(ExecutionException.class);
-		assertThat(held()).isZero();
+		this.patience.complete("over");
+		assertThat(result).failsWithin(SOON).withThrowableThat().isInstanceOf(ExecutionException.class);
+		eventually().until(() -> held() == 0);
 	}
 
 	// Longer than it takes to notice the end of a transaction that has no callback.

@@ -19,8 +19,7 @@ final class OwnTransactions {
 
 	private final ReactiveWork whole;
 
-	// The name of the transaction that the caller has begun. The lock does not wait for
-	// it.
+	// The name of the caller's transaction, which the lock does not wait for.
 	private final @Nullable String callers;
 
 	private final Queue<ReactiveTransactionGuard> joined = new ConcurrentLinkedQueue<>();

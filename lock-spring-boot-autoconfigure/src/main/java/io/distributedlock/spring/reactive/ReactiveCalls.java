@@ -117,9 +117,8 @@ public final class ReactiveCalls {
 		}
 		Object returned = call.proceed(arguments, (method) -> {
 			Object own = section.work().call(method);
-			// A flow is watched when it has become a publisher, after the advice. But
-			// only
-			// here does it see a transaction of that advice.
+			// A flow is watched as a publisher, after the advice; but only here does it
+			// see a transaction of that advice.
 			return (own != null && CoroutineOwner.isFlow(own)) ? CoroutineOwner.after(section.work().admission(), own)
 					: watched(own, section);
 		});
