@@ -102,6 +102,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private final @Nullable Consumer<? super Lease> preparation;
 
+	private final @Nullable Executions executions;
+
 	private final ThreadPoolExecutor callbackExecutor;
 
 	private final ThreadPoolExecutor lossExecutor;
@@ -126,6 +128,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		Listeners listeners = new Listeners(all);
 		this.beforeAcquire = builder.beforeAcquire;
 		this.preparation = builder.preparation;
+		this.executions = builder.executions;
 		this.callbackExecutor = EngineThreads.executor(16, name + "-callback");
 		this.lossExecutor = EngineThreads.executor(8, name + "-loss");
 		this.context = new EngineContext(clock, new Timers(name + "-timer"), options,
@@ -343,13 +346,20 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public <T, E extends Exception> T execute(LockRequest request, LockCallback<T, E> work) throws E {
+		if (this.executions != null) {
+			return this.executions.execute(this, working(request), keeps(request), work);
+		}
 		try (Lease lease = acquire(working(request))) {
 			T result = work.call(lease);
-			if (Boolean.TRUE.equals(this.targets.settings(request).keep()) && lease.isHeld()) {
+			if (keeps(request) && lease.isHeld()) {
 				lease.keep();
 			}
 			return result;
 		}
+	}
+
+	private boolean keeps(LockRequest request) {
+		return Boolean.TRUE.equals(this.targets.settings(request).keep());
 	}
 
 	/** Work of an explicit owner is to be told from what its owner holds for good. */
@@ -384,11 +394,14 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
 		List<LockRequest> asked = requests.stream().map(LockEngine::working).toList();
+		if (this.executions != null && !asked.isEmpty()) {
+			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
+		}
 		try (MultiLease leases = acquireAll(asked)) {
 			T result = work.call(leases);
 			// The same key may be taken in two stores, and kept in one.
 			Set<List<Object>> kept = asked.stream()
-				.filter((request) -> Boolean.TRUE.equals(this.targets.settings(request).keep()))
+				.filter(this::keeps)
 				.map((request) -> List.<Object>of(request.key(), storeOf(request)))
 				.collect(Collectors.toSet());
 			leases.leases()
@@ -545,6 +558,43 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	/**
+	 * Implements {@link #execute} and {@link #executeAll} in place of the engine, so that
+	 * a framework can extend the lock to the end of a transaction. An implementation
+	 * acquires the locks, calls the callback, keeps the keys and releases the locks.
+	 */
+	public interface Executions {
+
+		/**
+		 * Runs a callback under one lock.
+		 * @param <T> the type of the result
+		 * @param <E> the type of exception that the callback throws
+		 * @param locks the engine
+		 * @param request the lock
+		 * @param keep whether the request or the configuration specifies to keep the key
+		 * @param work the callback
+		 * @return the result of the callback
+		 * @throws E if the callback throws it
+		 */
+		<T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
+				LockCallback<T, E> work) throws E;
+
+		/**
+		 * Runs a callback under several locks.
+		 * @param <T> the type of the result
+		 * @param <E> the type of exception that the callback throws
+		 * @param locks the engine
+		 * @param requests the locks, at least one
+		 * @param kept the requests whose key is to be kept
+		 * @param work the callback
+		 * @return the result of the callback
+		 * @throws E if the callback throws it
+		 */
+		<T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
+				MultiLockCallback<T, E> work) throws E;
+
+	}
+
+	/**
 	 * Configures a {@link LockEngine}.
 	 */
 	public static final class Builder {
@@ -581,6 +631,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		};
 
 		private @Nullable Consumer<? super Lease> preparation;
+
+		private @Nullable Executions executions;
 
 		private Builder() {
 		}
@@ -676,6 +728,18 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder beforeWork(Consumer<? super Lease> preparation) {
 			this.preparation = preparation;
+			return this;
+		}
+
+		/**
+		 * Replaces the implementation of {@link LockEngine#execute} and
+		 * {@link LockEngine#executeAll}, which by default release the locks when the
+		 * callback ends.
+		 * @param executions the implementation
+		 * @return this builder
+		 */
+		public Builder executions(Executions executions) {
+			this.executions = executions;
 			return this;
 		}
 

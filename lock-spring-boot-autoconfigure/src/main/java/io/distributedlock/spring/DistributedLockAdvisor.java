@@ -6,10 +6,14 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.future.MethodThreads;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.aopalliance.aop.Advice;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.PointcutAdvisor;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
 import org.springframework.core.task.TaskDecorator;
@@ -26,7 +30,7 @@ import org.springframework.util.function.SingletonSupplier;
  * {@link LockTemplate} not before the first call, and for its settings not before the
  * first annotated method.
  */
-public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
+public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, BeanFactoryAware {
 
 	/**
 	 * Within asynchronous execution, retries and security checks, outside of caches and
@@ -41,6 +45,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 	private final Pointcut pointcut;
 
 	private final Advice advice;
+
+	private volatile @Nullable BeanFactory beanFactory;
 
 	/**
 	 * Makes an advisor.
@@ -74,7 +80,18 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
-				new AsynchronousCalls(locksOnce, threads));
+				new AsynchronousCalls(locksOnce, threads),
+				SingletonSupplier.of(() -> transactionRule(settingsOnce.get())));
+	}
+
+	private TransactionRule transactionRule(AspectSettings settings) {
+		return TransactionRule.create(settings.onActiveTransaction() == OnActiveTransaction.REJECT,
+				settings.forgetEarlierReads(), this.beanFactory);
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.beanFactory = beanFactory;
 	}
 
 	/**

@@ -3,18 +3,18 @@ package io.distributedlock.spring;
 import java.util.List;
 import java.util.function.Supplier;
 
-import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.LossInterrupter;
-import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
-import io.distributedlock.spring.transaction.SurroundingTransaction;
+import io.distributedlock.spring.transaction.BlockingCall;
+import io.distributedlock.spring.transaction.CallScope;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -43,10 +43,11 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 
 	private final AsynchronousCalls asynchronous;
 
-	private final SurroundingTransaction transaction = SurroundingTransaction.detect();
+	private final Supplier<TransactionRule> transactions;
 
 	DistributedLockInterceptor(LockOperationSource source, Supplier<LockTemplate> locks,
-			Supplier<AspectSettings> settings, AsynchronousCalls asynchronous) {
+			Supplier<AspectSettings> settings, AsynchronousCalls asynchronous, Supplier<TransactionRule> transactions) {
+		this.transactions = transactions;
 		this.source = source;
 		this.locks = locks;
 		this.settings = settings;
@@ -63,31 +64,20 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return invocation.proceed();
 		}
 		if (operation.style() != MethodStyle.BLOCKING) {
-			if (aspect.onActiveTransaction() == OnActiveTransaction.REJECT && this.transaction.isOpen()) {
-				checkSurroundingTransaction(operation, OnActiveTransaction.REJECT);
-			}
+			this.transactions.get().checkAsynchronous(operation.location(), operation.name());
 			return this.asynchronous.invoke(operation, invocation, this);
 		}
 		if (!operation.applies(invocation.getArguments())) {
 			return invocation.proceed();
 		}
 		List<LockRequest> requests = operation.requests(invocation.getArguments());
-		boolean keep = this.transaction.isOpen();
-		if (keep && !requests.stream().allMatch(this::isHeldAlready)) {
-			checkSurroundingTransaction(operation, aspect.onActiveTransaction());
-			if (aspect.forgetEarlierReads() && target != null
-					&& this.transaction.showsThePast(operation.method(), AopUtils.getTargetClass(target))) {
-				throw this.transaction.refusal(operation.location() + " would take the lock '" + operation.name()
-						+ "' within a transaction that reads at REPEATABLE READ and has read already: it would go on"
-						+ " seeing what was committed before it had the lock, and sell twice what is sold. Begin the"
-						+ " transaction within the lock (call the method outside of the transaction), let it read at"
-						+ " READ_COMMITTED (@Transactional(isolation = ...) on the caller), or give the method a"
-						+ " transaction of its own (REQUIRES_NEW). To run it all the same, set"
-						+ " distributed-lock.transaction.forget-earlier-reads=false.");
-			}
-		}
+		CallScope scope;
 		HeldLocks held;
 		try {
+			scope = this.transactions.get()
+				.enter(new BlockingCall(operation.location(), operation.method(),
+						(target != null) ? AopUtils.getTargetClass(target) : null, this.locks.get(), requests,
+						operation.keeps() ? requests : List.of()));
 			held = operation.locksSeveral() ? new HeldLocks.Several(this.locks.get().acquireAll(requests))
 					: new HeldLocks.One(this.locks.get().acquire(requests.get(0)));
 		}
@@ -100,7 +90,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			}
 			return operation.fallback().answer(target, invocation.getArguments(), ex);
 		}
-		return keep ? proceedWithin(held, operation, invocation) : proceed(held, operation, invocation);
+		return scope.run(held, () -> run(held, operation, invocation));
 	}
 
 	/**
@@ -121,75 +111,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return operation.skipResult();
 		}
 		throw ex;
-	}
-
-	// A nested lease is no new risk: the lock was there before.
-	private boolean isHeldAlready(LockRequest request) {
-		return this.locks.get().current(request).isPresent();
-	}
-
-	/**
-	 * Runs the method and releases the lock. If the lock was lost, the caller must not
-	 * take the result for safely done.
-	 */
-	private @Nullable Object proceed(HeldLocks held, LockOperation operation, MethodInvocation invocation)
-			throws Throwable {
-		Object result;
-		try {
-			result = run(held, operation, invocation);
-		}
-		catch (Throwable ex) {
-			try {
-				held.close();
-			}
-			catch (LockLostException lost) {
-				Losses.suppress(lost, ex);
-			}
-			throw ex;
-		}
-		if (operation.keeps()) {
-			held.keepIfHeld();
-		}
-		try {
-			held.close();
-		}
-		catch (LockLostException ex) {
-			throw Losses.noticedAtTheEnd(ex);
-		}
-		return result;
-	}
-
-	/**
-	 * Runs the method and leaves the lock to the transaction around it, which cannot
-	 * commit without.
-	 */
-	private @Nullable Object proceedWithin(HeldLocks held, LockOperation operation, MethodInvocation invocation)
-			throws Throwable {
-		try {
-			this.transaction.releaseAfterCompletion(held);
-		}
-		catch (Throwable ex) {
-			held.release();
-			throw ex;
-		}
-		Object result;
-		try {
-			result = run(held, operation, invocation);
-		}
-		catch (Throwable ex) {
-			try {
-				held.refuseLost();
-			}
-			catch (LockLostException lost) {
-				Losses.suppress(lost, ex);
-			}
-			throw ex;
-		}
-		held.refuseLost();
-		if (operation.keeps()) {
-			this.transaction.keepAfterCommit(held);
-		}
-		return result;
 	}
 
 	private static @Nullable Object run(HeldLocks held, LockOperation operation, MethodInvocation invocation)
@@ -215,25 +136,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 					+ " a CompletionStage, a Mono, a Flux or a plain value.");
 		}
 		return returned;
-	}
-
-	private void checkSurroundingTransaction(LockOperation operation, OnActiveTransaction mode) {
-		if (mode == OnActiveTransaction.REJECT) {
-			throw this.transaction.refusal(operation.location() + " takes the lock '" + operation.name()
-					+ "' within a transaction that was begun before, and distributed-lock.transaction"
-					+ ".on-active-transaction is REJECT. Call it outside of the transaction, or begin the transaction"
-					+ " within it (@Transactional on the same method is within the lock).");
-		}
-		if (operation.warned().compareAndSet(false, true)) {
-			logger.atWarn()
-				.addKeyValue("lock.name", operation.name())
-				.log("{} takes the lock '{}' within a transaction that was begun before. While it waits for the lock, it"
-						+ " keeps the transaction's database connection from others. The lock is kept until that"
-						+ " transaction completes, but with REPEATABLE READ or SERIALIZABLE isolation the transaction may"
-						+ " go on seeing data from before it had the lock. Call it outside of that transaction, or begin the"
-						+ " transaction within the lock: @Transactional on the locked method or on what it calls, not on"
-						+ " what calls it. (Said once per method.)", operation.location(), operation.name());
-		}
 	}
 
 }

@@ -8,14 +8,16 @@ import io.distributedlock.LeaseState;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
+import io.distributedlock.spring.held.OptionalLock;
+import io.distributedlock.spring.transaction.ThreadTransactions;
 import io.distributedlock.spring.transaction.TransactionManagerAdvice;
-import io.distributedlock.spring.transaction.TransactionPhase;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
  * Lets no transaction commit on a thread whose lock was lost (rule E15): right before the
@@ -41,22 +43,37 @@ public final class LockTransactionGuard implements TransactionExecutionListener 
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
-		if (beginFailure == null && isOfThread(transaction)) {
-			TransactionPhase.join();
+		if (beginFailure == null && isOfThread(transaction) && transaction.isNewTransaction()) {
+			ThreadTransactions.begun(transaction, this::requireLocks, true);
 		}
 	}
 
 	// The last call before the commit itself, after all synchronizations.
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
-		if (!isOfThread(transaction)) {
-			return;
+		if (isOfThread(transaction)) {
+			requireLocks(transaction);
+			ThreadTransactions.committing(transaction);
 		}
-		requireLocks(transaction);
-		// Not for a savepoint, whose transaction goes on.
-		if (transaction.isNewTransaction()) {
-			TransactionPhase.enterCommit();
+	}
+
+	@Override
+	public void afterCommit(TransactionExecution transaction, @Nullable Throwable commitFailure) {
+		ThreadTransactions.ended(transaction, (commitFailure == null) ? TransactionSynchronization.STATUS_COMMITTED
+				: TransactionSynchronization.STATUS_UNKNOWN);
+	}
+
+	@Override
+	public void beforeRollback(TransactionExecution transaction) {
+		if (isOfThread(transaction)) {
+			ThreadTransactions.rollingBack(transaction);
 		}
+	}
+
+	@Override
+	public void afterRollback(TransactionExecution transaction, @Nullable Throwable rollbackFailure) {
+		ThreadTransactions.ended(transaction, (rollbackFailure == null) ? TransactionSynchronization.STATUS_ROLLED_BACK
+				: TransactionSynchronization.STATUS_UNKNOWN);
 	}
 
 	/**
@@ -85,7 +102,7 @@ public final class LockTransactionGuard implements TransactionExecutionListener 
 	}
 
 	private void requireHeld(Lease lease) {
-		if (lease.state() == LeaseState.RELEASED) {
+		if (lease.state() == LeaseState.RELEASED || OptionalLock.isOptional(lease)) {
 			return;
 		}
 		lease.assertHeld();

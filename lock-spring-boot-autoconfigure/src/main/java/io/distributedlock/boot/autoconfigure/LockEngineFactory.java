@@ -9,10 +9,13 @@ import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.engine.LockStoreChoiceException;
 import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
+import io.distributedlock.boot.autoconfigure.transaction.TransactionalExecutions;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.spring.persistence.EarlierReads;
 import io.distributedlock.spring.persistence.IdleConnections;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,10 @@ final class LockEngineFactory {
 		if (this.properties.transaction().releaseIdleConnection()) {
 			builder.beforeAcquire(IdleConnections.detect());
 		}
+		TransactionRule rule = TransactionRule.create(
+				this.properties.transaction().onActiveTransaction() == OnActiveTransaction.REJECT,
+				this.properties.transaction().forgetEarlierReads(), null);
+		builder.executions(new TransactionalExecutions(rule)).listener(rule);
 		stores.forEach(builder::store);
 		listeners.forEach(builder::listener);
 		return builder.build();

@@ -13,6 +13,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.held.OptionalLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,9 +78,9 @@ final class LockingCache implements Cache {
 		if (cached != null) {
 			return (T) cached.get();
 		}
-		Lease lease;
+		OptionalLock lock;
 		try {
-			lease = this.locks.acquire(request(key));
+			lock = OptionalLock.acquire(this.locks, request(key));
 		}
 		catch (LockException ex) {
 			if (!loadsWithout(ex)) {
@@ -91,7 +92,7 @@ final class LockingCache implements Cache {
 			return this.target.get(key, valueLoader);
 		}
 		finally {
-			lease.release();
+			lock.close();
 		}
 	}
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
+import io.distributedlock.spring.held.OptionalLock;
 
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -50,7 +51,7 @@ public final class EarlierReads implements Consumer<Lease> {
 
 	@Override
 	public void accept(Lease lease) {
-		if (this.kinds.isEmpty()) {
+		if (this.kinds.isEmpty() || OptionalLock.isAcquiring()) {
 			return;
 		}
 		// A copy, since reading may bind resources.

@@ -14,7 +14,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 /**
  * The sessions of Hibernate that Spring has bound to a thread, and their connections.
  */
-final class HibernateSessions {
+public final class HibernateSessions {
 
 	private HibernateSessions() {
 	}
@@ -35,6 +35,20 @@ final class HibernateSessions {
 			// It holds an agent without a persistence context, or one that is closed.
 			return null;
 		}
+	}
+
+	/**
+	 * Returns the connection that a session has already acquired for its transaction.
+	 * @param resource what Spring has bound to the thread, of whatever kind
+	 * @return the connection, or null if there is none
+	 */
+	public static @Nullable Connection connectionInTransaction(Object resource) {
+		SessionImplementor session = find(resource);
+		if (session == null || !session.isTransactionInProgress()) {
+			return null;
+		}
+		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
+		return connection.isPhysicallyConnected() ? connection.getPhysicalConnection() : null;
 	}
 
 	/**

@@ -37,7 +37,7 @@ public final class TransactionManagerAdvice implements MethodInterceptor {
 		if (method.equals("getTransaction") && arguments.length == 1) {
 			Object begun = invocation.proceed();
 			if (begun instanceof TransactionStatus status && status.isNewTransaction()) {
-				TransactionPhase.join();
+				ThreadTransactions.begun(status, this.guard, false);
 			}
 			return begun;
 		}
@@ -74,7 +74,9 @@ public final class TransactionManagerAdvice implements MethodInterceptor {
 
 	// What it throws rolls back.
 	private @Nullable Object call(TransactionCallback<?> callback, TransactionStatus status) {
-		TransactionPhase.join();
+		if (status.isNewTransaction()) {
+			ThreadTransactions.begun(status, this.guard, false);
+		}
 		Object result = callback.doInTransaction(status);
 		if (!status.isRollbackOnly()) {
 			this.guard.accept(status);

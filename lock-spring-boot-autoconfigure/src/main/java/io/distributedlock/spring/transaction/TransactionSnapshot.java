@@ -4,26 +4,23 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 
-import javax.sql.DataSource;
-
+import io.distributedlock.spring.persistence.HibernateSessions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
  * The snapshot that a transaction of the thread goes on reading from, if its isolation is
  * one that has such a snapshot. Databases take it with the first statement that reads, so
- * a transaction that has sent none has none yet. Only the driver knows that; no statement
- * is sent to find out.
+ * a transaction that has sent none has none yet. Only the driver knows that.
  */
 final class TransactionSnapshot {
 
@@ -37,8 +34,8 @@ final class TransactionSnapshot {
 			new Driver("org.mariadb.jdbc.Connection", List.of("getContext", "getServerStatus"),
 					(status) -> status instanceof Integer flags && (flags & 1) != 0));
 
-	/** What a pool gives where a transaction says nothing, by its data source. */
-	private static final Map<Object, Boolean> defaults = new ConcurrentReferenceHashMap<>();
+	private static final boolean HIBERNATE = DatabaseResources.JPA
+			&& ClassUtils.isPresent("org.hibernate.Session", TransactionSnapshot.class.getClassLoader());
 
 	private TransactionSnapshot() {
 	}
@@ -48,24 +45,39 @@ final class TransactionSnapshot {
 	 * @return false also if the driver is none of those that tell
 	 */
 	static boolean isTaken() {
-		for (Map.Entry<Object, Object> resource : Map.copyOf(TransactionSynchronizationManager.getResourceMap())
-			.entrySet()) {
-			if (resource.getKey() instanceof DataSource source && resource.getValue() instanceof ConnectionHolder) {
-				Connection connection = DataSourceUtils.getConnection(source);
-				try {
-					if (hasBegun(connection) && readsSnapshot(source, connection)) {
-						return true;
-					}
+		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
+			try {
+				Connection connection = connectionOf(resource);
+				if (connection != null && isFetched(connection) && hasBegun(connection)
+						&& isSnapshot(connection.getTransactionIsolation())) {
+					return true;
 				}
-				catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
-					logger.debug("The driver does not tell of its transaction", ex);
-				}
-				finally {
-					DataSourceUtils.releaseConnection(connection, source);
-				}
+			}
+			catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
+				logger.debug("The driver does not tell of its transaction", ex);
 			}
 		}
 		return false;
+	}
+
+	// Hibernate's ConnectionHandle would acquire a connection that the session lacks.
+	private static @Nullable Connection connectionOf(Object resource) {
+		if (resource instanceof ConnectionHolder holder) {
+			ConnectionHandle handle = holder.getConnectionHandle();
+			return (handle instanceof SimpleConnectionHandle || handle != null && !HIBERNATE) ? holder.getConnection()
+					: null;
+		}
+		return HIBERNATE ? HibernateSessions.connectionInTransaction(resource) : null;
+	}
+
+	/**
+	 * Returns whether the connection is not a placeholder of
+	 * {@code LazyConnectionDataSourceProxy}. Unwrapping one would fetch its connection,
+	 * and a routing data source would choose the database too early. Only
+	 * {@code toString()} reveals that state.
+	 */
+	private static boolean isFetched(Connection connection) {
+		return !connection.toString().contains("Lazy Connection proxy");
 	}
 
 	private static boolean hasBegun(Connection connection) throws SQLException, ReflectiveOperationException {
@@ -76,19 +88,6 @@ final class TransactionSnapshot {
 			}
 		}
 		return false;
-	}
-
-	private static boolean readsSnapshot(DataSource source, Connection connection) throws SQLException {
-		Integer asked = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-		if (asked != null) {
-			return isSnapshot(asked);
-		}
-		Boolean known = defaults.get(source);
-		if (known == null) {
-			known = isSnapshot(connection.getTransactionIsolation());
-			defaults.put(source, known);
-		}
-		return known;
 	}
 
 	/**

@@ -1,6 +1,7 @@
 /**
- * The transaction that a locked method runs in: it keeps the lock until its end, and does
- * not commit without. Internal: not for applications.
+ * Applies one rule to annotated methods and to {@code LockTemplate}: a lock is released
+ * after every transaction that did work under it has completed, and its key is kept if
+ * that work was committed. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.spring.transaction;

@@ -1,6 +1,6 @@
 /**
- * Puts the guard that knows of lost locks into every transaction manager. Internal: not
- * for applications.
+ * Adds the guard to every transaction manager, and connects {@code LockTemplate} to
+ * transactions. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.transaction;

@@ -1,0 +1,49 @@
+package io.distributedlock.spring.transaction;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.held.HeldLocks;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call that is about to acquire locks and to run under them on the calling thread.
+ *
+ * @param location the method or API that makes the call, for messages
+ * @param method the annotated method, or {@code null} for {@code LockTemplate}
+ * @param targetClass the class of the method's bean, or {@code null} if there is none
+ * @param locks the template that acquires the locks
+ * @param requests the locks, at least one
+ * @param kept the requests whose key is kept after successful work
+ */
+public record BlockingCall(String location, @Nullable Method method, @Nullable Class<?> targetClass, LockTemplate locks,
+		List<LockRequest> requests, List<LockRequest> kept) {
+
+	String lockName() {
+		return this.requests.get(0).key().name();
+	}
+
+	/**
+	 * Returns whether the caller already holds all the locks.
+	 */
+	boolean isReentry() {
+		return this.requests.stream().allMatch((request) -> this.locks.current(request).isPresent());
+	}
+
+	/**
+	 * Returns the leases of the {@link #kept} requests. Must be called directly after the
+	 * acquisition, while they are the innermost ones.
+	 */
+	List<Lease> keptLeases(HeldLocks held) {
+		if (this.kept.isEmpty()) {
+			return List.of();
+		}
+		return (this.kept.size() == this.requests.size()) ? held.leases()
+				: this.kept.stream().map(this.locks::current).flatMap(Optional::stream).toList();
+	}
+
+}

@@ -1,0 +1,125 @@
+package io.distributedlock.spring.transaction;
+
+import java.time.Duration;
+import java.util.List;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockRequest;
+import io.distributedlock.spring.held.OptionalLock;
+import io.distributedlock.spring.held.WarningsOnce;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * The {@link TransactionRule} for Spring's thread-bound transactions.
+ */
+final class SpringTransactionRule implements TransactionRule {
+
+	private static final String MOVE_OUT = "Call it outside of that transaction, or begin the transaction within the"
+			+ " lock: move @Transactional from the caller to the locked method, or to a method called under the lock.";
+
+	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
+
+	private final boolean rejectsActive;
+
+	private final boolean rejectsSnapshots;
+
+	private final DeclaredTransactions declarations;
+
+	SpringTransactionRule(boolean rejectsActive, boolean rejectsSnapshots, @Nullable BeanFactory beans) {
+		this.rejectsActive = rejectsActive;
+		this.rejectsSnapshots = rejectsSnapshots;
+		this.declarations = new DeclaredTransactions(beans);
+	}
+
+	@Override
+	public CallScope enter(BlockingCall call) {
+		ThreadTransactions thread = ThreadTransactions.current();
+		if (thread == null && call.kept().isEmpty()) {
+			return new CallScope(call);
+		}
+		DeclaredTransactions.Kind declared = this.declarations.of(call);
+		if (thread != null) {
+			rejectRepetition(call, thread);
+			check(call, thread.open(), declared == DeclaredTransactions.Kind.SEPARATE);
+		}
+		return new TransactionalCallScope(call, declared, this.warnings);
+	}
+
+	// The thread still holds the lock for the earlier call, so the engine would see a
+	// re-entry.
+	private static void rejectRepetition(BlockingCall call, ThreadTransactions thread) {
+		for (LockRequest request : call.kept()) {
+			if (call.locks().current(request).filter(thread::isToBeKept).isPresent()) {
+				throw new LockNotAcquiredException(request.key(), Reason.BUSY, Duration.ZERO,
+						"kept for an earlier call in the same transaction");
+			}
+		}
+	}
+
+	private void check(BlockingCall call, List<ThreadTransaction> open, boolean separate) {
+		if (!separate && !call.kept().isEmpty() && open.stream().filter(ThreadTransaction::writes).count() > 1) {
+			throw rejection(call.location(), call.lockName(), " of each of several transaction managers. They can end"
+					+ " differently, so keepFor could not tell whether the call's changes were committed. " + MOVE_OUT);
+		}
+		if (open.isEmpty() || call.isReentry()) {
+			return;
+		}
+		boolean begunByCaller = !open.stream().allMatch(ThreadTransaction::isFollowUp);
+		if (begunByCaller) {
+			rejectIfConfigured(call.location(), call.lockName());
+		}
+		if (this.rejectsSnapshots && !separate && DatabaseResources.JDBC && TransactionSnapshot.isTaken()) {
+			throw rejection(call.location(), call.lockName(), " at REPEATABLE READ that has already executed a"
+					+ " statement. Its snapshot can be older than the lock, so the call could overwrite the changes of"
+					+ " the previous holder. " + MOVE_OUT + " Alternatively, set @Transactional(isolation ="
+					+ " Isolation.READ_COMMITTED) on the method that begins the transaction. If the lock protects no"
+					+ " data in this database, annotate the method that takes the lock with"
+					+ " @Transactional(propagation = Propagation.NOT_SUPPORTED).");
+		}
+		if (begunByCaller) {
+			this.warnings.warn(call.lockName(), "{} takes the lock '{}' within a transaction that was begun before. The"
+					+ " lock is held until that transaction completes. While the caller waits for the lock it keeps its"
+					+ " database connection, and at REPEATABLE READ it can read data that is older than the lock. "
+					+ MOVE_OUT, call.location());
+		}
+	}
+
+	@Override
+	public void checkAsynchronous(String location, String lockName) {
+		ThreadTransactions thread = this.rejectsActive ? ThreadTransactions.current() : null;
+		if (thread != null && !thread.open().stream().allMatch(ThreadTransaction::isFollowUp)) {
+			rejectIfConfigured(location, lockName);
+		}
+	}
+
+	private void rejectIfConfigured(String location, String lockName) {
+		if (this.rejectsActive) {
+			throw rejection(location, lockName, " that was begun before, and"
+					+ " distributed-lock.transaction.on-active-transaction is REJECT. " + MOVE_OUT);
+		}
+	}
+
+	private static IllegalTransactionStateException rejection(String location, String lockName, String rest) {
+		return new IllegalTransactionStateException(
+				location + " takes the lock '" + lockName + "' within a transaction" + rest);
+	}
+
+	@Override
+	public void onReleased(Lease lease, Duration held) {
+		ThreadTransactions thread = ThreadTransactions.current();
+		if (thread != null && thread.mayHaveUncommittedChanges() && lease.owner() == LockContext.owner()
+				&& !OptionalLock.isOptional(lease)) {
+			this.warnings.warn(lease.key().name(), "{} released the lock '{}' inside a transaction, so the next holder"
+					+ " can read the data before this holder's changes are committed. Use LockTemplate.execute, which"
+					+ " holds the lock until the commit, or release the lock after the transaction.",
+					"The application");
+		}
+	}
+
+}

@@ -1,0 +1,50 @@
+package io.distributedlock.spring.transaction;
+
+import io.distributedlock.LockListener;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Decides, before a lock is acquired, how a call relates to the transactions of its
+ * thread. The default methods apply if Spring's transaction support is not on the
+ * classpath. As a listener, the rule reports locks that the application itself releases
+ * inside a transaction.
+ */
+public interface TransactionRule extends LockListener {
+
+	/**
+	 * Checks a call and returns the scope to run it in once its locks are acquired.
+	 * @throws io.distributedlock.LockNotAcquiredException if an earlier call in the same
+	 * transaction has done the work and keeps the key
+	 * @throws RuntimeException an {@code IllegalTransactionStateException} if the lock
+	 * could not protect the call
+	 */
+	default CallScope enter(BlockingCall call) {
+		return new CallScope(call);
+	}
+
+	/**
+	 * Checks a call whose critical section runs on other threads, and so outside the
+	 * transactions of the calling thread.
+	 */
+	default void checkAsynchronous(String location, String lockName) {
+	}
+
+	/**
+	 * Creates the rule.
+	 * @param rejectsActive whether a call inside a transaction is rejected
+	 * @param rejectsSnapshots whether a call that would read an old snapshot is rejected
+	 * @param beans the source of transaction managers that methods name, if there is one
+	 */
+	static TransactionRule create(boolean rejectsActive, boolean rejectsSnapshots, @Nullable BeanFactory beans) {
+		if (ClassUtils.isPresent("org.springframework.transaction.support.TransactionSynchronizationManager",
+				TransactionRule.class.getClassLoader())) {
+			return new SpringTransactionRule(rejectsActive, rejectsSnapshots, beans);
+		}
+		return new TransactionRule() {
+		};
+	}
+
+}

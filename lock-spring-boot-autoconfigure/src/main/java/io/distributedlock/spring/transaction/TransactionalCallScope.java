@@ -1,0 +1,196 @@
+package io.distributedlock.spring.transaction;
+
+import java.lang.reflect.Method;
+import java.util.List;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LeaseState;
+import io.distributedlock.LockLostException;
+import io.distributedlock.spring.held.HeldLocks;
+import io.distributedlock.spring.held.WarningsOnce;
+import io.distributedlock.spring.transaction.DeclaredTransactions.Kind;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.transaction.support.TransactionSynchronization;
+
+/**
+ * Runs a call that has transactions around it or uses {@code keepFor}. The locks are
+ * released when the call has ended and all those transactions have completed. Confined to
+ * the calling thread, on which Spring also completes the transactions.
+ */
+final class TransactionalCallScope extends CallScope {
+
+	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.spring.SpringTransaction");
+
+	private final Kind declared;
+
+	private final WarningsOnce warnings;
+
+	private final ThreadTransactions thread = ThreadTransactions.obtain();
+
+	private List<Lease> kept = List.of();
+
+	private Keep keep = Keep.NO;
+
+	/** The number of transactions that the locks still wait for. */
+	private int awaited;
+
+	/** The locks, once the call has ended and left their release to a transaction. */
+	private @Nullable HeldLocks deferred;
+
+	TransactionalCallScope(BlockingCall call, Kind declared, WarningsOnce warnings) {
+		super(call);
+		this.declared = declared;
+		this.warnings = warnings;
+	}
+
+	@Override
+	<T extends @Nullable Object, E extends Throwable> T proceed(HeldLocks held, Body<T, E> body) throws E {
+		this.kept = this.call.keptLeases(held);
+		return runInOpenTransactions(this.declared == Kind.SEPARATE ? List.of() : this.thread.finished(), body);
+	}
+
+	private <T extends @Nullable Object, E extends Throwable> T runInOpenTransactions(List<ThreadTransaction> finished,
+			Body<T, E> body) throws E {
+		if (!finished.isEmpty()) {
+			return finished.get(0).continueWith(() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
+		}
+		List<ThreadTransaction> open = this.thread.open();
+		this.awaited = open.size();
+		open.forEach((transaction) -> transaction.add(this));
+		return this.kept.isEmpty() ? body.run()
+				: observe(body, this.declared != Kind.SEPARATE && open.stream().anyMatch(ThreadTransaction::writes));
+	}
+
+	private <T extends @Nullable Object, E extends Throwable> T observe(Body<T, E> body, boolean joined) throws E {
+		Method method = this.call.method();
+		InnerTransactions inner = new InnerTransactions(
+				(method != null && this.declared != Kind.NONE) ? method.getName() : null);
+		// An instance without transactions may have been discarded during the acquisition.
+		ThreadTransactions observed = ThreadTransactions.obtain();
+		observed.observe(inner);
+		try {
+			T result = body.run();
+			moveTo(decide(inner, joined, null));
+			return result;
+		}
+		catch (Throwable ex) {
+			moveTo(decide(inner, joined, ex));
+			throw ex;
+		}
+		finally {
+			observed.stopObserving(inner);
+		}
+	}
+
+	/**
+	 * Decides at the end of the call whether the keys are kept.
+	 * @param joined whether the call may have written in a transaction of the caller
+	 */
+	private Keep decide(InnerTransactions inner, boolean joined, @Nullable Throwable failure) {
+		if (inner.hasCommitted()) {
+			return Keep.YES;
+		}
+		if (inner.hasUndone(failure == null)) {
+			return Keep.NO;
+		}
+		if (failure == null) {
+			boolean pending = joined && !inner.hasRunWithoutTransaction()
+					&& !(this.declared == Kind.NONE && this.thread.usesAutoCommit());
+			return pending ? Keep.IF_COMMITTED : Keep.YES;
+		}
+		if (!joined) {
+			return Keep.NO;
+		}
+		// The rollback rules of @Transactional have marked the transaction. Without that
+		// annotation, Spring's default applies: only a checked exception commits.
+		boolean unchecked = failure instanceof RuntimeException || failure instanceof Error;
+		boolean decided = this.declared != Kind.NONE
+				|| this.thread.open().stream().anyMatch(ThreadTransaction::isRollbackOnly);
+		return (unchecked && !decided) ? Keep.NO_BUT_NOT_ROLLED_BACK : Keep.IF_COMMITTED;
+	}
+
+	private void moveTo(Keep next) {
+		this.keep = next;
+		if (next == Keep.YES) {
+			keep(this.kept);
+		}
+		boolean blocksRepetition = this.awaited > 0 && (next == Keep.YES || next == Keep.IF_COMMITTED);
+		this.kept.forEach((lease) -> this.thread.setToBeKept(lease, this, blocksRepetition));
+	}
+
+	/**
+	 * Called when the caller rolls back, entirely or to a savepoint that precedes this call.
+	 */
+	void undone() {
+		if (this.keep != Keep.YES) {
+			moveTo(Keep.NO);
+		}
+	}
+
+	/**
+	 * Called once for each transaction that was open when the call began.
+	 */
+	void completed(ThreadTransaction transaction, int outcome) {
+		this.awaited--;
+		// After an unknown outcome the changes may have been committed.
+		boolean committed = outcome != TransactionSynchronization.STATUS_ROLLED_BACK && transaction.writes();
+		if (committed && this.keep == Keep.NO_BUT_NOT_ROLLED_BACK) {
+			this.warnings.warn(this.call.lockName(), "{} failed under the lock '{}', but the caller's transaction"
+					+ " committed. The key is not kept, so a retry repeats any changes that the failed call made."
+					+ " Run the call with @Transactional(propagation = Propagation.NESTED) or let the exception roll"
+					+ " back the caller's transaction.", this.call.location());
+		}
+		HeldLocks held = (this.awaited == 0) ? this.deferred : null;
+		try {
+			moveTo((committed && this.keep == Keep.IF_COMMITTED) ? Keep.YES : this.keep);
+		}
+		finally {
+			if (held != null && !this.thread.release(held::release)
+					&& outcome == TransactionSynchronization.STATUS_COMMITTED) {
+				logLoss(held);
+			}
+		}
+	}
+
+	@Override
+	@Nullable LockLostException end(HeldLocks held, boolean returned) {
+		if (this.awaited == 0) {
+			return this.thread.release(() -> super.end(held, returned));
+		}
+		this.deferred = held;
+		return held.loss();
+	}
+
+	private static void logLoss(HeldLocks held) {
+		for (Lease lease : held.leases()) {
+			if (lease.state() == LeaseState.LOST) {
+				logger.atError()
+					.addKeyValue("lock.key", lease.key())
+					.log("Lock '{}' (token {}) was lost between the last check and the commit of the transaction that"
+							+ " it protects. Only a fencing token that the database checks can exclude this.",
+							lease.key(), lease.isDegraded() ? 0 : lease.fencingToken());
+			}
+		}
+	}
+
+	/**
+	 * Whether the keys are kept after the release.
+	 */
+	private enum Keep {
+
+		NO,
+
+		/** The call failed, but nothing forces its changes to be rolled back. */
+		NO_BUT_NOT_ROLLED_BACK,
+
+		/** The changes of the call belong to a transaction of the caller. */
+		IF_COMMITTED,
+
+		YES
+
+	}
+
+}
