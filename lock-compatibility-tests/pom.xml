@@ -12,7 +12,7 @@
 
 	<artifactId>lock-compatibility-tests</artifactId>
 	<name>Distributed Lock Compatibility Tests</name>
-	<description>This version beside the last release: its API, and locks that both share</description>
+	<description>Compares this version with the releases: their API, and the locks that they share</description>
 
 	<properties>
 		<maven.deploy.skip>true</maven.deploy.skip>
@@ -145,7 +145,7 @@
 			<plugin>
 				<artifactId>maven-surefire-plugin</artifactId>
 				<configuration>
-					<!-- Needs a checkout of the last release; see CONTRIBUTING.md. -->
+					<!-- Needs compiled checkouts of the releases; see CONTRIBUTING.md. -->
 					<skip>${without-release}</skip>
 				</configuration>
 			</plugin>

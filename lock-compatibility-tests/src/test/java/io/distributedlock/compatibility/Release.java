@@ -12,19 +12,48 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * The classes of the last release, compiled in a checkout of its own, and those of this
- * version that take their place.
- */
-final class Release {
+import org.junit.jupiter.params.provider.Arguments;
 
-	private static final Path CHECKOUT = Path.of(System.getProperty("lock.test.release")).toAbsolutePath();
+/**
+ * The classes of a release, compiled in a separate checkout, and those of this version
+ * that take their place.
+ *
+ * @param checkout the directory of the release
+ */
+record Release(Path checkout) {
 
 	private static final List<String> MODULES = List.of("lock-core", "lock-test", "lock-spring-boot-autoconfigure",
 			"lock-stores/lock-store-redis", "lock-stores/lock-store-jdbc", "lock-stores/lock-store-etcd",
 			"lock-stores/lock-store-zookeeper");
 
-	private Release() {
+	/**
+	 * Returns the releases in the directory {@code lock.test.release}.
+	 * @return the directory itself if it is a checkout, otherwise its subdirectories,
+	 * whose names put the oldest release first
+	 */
+	static List<Release> all() {
+		Path directory = Path.of(System.getProperty("lock.test.release")).toAbsolutePath();
+		if (Files.exists(directory.resolve("pom.xml"))) {
+			return List.of(new Release(directory));
+		}
+		try (Stream<Path> entries = Files.list(directory)) {
+			List<Release> releases = entries.filter(Files::isDirectory).sorted().map(Release::new).toList();
+			if (releases.isEmpty()) {
+				throw new IllegalStateException("There is no release in " + directory + ": run .ci/compile-release.sh");
+			}
+			return releases;
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
+	/**
+	 * Returns the arguments of a test that runs for each module of each release.
+	 * @return pairs of a release and the name of a module
+	 */
+	static Stream<Arguments> allModules() {
+		return all().stream().flatMap((release) -> MODULES.stream().map((module) -> Arguments.of(release, module)));
 	}
 
 	/**
@@ -42,7 +71,7 @@ final class Release {
 	 * Returns where the classes of each module are.
 	 * @return of the release and of this version, by module
 	 */
-	static Map<String, Classes> modules() {
+	Map<String, Classes> modules() {
 		Map<String, Classes> modules = new LinkedHashMap<>();
 		for (String module : MODULES) {
 			Path target = Path.of(module).resolve("target");
@@ -50,7 +79,7 @@ final class Release {
 				.filter((entry) -> entry.getParent().endsWith(target) && isMain(entry))
 				.findFirst()
 				.orElseThrow(() -> new IllegalStateException(module + " is not on the class path"));
-			Path released = CHECKOUT.resolve(target).resolve("classes");
+			Path released = this.checkout.resolve(target).resolve("classes");
 			if (!Files.isDirectory(released)) {
 				throw new IllegalStateException("There is no " + released + ": compile the release first");
 			}
@@ -68,11 +97,16 @@ final class Release {
 	 * Returns the class path of an application that still has the release.
 	 * @return the class path of this JVM with the release's classes instead of ours
 	 */
-	static String classPathBefore() {
+	String classPathBefore() {
 		Map<Path, Path> before = modules().values().stream().collect(Collectors.toMap(Classes::now, Classes::released));
 		return classPathNow().stream()
 			.map((entry) -> before.getOrDefault(entry, entry).toString())
 			.collect(Collectors.joining(File.pathSeparator));
+	}
+
+	@Override
+	public String toString() {
+		return this.checkout.getFileName().toString();
 	}
 
 	/**

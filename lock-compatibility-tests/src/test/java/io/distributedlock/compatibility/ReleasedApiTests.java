@@ -12,6 +12,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,6 +27,7 @@ import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import javassist.bytecode.AnnotationDefaultAttribute;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,42 +35,75 @@ import org.junit.jupiter.params.provider.MethodSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Programs that were written for the last release go on working with this version, and go
- * on compiling.
+ * Programs that were written for a release go on working with this version, and go on
+ * compiling.
  */
 class ReleasedApiTests {
 
 	/** What the auto-configuration knows and an application need not have. */
 	private static final Pattern OPTIONAL = Pattern.compile("(?!io\\.distributedlock\\.).*");
 
-	private static final Pattern INTERNAL = Pattern.compile("Internal:[\\s*]+not[\\s*]+for[\\s*]+applications");
+	private static final String MARKER = "Internal: not for applications";
+
+	private static final Pattern INTERNAL = Pattern.compile(MARKER.replace(" ", "[\\s*]+"));
 
 	private static final Pattern PACKAGE = Pattern.compile("(?m)^package ([\\w.]+);");
 
 	@TempDir
 	private Path directory;
 
-	static Stream<String> modules() {
-		return Release.modules().keySet().stream();
+	@ParameterizedTest
+	@MethodSource("io.distributedlock.compatibility.Release#allModules")
+	void everyPublicTypeAndMemberIsStillThere(Release release, String module) {
+		assertThat(breaks(release.modules().get(module), release.classPathBefore())).isEmpty();
 	}
 
-	@ParameterizedTest
-	@MethodSource("modules")
-	void everyPublicTypeAndMemberIsStillThere(String module) {
-		Release.Classes classes = Release.modules().get(module);
+	@Test
+	void packageThatBecomesInternalAfterItsReleaseIsStillCompared() throws IOException {
+		assertThat(breaksOfRemovingAMethod("For applications.", MARKER)).singleElement()
+			.asString()
+			.contains("shop.Till: METHOD_REMOVED");
+	}
+
+	@Test
+	void packageThatWasInternalInItsReleaseMayChange() throws IOException {
+		assertThat(breaksOfRemovingAMethod(MARKER, "For applications.")).isEmpty();
+	}
+
+	private List<String> breaksOfRemovingAMethod(String commentBefore, String commentNow) throws IOException {
+		Path released = compile("released", commentBefore, "public void open() {}");
+		return breaks(new Release.Classes(released, compile("now", commentNow, "")), released.toString());
+	}
+
+	private Path compile(String version, String packageComment, String members) throws IOException {
+		Path sources = Files.createDirectories(this.directory.resolve(version).resolve("src/main/java/shop"));
+		Files.writeString(sources.resolve("package-info.java"), "/** " + packageComment + " */\npackage shop;");
+		Path type = Files.writeString(sources.resolve("Till.java"),
+				"package shop; public class Till {" + members + "}");
+		Path classes = this.directory.resolve(version).resolve("target/classes");
+		assertThat(ToolProvider.findFirst("javac")
+			.orElseThrow()
+			.run(System.out, System.err, "-proc:none", "--release", "17", "-cp", sources.toString(), "-d",
+					classes.toString(), type.toString()))
+			.isZero();
+		return classes;
+	}
+
+	private List<String> breaks(Release.Classes classes, String classPathBefore) {
 		List<String> classPath = Release.classPathNow().stream().map(Path::toString).toList();
 		JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
 		options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-		options.setOldClassPath(List.of(Release.classPathBefore().split(File.pathSeparator)));
+		options.setOldClassPath(List.of(classPathBefore.split(File.pathSeparator)));
 		options.setNewClassPath(classPath);
 		options.getIgnoreMissingClasses().setIgnoreMissingClassRegularExpression(List.of(OPTIONAL));
 		List<JApiClass> types = new JarArchiveComparator(options).compare(archive(classes.released(), "released"),
 				archive(classes.now(), "now"));
 		assertThat(types).isNotEmpty();
 		Set<String> internal = internalPackages(classes);
-		assertThat(types.stream()
-			.filter((type) -> isPublic(type) && !internal.contains(packageOf(type)))
-			.flatMap(ReleasedApiTests::breaks)).isEmpty();
+		return types.stream()
+			.filter((type) -> type.getOldClass().isPresent() && isPublic(type) && !internal.contains(packageOf(type)))
+			.flatMap(ReleasedApiTests::breaks)
+			.toList();
 	}
 
 	private JApiCmpArchive archive(Path classes, String version) {
@@ -93,10 +128,11 @@ class ReleasedApiTests {
 	}
 
 	/**
-	 * Those that say so: their types are public only for other packages of the library.
+	 * Returns the packages that the release marked as internal. A marker that was added
+	 * later does not apply, because applications may already use the package.
 	 */
 	private static Set<String> internalPackages(Release.Classes classes) {
-		return classes.sourcesNow()
+		return classes.sourcesBefore()
 			.stream()
 			.filter((source) -> INTERNAL.matcher(source).find())
 			.map(PACKAGE::matcher)
@@ -113,7 +149,7 @@ class ReleasedApiTests {
 	/** A public type within one that is not can be used by nobody. */
 	private static boolean isPublic(JApiClass type) {
 		try {
-			CtClass outer = type.getOldClass().orElseGet(type.getNewClass()::orElseThrow);
+			CtClass outer = type.getOldClass().orElseThrow();
 			while (outer != null && Modifier.isPublic(outer.getModifiers())) {
 				outer = outer.getDeclaringClass();
 			}

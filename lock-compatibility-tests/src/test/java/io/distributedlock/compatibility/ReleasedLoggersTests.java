@@ -5,7 +5,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,14 +23,10 @@ class ReleasedLoggersTests {
 
 	private static final Pattern PACKAGE = Pattern.compile("(?m)^package ([\\w.]+);");
 
-	static Stream<String> modules() {
-		return Release.modules().keySet().stream();
-	}
-
 	@ParameterizedTest
-	@MethodSource("modules")
-	void everyLoggerHasTheNameThatItHad(String module) {
-		Release.Classes classes = Release.modules().get(module);
+	@MethodSource("io.distributedlock.compatibility.Release#allModules")
+	void everyLoggerHasTheNameThatItHad(Release release, String module) {
+		Release.Classes classes = release.modules().get(module);
 		assertThat(loggers(classes.sourcesNow())).containsAll(loggers(classes.sourcesBefore()));
 	}
 

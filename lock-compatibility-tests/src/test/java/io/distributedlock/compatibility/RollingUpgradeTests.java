@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
@@ -21,8 +22,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * A rolling upgrade: an instance with the last release and one with this version share
- * the locks of one server, on data that the old one has made.
+ * A rolling upgrade: one instance of each release and one of this version share the locks
+ * of one server, on data that the oldest one has created.
  */
 class RollingUpgradeTests {
 
@@ -44,7 +45,9 @@ class RollingUpgradeTests {
 	@Test
 	void instancesShareLocksInPostgresqlWithTheTablesOfTheRelease() throws Exception {
 		try (PostgresServer server = PostgresServer.start()) {
-			Path schema = Release.modules()
+			Path schema = Release.all()
+				.get(0)
+				.modules()
 				.get("lock-stores/lock-store-jdbc")
 				.released()
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
@@ -71,7 +74,7 @@ class RollingUpgradeTests {
 	@Test
 	void instancesShareLocksInZooKeeperThatOutlastTheirSession() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
-			// The release does not grant any such lock.
+			// The oldest release does not grant any such lock.
 			shareLocks(Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
 		}
 	}
@@ -81,27 +84,42 @@ class RollingUpgradeTests {
 	}
 
 	private static void shareLocks(Store store, String address, Duration ttl) throws Exception {
-		Process old = start("old", Release.classPathBefore(), store, address, TTL);
-		Process current = null;
+		List<Process> instances = new ArrayList<>();
 		try {
-			awaitReady(old);
-			current = start("new", System.getProperty("java.class.path"), store, address, ttl);
+			for (Release release : Release.all()) {
+				instances.add(start("old-" + instances.size(), release.classPathBefore(), store, address, TTL));
+				awaitReady(instances.get(instances.size() - 1));
+			}
+			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl);
+			instances.add(current);
 			awaitReady(current);
-			begin(old);
-			begin(current);
-			List<Hold> holds = new ArrayList<>(holds(old));
-			holds.addAll(holds(current));
-			History history = new History(holds);
-			logger.info("{}: {} holds, changes of the instance {}", store, holds.size(), history.changes());
-			assertThat(history.faults()).isEmpty();
-			// All keys, and not only in one instance after the other.
-			assertThat(history.changes()).hasSize(8).allSatisfy((key, changes) -> assertThat(changes).isGreaterThan(1));
+			for (Process instance : instances) {
+				begin(instance);
+			}
+			verify(store, instances.stream().map(RollingUpgradeTests::holds).toList());
 		}
 		finally {
-			old.destroyForcibly().waitFor();
-			if (current != null) {
-				current.destroyForcibly().waitFor();
+			for (Process instance : instances) {
+				instance.destroyForcibly().waitFor();
 			}
+		}
+	}
+
+	/**
+	 * Checks the holds of all instances.
+	 * @param holds one list for each release, followed by one for this version
+	 */
+	private static void verify(Store store, List<List<Hold>> holds) {
+		assertThat(new History(holds.stream().flatMap(List::stream).toList()).faults()).isEmpty();
+		List<Release> releases = Release.all();
+		for (int i = 0; i < releases.size(); i++) {
+			List<Hold> pair = new ArrayList<>(holds.get(i));
+			pair.addAll(holds.get(releases.size()));
+			Map<String, Long> changes = new History(pair).changes();
+			logger.info("{} with {}: {} holds, changes of the instance {}", store, releases.get(i), pair.size(),
+					changes);
+			// All keys, and not only in one instance after the other.
+			assertThat(changes).hasSize(8).allSatisfy((key, count) -> assertThat(count).isGreaterThan(1));
 		}
 	}
 

@@ -1,5 +1,5 @@
 /**
- * The last release, {@link Release}, beside this version.
+ * Compares this version with each {@link Release}.
  */
 @org.jspecify.annotations.NullMarked
 package io.distributedlock.compatibility;
