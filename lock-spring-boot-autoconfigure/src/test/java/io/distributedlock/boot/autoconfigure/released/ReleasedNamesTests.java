@@ -12,11 +12,15 @@ import java.util.stream.Collectors;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.LockInstanceId;
+import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor;
 import io.distributedlock.boot.autoconfigure.metrics.LockMetricsAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.LockEvents;
 import io.distributedlock.boot.autoconfigure.support.StubLease;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.test.InMemoryLockServer;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -47,23 +51,39 @@ class ReleasedNamesTests {
 			now.add(property.get("name").asString() + " " + property.get("type").asString()
 					+ (property.has("defaultValue") ? " = " + property.get("defaultValue").asString() : ""));
 		}
-		for (RecordComponent component : DistributedLockProperties.Lock.class.getRecordComponents()) {
-			now.add("distributed-lock.locks.*." + component.getName() + " " + component.getGenericType().getTypeName());
+		describe("distributed-lock.locks.*", DistributedLockProperties.Lock.class, now);
+		assertReleased(now, "properties.txt");
+	}
+
+	private static void describe(String prefix, Class<?> properties, Set<String> found) {
+		for (RecordComponent component : properties.getRecordComponents()) {
+			String name = prefix + "." + component.getName();
+			found.add(name + " " + component.getGenericType().getTypeName());
+			if (component.getType().isRecord()) {
+				describe(name, component.getType(), found);
+			}
 		}
-		assertThat(now).containsAll(released("properties.txt"));
 	}
 
 	@Test
 	void everyMeterIsThereWithItsTags() {
 		new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(LockMetricsAutoConfiguration.class))
 			.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
+			.withBean(LockInstanceId.class, () -> new LockInstanceId("shop-1"))
+			.withPropertyValues("distributed-lock.leak-detection-threshold=1m")
 			.run((context) -> {
+				// The meters of a store are registered when an engine starts.
+				LockEngine.builder()
+					.store(InMemoryLockServer.create().connect("shop-1"))
+					.listener(context.getBean(LockListener.class))
+					.build()
+					.close();
 				new LockEvents(context.getBean(LockListener.class)).all(() -> StubLease.of("stock", 42));
 				Set<String> now = new TreeSet<>();
 				for (Meter meter : context.getBean(MeterRegistry.class).getMeters()) {
 					now.add(described(meter.getId()));
 				}
-				assertThat(now).containsAll(released("meters.txt"));
+				assertReleased(now, "meters.txt");
 			});
 	}
 
@@ -82,9 +102,10 @@ class ReleasedNamesTests {
 				JsonMapper json = context.getBean(EndpointJsonMapper.class).get();
 				Set<String> now = new TreeSet<>();
 				describe("locks", json.valueToTree(Samples.of(LocksDescriptor.class)), now);
+				describe("advice", json.valueToTree(Samples.of(AdviceDescriptor.class)), now);
 				// Has the answer about one lock within it.
 				describe("release", json.valueToTree(Samples.of(ForceReleaseDescriptor.class)), now);
-				assertThat(now).containsAll(released("endpoint.txt"));
+				assertReleased(now, "endpoint.txt");
 			});
 	}
 
@@ -97,6 +118,14 @@ class ReleasedNamesTests {
 		}
 		else {
 			found.add(path + " " + node.getNodeType().name().toLowerCase(Locale.ROOT));
+		}
+	}
+
+	private static void assertReleased(Set<String> now, String file) throws IOException {
+		assertThat(now).containsAll(released(file));
+		// Set for a release, whose lists must name everything that it offers.
+		if ("complete".equals(System.getProperty("lock.test.names"))) {
+			assertThat(now).as("names that belong in " + file).isSubsetOf(released(file));
 		}
 	}
 
