@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+import io.distributedlock.spring.expression.UnstableText;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.cache.interceptor.SimpleKey;
@@ -73,12 +74,14 @@ final class CacheKeyText {
 		if (key.getClass().isRecord()) {
 			return record(cache, key);
 		}
-		if (!hasTextOfItsOwn(key.getClass())) {
-			throw new IllegalArgumentException("Cache '" + cache + "': a key of type " + key.getClass().getName()
+		String text = key.toString();
+		Object unstable = hasTextOfItsOwn(key.getClass()) ? UnstableText.findIdentity(key, text) : key;
+		if (unstable != null) {
+			throw new IllegalArgumentException("Cache '" + cache + "': a key of type " + unstable.getClass().getName()
 					+ " has no text that is the same in all instances, so there can be no lock for it. Override its"
 					+ " toString(), or give a simpler key, as in @Cacheable(key = \"#order.id\").");
 		}
-		return key.toString();
+		return text;
 	}
 
 	private static String sorted(String cache, Collection<?> unordered) {

@@ -30,8 +30,12 @@ public final class LockExpression {
 	// no interpreter.
 	private final int argument;
 
-	LockExpression(SpelExpression expression, Map<String, Integer> variables) {
+	// Null unless the expression is a key that uses the + operator.
+	private final @Nullable KeyConcatenation concatenation;
+
+	LockExpression(SpelExpression expression, Map<String, Integer> variables, boolean key) {
 		this.expression = expression;
+		this.concatenation = key ? KeyConcatenation.of(expression.getAST()) : null;
 		this.variables = new LinkedHashMap<>(variables);
 		this.argument = (variables.size() == 1) ? soleArgument(expression, variables) : -1;
 	}
@@ -47,13 +51,18 @@ public final class LockExpression {
 	 * @param targetClass simple name of its class
 	 * @param arguments arguments of the call
 	 * @throws EvaluationException if an expression cannot be computed with these
-	 * arguments
+	 * arguments, or if it would give different keys for equal arguments
 	 */
 	public @Nullable Object evaluate(String methodName, String targetClass, @Nullable Object[] arguments) {
 		if (this.argument >= 0) {
 			return arguments[this.argument];
 		}
-		return this.expression.getValue(context(methodName, targetClass, arguments));
+		EvaluationContext context = context(methodName, targetClass, arguments);
+		Object value = this.expression.getValue(context);
+		if (this.concatenation != null) {
+			this.concatenation.checkProjections(value, context);
+		}
+		return value;
 	}
 
 	/**
@@ -66,10 +75,13 @@ public final class LockExpression {
 
 	private EvaluationContext context(String methodName, String targetClass, @Nullable Object[] arguments) {
 		// What forReadOnlyDataBinding() would give, but for the accessor.
-		SimpleEvaluationContext context = SimpleEvaluationContext.forPropertyAccessors(this.properties)
+		SimpleEvaluationContext.Builder builder = SimpleEvaluationContext.forPropertyAccessors(this.properties)
 			.withAssignmentDisabled()
-			.withRootObject(new LockExpressionRoot(methodName, targetClass, arguments.clone()))
-			.build();
+			.withRootObject(new LockExpressionRoot(methodName, targetClass, arguments.clone()));
+		if (this.concatenation != null) {
+			builder.withTypeConverter(this.concatenation);
+		}
+		SimpleEvaluationContext context = builder.build();
 		this.variables.forEach((name, index) -> context.setVariable(name, arguments[index]));
 		return context;
 	}

@@ -56,7 +56,7 @@ public final class LockExpressionParser {
 	public LockExpression parseKeyPart(String text) {
 		LockExpression part;
 		try {
-			part = parse("key", text);
+			part = parse("key", text, true);
 		}
 		catch (AnnotationProblem ex) {
 			if (!isName(text)) {
@@ -81,7 +81,7 @@ public final class LockExpressionParser {
 	 * @throws AnnotationProblem if the expression cannot work
 	 */
 	public LockExpression parseKeys(String text) {
-		LockExpression keys = parse("lockAll", text);
+		LockExpression keys = parse("lockAll", text, true);
 		int argument = keys.argument();
 		if (argument >= 0) {
 			Class<?> type = this.variables.type(argument);
@@ -108,11 +108,15 @@ public final class LockExpressionParser {
 	}
 
 	/**
-	 * Parses an expression.
+	 * Parses an expression whose value does not become a key.
 	 * @param attribute the attribute that it is written in
 	 * @throws AnnotationProblem if the expression cannot work
 	 */
 	public LockExpression parse(String attribute, String text) {
+		return parse(attribute, text, false);
+	}
+
+	private LockExpression parse(String attribute, String text, boolean key) {
 		if (text.isBlank()) {
 			throw new AnnotationProblem("a part of the " + attribute + " is blank.",
 					"Write an expression such as \"#productId\", or leave the " + attribute + " out.");
@@ -128,7 +132,7 @@ public final class LockExpressionParser {
 		}
 		Map<String, Integer> used = new LinkedHashMap<>();
 		walk(expression.getAST(), true, attribute + " \"" + text + "\"", used);
-		return new LockExpression(expression, used);
+		return new LockExpression(expression, used, key);
 	}
 
 	/**

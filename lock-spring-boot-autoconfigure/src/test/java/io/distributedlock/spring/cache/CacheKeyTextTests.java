@@ -4,6 +4,7 @@ import java.time.LocalDate;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,13 @@ class CacheKeyTextTests {
 				.withMessageContaining("java.lang.Object")
 				.withMessageContaining("toString()");
 		}
+	}
+
+	@Test
+	void keyWhoseToStringIncludesAnIdentityHashCodeIsRejected() {
+		assertThatIllegalArgumentException().isThrownBy(() -> text(Optional.of(new Object())))
+			.withMessageContaining("java.lang.Object");
+		assertThat(text(Optional.of("ann@cafe.example"))).isEqualTo("Optional[ann@cafe.example]");
 	}
 
 	private static String text(Object key) {
