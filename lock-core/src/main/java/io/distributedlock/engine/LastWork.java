@@ -1,15 +1,18 @@
 package io.distributedlock.engine;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.gate.Hold;
 import io.distributedlock.engine.gate.KeyGate;
@@ -38,7 +41,7 @@ final class LastWork {
 	private static final long MOMENT = 500_000_000;
 
 	/** To look at the stack of a thread stops it. */
-	private static final long LOOKING_PAUSE = 100_000_000;
+	static final long LOOKING_PAUSE = 100_000_000;
 
 	private final Collection<StoreGates> stores;
 
@@ -65,11 +68,39 @@ final class LastWork {
 	 * Tells whether there is none any more, and the store has answered what it was asked.
 	 */
 	boolean hasEnded(long now) {
+		findExiting(now);
+		return gates(this.stores).noneMatch((gate) -> gate.isBusy(others(gate, now)));
+	}
+
+	/**
+	 * Returns a test for the end of the work that holds a lock at this moment.
+	 */
+	LongPredicate currentWorkHasEnded() {
+		Set<Hold> current = holds(this.stores).collect(Collectors.toSet());
+		return (now) -> {
+			findExiting(now);
+			return holds(this.stores).noneMatch((hold) -> current.contains(hold) && isWork(hold, now));
+		};
+	}
+
+	void rejectWaitsLongerThan(Duration limit) {
+		gates(this.stores).forEach((gate) -> {
+			WaitedLock waited = gate.waited();
+			if (waited != null && waited.longestWait().compareTo(limit) > 0) {
+				gate.shutDown();
+			}
+		});
+	}
+
+	private void findExiting(long now) {
 		if (now >= this.nextLook) {
 			this.nextLook = now + LOOKING_PAUSE;
 			this.exiting = exiting(this.stores);
 		}
-		return gates(this.stores).noneMatch((gate) -> gate.isBusy(others(gate, now)));
+	}
+
+	private static Stream<Hold> holds(Collection<StoreGates> stores) {
+		return gates(stores).flatMap((gate) -> gate.openHolds().stream());
 	}
 
 	private static Stream<KeyGate> gates(Collection<StoreGates> stores) {
@@ -89,8 +120,7 @@ final class LastWork {
 	}
 
 	private static Set<LockOwner> exiting(Collection<StoreGates> stores) {
-		return gates(stores).flatMap((gate) -> gate.openHolds().stream())
-			.map((hold) -> hold.owner())
+		return holds(stores).map((hold) -> hold.owner())
 			.distinct()
 			.filter((owner) -> isInExit(owner.thread()))
 			.collect(Collectors.toSet());

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
@@ -71,7 +72,9 @@ import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.EngineThreads;
 import io.distributedlock.engine.time.Timers;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.Ticker;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +111,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	/** Who ends the application, null if nobody does. */
 	private volatile @Nullable LockOwner ending;
+
+	/** The shutdown that {@link #drain} has begun, null if there is none. */
+	private volatile @Nullable LastWork draining;
 
 	private LockEngine(Builder builder) {
 		String name = "lock-engine-" + INSTANCES.incrementAndGet();
@@ -166,15 +172,60 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	// ---- Life
 
 	/**
-	 * Admits callers again after {@link #stop}. Does nothing if the engine runs.
+	 * Admits callers again after {@link #stop}, and reconnects the stores after
+	 * {@link #suspend}. Does nothing if the engine runs.
 	 */
 	public void start() {
 		if (this.context.timers().isClosed()) {
 			throw new IllegalStateException("This lock engine is closed. Make a new one.");
 		}
+		AttemptId.discardUnusedBits();
+		suspendableStores().forEach(SuspendableLockStore::resume);
 		this.context.watchdog().renewing(true);
 		this.ending = null;
+		this.draining = null;
 		this.callers.running(true);
+	}
+
+	/**
+	 * Closes the connections of each {@link SuspendableLockStore} until {@link #start}.
+	 * Call it after {@link #stop} or {@link #finish}. Blocks.
+	 */
+	public void suspend() {
+		suspendableStores().forEach(SuspendableLockStore::suspend);
+	}
+
+	private List<SuspendableLockStore> suspendableStores() {
+		return this.stores.values()
+			.stream()
+			.map((gates) -> gates.calls().store())
+			.filter(SuspendableLockStore.class::isInstance)
+			.map(SuspendableLockStore.class::cast)
+			.toList();
+	}
+
+	/**
+	 * Begins a shutdown during which callers are still admitted. Waits for the work that
+	 * is under a lock at this moment, as {@link #finish} defines it, but not for work
+	 * that begins later. Until {@link #start} is called, the callers that wait for a lock
+	 * are rejected once one of them has waited longer than the timeout, so that an
+	 * application that waits for its threads can end.
+	 * @param timeout how long to wait for work under locks
+	 * @param ending who ends the application
+	 */
+	public void drain(Duration timeout, LockOwner ending) {
+		LastWork work = new LastWork(this.stores.values(), ending, this.context.clock().now());
+		this.draining = work;
+		// Even a free lock takes one command to acquire.
+		limitWaits(work, (timeout.compareTo(timeout()) > 0) ? timeout : timeout());
+		await(timeout, work.currentWorkHasEnded(), () -> this.draining == work);
+	}
+
+	private void limitWaits(LastWork work, Duration limit) {
+		if (this.draining == work) {
+			work.rejectWaitsLongerThan(limit);
+			this.context.timers().schedule(() -> limitWaits(work, limit), LastWork.LOOKING_PAUSE);
+		}
 	}
 
 	/**
@@ -194,13 +245,17 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private boolean stop(Duration timeout, LongPredicate over) {
 		this.callers.running(false);
-		// As much as there is, if it is meant to be for ever.
-		long end = Clock.plus(this.context.clock().now(), TimeUnit.NANOSECONDS.convert(timeout));
 		for (StoreGates gates : this.stores.values()) {
 			gates.all().forEach(KeyGate::shutDown);
 		}
+		return await(timeout, over, () -> !this.callers.isRunning());
+	}
+
+	private boolean await(Duration timeout, LongPredicate over, BooleanSupplier stopping) {
+		// As much as there is, if it is meant to be for ever.
+		long end = Clock.plus(this.context.clock().now(), TimeUnit.NANOSECONDS.convert(timeout));
 		boolean done = over.test(this.context.clock().now());
-		while (!done && !this.callers.isRunning() && this.context.clock().now() < end
+		while (!done && stopping.getAsBoolean() && this.context.clock().now() < end
 				&& !Thread.currentThread().isInterrupted()) {
 			LockSupport.parkNanos(this.context.clock().park(DRAIN_PAUSE));
 			done = over.test(this.context.clock().now());

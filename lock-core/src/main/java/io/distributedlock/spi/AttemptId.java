@@ -30,6 +30,14 @@ public record AttemptId(long high, long low) {
 	}
 
 	/**
+	 * Discards the random bits that were drawn in advance. JVMs that are restored from
+	 * the same checkpoint would otherwise create the same ids.
+	 */
+	public static void discardUnusedBits() {
+		RANDOM.discard();
+	}
+
+	/**
 	 * Reads an id back from its text.
 	 * @param text what {@link #toString()} gave
 	 * @return the id
@@ -65,6 +73,16 @@ public record AttemptId(long high, long low) {
 		private final byte[] bytes = new byte[4096];
 
 		private ByteBuffer buffer = ByteBuffer.allocate(0);
+
+		void discard() {
+			this.mutex.lock();
+			try {
+				this.buffer = ByteBuffer.allocate(0);
+			}
+			finally {
+				this.mutex.unlock();
+			}
+		}
 
 		AttemptId next() {
 			this.mutex.lock();

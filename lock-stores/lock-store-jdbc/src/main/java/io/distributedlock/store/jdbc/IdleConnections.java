@@ -53,6 +53,8 @@ final class IdleConnections implements AutoCloseable {
 
 	private volatile boolean closed;
 
+	private volatile boolean suspended;
+
 	IdleConnections(DataSource source, Duration after, String store) {
 		this.source = source;
 		this.after = after;
@@ -68,7 +70,7 @@ final class IdleConnections implements AutoCloseable {
 		while (!this.closed) {
 			LockSupport.parkNanos(this, this.after.toNanos());
 			// A pool may let its callers wait for as long as it likes.
-			if (!this.closed && !this.first.get()) {
+			if (!this.closed && !this.suspended && !this.first.get()) {
 				OwnThread.callWithin(this.after, this.thread.getName() + "-1", () -> use(this.first, this::useSecond));
 			}
 		}
@@ -110,6 +112,10 @@ final class IdleConnections implements AutoCloseable {
 		finally {
 			underWay.set(false);
 		}
+	}
+
+	void setSuspended(boolean suspended) {
+		this.suspended = suspended;
 	}
 
 	@Override

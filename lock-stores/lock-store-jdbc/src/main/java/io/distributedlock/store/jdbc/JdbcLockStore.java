@@ -14,6 +14,7 @@ import io.distributedlock.spi.MessagingLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.Dialect;
@@ -47,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * Safe for use by many threads. Close it when done; the {@link DataSource} stays open.
  */
-public final class JdbcLockStore extends JdbcCommands implements SignallingLockStore, MessagingLockStore {
+public final class JdbcLockStore extends JdbcCommands
+		implements SignallingLockStore, MessagingLockStore, SuspendableLockStore {
 
 	private final String name;
 
@@ -221,6 +223,28 @@ public final class JdbcLockStore extends JdbcCommands implements SignallingLockS
 
 	int cleanUp() {
 		return this.cleanUp.cleanUp();
+	}
+
+	/**
+	 * Returns the connection that listens for notifications to the pool, and stops using
+	 * the pool in the background. Closing the connections is up to the pool.
+	 */
+	@Override
+	public void suspend() {
+		setSuspended(true);
+	}
+
+	@Override
+	public void resume() {
+		setSuspended(false);
+	}
+
+	private void setSuspended(boolean suspended) {
+		this.idle.setSuspended(suspended);
+		this.cleanUp.setSuspended(suspended);
+		if (this.listener != null) {
+			this.listener.setSuspended(suspended);
+		}
 	}
 
 	@Override

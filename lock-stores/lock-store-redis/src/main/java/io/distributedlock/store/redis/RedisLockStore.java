@@ -35,10 +35,12 @@ import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Signals;
+import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.operation.AbandonOperation;
@@ -83,7 +85,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * stays open.
  */
 public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
-		InspectableLockStore, MultiLockStore {
+		InspectableLockStore, MultiLockStore, SuspendableLockStore {
 
 	private static final int LONGEST_MESSAGE = 65_536;
 
@@ -93,7 +95,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final Duration commandTimeout;
 
-	private final RedisTransport transport;
+	private final SuspendableTransport transport;
 
 	private final RedisDialect dialect;
 
@@ -115,7 +117,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final AtomicBoolean closed = new AtomicBoolean();
 
-	private RedisLockStore(Builder settings, RedisTransport transport, RedisDialect dialect) {
+	private RedisLockStore(Builder settings, SuspendableTransport transport, RedisDialect dialect) {
 		this.name = settings.name;
 		this.reservation = settings.options.reservation();
 		this.commandTimeout = settings.options.commandTimeout();
@@ -379,6 +381,16 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	}
 
 	@Override
+	public void suspend() {
+		this.transport.suspend();
+	}
+
+	@Override
+	public void resume() {
+		this.transport.resume();
+	}
+
+	@Override
 	public void close() {
 		if (this.closed.compareAndSet(false, true)) {
 			this.dispatcher.close();
@@ -545,7 +557,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			// An unusable prefix should not cost a connection.
 			new KeyLayout(this.prefix, false);
 			ReplicaRule rule = replicas();
-			RedisTransport transport = open(rule);
+			SuspendableTransport transport = open(rule);
 			try {
 				return new RedisLockStore(this, transport, dialect(transport, rule));
 			}
@@ -567,7 +579,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			return dialect;
 		}
 
-		private RedisTransport open(ReplicaRule rule) {
+		private SuspendableTransport open(ReplicaRule rule) {
 			for (int tried = 1;; tried++) {
 				try {
 					return Transports.open(this.application, this.options.commandTimeout(), rule);

@@ -24,6 +24,7 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.store.redis.redlock.RedlockCommands;
 import io.distributedlock.store.redis.redlock.RedlockSettings;
 import io.distributedlock.store.redis.startup.Transports;
@@ -66,7 +67,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * Safe for use by many threads. Close it when done; the application's connection
  * factories stay open.
  */
-public final class RedlockLockStore implements InspectableLockStore {
+public final class RedlockLockStore implements InspectableLockStore, SuspendableLockStore {
 
 	private final String name;
 
@@ -164,6 +165,16 @@ public final class RedlockLockStore implements InspectableLockStore {
 	 */
 	int leftBehind() {
 		return this.commands.leftBehind();
+	}
+
+	@Override
+	public void suspend() {
+		this.commands.setSuspended(true);
+	}
+
+	@Override
+	public void resume() {
+		this.commands.setSuspended(false);
 	}
 
 	@Override

@@ -76,6 +76,8 @@ public final class PostgresListener implements AutoCloseable {
 
 	private volatile boolean closed;
 
+	private volatile boolean suspended;
+
 	private volatile @Nullable Connection current;
 
 	private volatile @Nullable String trouble;
@@ -135,10 +137,10 @@ public final class PostgresListener implements AutoCloseable {
 		while (!this.closed) {
 			Duration pause = this.intervals.reconnect();
 			try {
-				pause = listen();
+				pause = this.suspended ? SELDOM : listen();
 			}
 			catch (SQLException | RuntimeException | LinkageError ex) {
-				if (!this.closed) {
+				if (isWanted()) {
 					this.trouble = "No LISTEN at " + this.address + ": waiters are polled for. " + ex.getMessage();
 					if (!told) {
 						told = true;
@@ -184,8 +186,12 @@ public final class PostgresListener implements AutoCloseable {
 			throw ex;
 		}
 		finally {
-			this.current = null;
-			connection.close();
+			try {
+				connection.close();
+			}
+			finally {
+				this.current = null;
+			}
 		}
 	}
 
@@ -264,7 +270,7 @@ public final class PostgresListener implements AutoCloseable {
 		subscribed();
 		long end = System.nanoTime() + this.turn.toNanos();
 		try {
-			for (long left = this.turn.toNanos(); left > 0 && !this.closed; left = end - System.nanoTime()) {
+			for (long left = this.turn.toNanos(); left > 0 && isWanted(); left = end - System.nanoTime()) {
 				receive(connection, Duration.ofNanos(Math.min(quiet.toNanos(), left)));
 			}
 		}
@@ -307,7 +313,7 @@ public final class PostgresListener implements AutoCloseable {
 	private void receive(Connection connection, Duration quiet) throws SQLException {
 		List<String> texts = PostgresDriver.notifications(connection, quiet);
 		deliver(texts);
-		if (texts.isEmpty() && !this.closed && !connection.isValid((int) Math.max(1, this.timeout.toSeconds()))) {
+		if (texts.isEmpty() && isWanted() && !connection.isValid((int) Math.max(1, this.timeout.toSeconds()))) {
 			throw new SQLException("The connection that listens is dead", "08006");
 		}
 	}
@@ -331,25 +337,45 @@ public final class PostgresListener implements AutoCloseable {
 		}
 	}
 
+	private boolean isWanted() {
+		return !this.closed && !this.suspended;
+	}
+
 	/**
-	 * Wakes the thread with a message of its own, so that the connection goes back in one
-	 * piece; only if that does not help is it cut.
+	 * Returns the connection to the pool, or begins to listen again in the background.
 	 */
+	public void setSuspended(boolean suspended) {
+		if (this.suspended != suspended) {
+			this.suspended = suspended;
+			LockSupport.unpark(this.thread);
+			if (suspended) {
+				returnConnection();
+			}
+		}
+	}
+
 	@Override
 	public void close() {
 		this.closed = true;
 		LockSupport.unpark(this.thread);
+		returnConnection();
+	}
+
+	/**
+	 * Wakes the thread with a message of its own, so that the connection goes back in one
+	 * piece; only if that does not help is it cut.
+	 */
+	private void returnConnection() {
 		Connection connection = this.current;
-		if (connection != null) {
-			overAnother(PATIENCE_OF_CLOSE, (other) -> Notifications.send(other, this.channel, ""));
+		if (connection == null) {
+			return;
 		}
-		try {
-			this.thread.join(PATIENCE_OF_CLOSE.toMillis());
+		overAnother(PATIENCE_OF_CLOSE, (other) -> Notifications.send(other, this.channel, ""));
+		long end = System.nanoTime() + PATIENCE_OF_CLOSE.toNanos();
+		while (this.current == connection && end - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+			LockSupport.parkNanos(this, 1_000_000);
 		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
-		if (connection != null && this.thread.isAlive()) {
+		if (this.current == connection) {
 			abort(connection);
 		}
 	}

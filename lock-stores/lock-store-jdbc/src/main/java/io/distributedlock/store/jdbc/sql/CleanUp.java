@@ -40,6 +40,8 @@ public final class CleanUp implements AutoCloseable {
 
 	private volatile boolean closed;
 
+	private volatile boolean suspended;
+
 	/**
 	 * Makes the clean-up of a store.
 	 * @param after how long a lock has to have been free
@@ -67,7 +69,7 @@ public final class CleanUp implements AutoCloseable {
 			while (!this.closed && until - System.nanoTime() > 0) {
 				LockSupport.parkNanos(this, until - System.nanoTime());
 			}
-			if (!this.closed) {
+			if (!this.closed && !this.suspended) {
 				cleanUp();
 			}
 		}
@@ -105,6 +107,10 @@ public final class CleanUp implements AutoCloseable {
 			List<String> keys = this.old.oldRows(session.connection(), before, BATCH);
 			return this.old.deleteOldRows(session.connection(), keys.stream().sorted().toList(), before);
 		}
+	}
+
+	public void setSuspended(boolean suspended) {
+		this.suspended = suspended;
 	}
 
 	@Override

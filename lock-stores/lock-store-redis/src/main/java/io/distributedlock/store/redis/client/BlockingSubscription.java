@@ -66,11 +66,23 @@ final class BlockingSubscription implements AutoCloseable {
 		this.listening.end();
 	}
 
+	/**
+	 * Waits briefly for the connection to close, since a checkpoint of the JVM may
+	 * follow.
+	 */
 	@Override
 	public void close() {
 		this.closed = true;
 		this.listening.end();
 		this.thread.interrupt();
+		try {
+			this.thread.join(PAUSE.toMillis());
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+		// The thread may have begun a subscription just after the first call.
+		this.listening.end();
 	}
 
 }

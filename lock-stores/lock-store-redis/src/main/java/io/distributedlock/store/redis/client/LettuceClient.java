@@ -336,16 +336,22 @@ public final class LettuceClient implements AutoCloseable {
 		return this.resources.eventExecutorGroup().schedule(action, delay, TimeUnit.NANOSECONDS);
 	}
 
+	/**
+	 * Closes the connections and the event loops. Waits for both, since a checkpoint of
+	 * the JVM may follow.
+	 */
 	@Override
 	public void close() {
+		CompletableFuture<Boolean> ended = new CompletableFuture<>();
 		this.client.shutdownAsync(0, 1, TimeUnit.SECONDS)
 			.thenCompose((done) -> (this.signalClient != null) ? this.signalClient.shutdownAsync(0, 1, TimeUnit.SECONDS)
 					: CompletableFuture.completedFuture(null))
 			.whenComplete((done, error) -> {
 				this.resources.shutdown(0, 1, TimeUnit.SECONDS);
 				// Resources leave alone what was given to them.
-				this.loops.shutdown(0, 1, TimeUnit.SECONDS);
+				this.loops.shutdown(0, 1, TimeUnit.SECONDS).addListener((result) -> ended.complete(true));
 			});
+		ended.completeOnTimeout(false, 1, TimeUnit.SECONDS).join();
 	}
 
 	/**

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -48,6 +50,8 @@ public final class RedlockCommands implements AutoCloseable {
 	private final ScheduledExecutorService connector = executor("connect");
 
 	private final AtomicBoolean closed = new AtomicBoolean();
+
+	private final AtomicBoolean suspended = new AtomicBoolean();
 
 	private RedlockCommands(RedlockNodes nodes, RedlockConnections connections) {
 		this.nodes = nodes;
@@ -157,10 +161,28 @@ public final class RedlockCommands implements AutoCloseable {
 				+ this.context.sweepers().values().stream().mapToInt(RedlockSweeper::size).sum();
 	}
 
+	/**
+	 * Suspends or resumes the connections to all servers, and waits until that is done.
+	 */
+	public void setSuspended(boolean suspended) {
+		if (!this.closed.get() && this.suspended.getAndSet(suspended) != suspended) {
+			try {
+				this.connector.submit(() -> this.connections.setSuspended(suspended)).get();
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+			}
+			catch (ExecutionException ex) {
+				throw new IllegalStateException("The Redlock connections could not be closed or reopened", ex);
+			}
+		}
+	}
+
 	@Override
 	public void close() {
 		if (this.closed.compareAndSet(false, true)) {
-			this.connector.shutdownNow();
+			// A caller of setSuspended may wait for one of the tasks.
+			this.connector.shutdownNow().forEach((task) -> ((Future<?>) task).cancel(false));
 			this.nodes.all().forEach(RedlockNode::close);
 			// What it has still to do ends at once without servers, and answers somebody.
 			this.context.timer().shutdown();

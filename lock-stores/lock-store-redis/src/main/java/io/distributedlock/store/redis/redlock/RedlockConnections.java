@@ -16,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 
 /**
@@ -37,6 +38,9 @@ final class RedlockConnections {
 	private final ReentrantLock mutex = new ReentrantLock();
 
 	private final Map<String, RedlockNode> byRunId = new HashMap<>();
+
+	/** Used by the thread of the executor of {@link #keepTrying} only. */
+	private boolean suspended;
 
 	RedlockConnections(RedlockNodes nodes) {
 		this.nodes = nodes;
@@ -78,9 +82,20 @@ final class RedlockConnections {
 		}
 	}
 
+	/**
+	 * Suspends or resumes the connections. Runs on the executor of {@link #keepTrying},
+	 * so that no server is being connected at the same time.
+	 */
+	void setSuspended(boolean suspended) {
+		this.suspended = suspended;
+		for (RedlockNode node : this.nodes.all()) {
+			node.ifConnected(suspended ? SuspendableTransport::suspend : SuspendableTransport::resume);
+		}
+	}
+
 	private void tryAgain() {
 		for (RedlockNode node : this.nodes.all()) {
-			if (node.needsConnection()) {
+			if (node.needsConnection() && !this.suspended) {
 				StoreException failure = tryToOpen(node);
 				if (failure == null) {
 					logger.info("Connected to the Redlock server {}", node);

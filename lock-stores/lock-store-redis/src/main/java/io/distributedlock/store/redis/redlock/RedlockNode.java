@@ -31,7 +31,7 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
-import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.operation.AbandonOperation;
@@ -100,7 +100,7 @@ final class RedlockNode implements AutoCloseable {
 	 * @throws StoreException if it cannot be reached, or the examiner's
 	 */
 	void connect(Consumer<Map<String, String>> examiner) {
-		RedisTransport transport;
+		SuspendableTransport transport;
 		try {
 			transport = Transports.open(this.application, this.settings.options().commandTimeout(), ReplicaRule.NONE);
 		}
@@ -168,6 +168,13 @@ final class RedlockNode implements AutoCloseable {
 		this.link = null;
 		if (opened != null) {
 			opened.close();
+		}
+	}
+
+	void ifConnected(Consumer<SuspendableTransport> action) {
+		Link opened = this.link;
+		if (opened != null) {
+			action.accept(opened.transport);
 		}
 	}
 
@@ -356,7 +363,8 @@ final class RedlockNode implements AutoCloseable {
 	/**
 	 * What belongs to one set of connections.
 	 */
-	private record Link(RedisTransport transport, Dispatcher dispatcher, StoreContext context, RedisDialect dialect) {
+	private record Link(SuspendableTransport transport, Dispatcher dispatcher, StoreContext context,
+			RedisDialect dialect) {
 
 		Map<String, String> info() {
 			Map<String, String> values = new HashMap<>();

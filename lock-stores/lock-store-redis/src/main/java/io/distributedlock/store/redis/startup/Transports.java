@@ -13,6 +13,7 @@ import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.client.LettuceClient;
 import io.distributedlock.store.redis.client.LettuceTransport;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.replica.JedisReplicaCalls;
 import io.distributedlock.store.redis.replica.LettuceReplicaCalls;
 import io.distributedlock.store.redis.replica.ReplicaRule;
@@ -56,7 +57,12 @@ public final class Transports {
 		return application.toString();
 	}
 
-	public static RedisTransport open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
+	public static SuspendableTransport open(RedisConnectionFactory application, Duration timeout,
+			ReplicaRule replicas) {
+		return new SuspendableTransport(() -> connect(application, timeout, replicas), timeout);
+	}
+
+	private static RedisTransport connect(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
 		try {
 			if (LETTUCE && Lettuce.handles(application)) {
 				return Lettuce.open(application, timeout, replicas);

@@ -1,0 +1,82 @@
+package io.distributedlock.store.redis.client;
+
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+import io.distributedlock.store.redis.client.RedisTransport.Subscriber;
+
+/**
+ * The subscription on one transport. After it is revoked, it does not report its state,
+ * so that the end of an old connection is not mistaken for the end of its successor.
+ */
+final class RevocableSubscription implements Subscriber {
+
+	private final byte[] channel;
+
+	private final Subscriber subscriber;
+
+	private final CountDownLatch outcome = new CountDownLatch(1);
+
+	private volatile boolean revoked;
+
+	RevocableSubscription(byte[] channel, Subscriber subscriber) {
+		this.channel = channel;
+		this.subscriber = subscriber;
+	}
+
+	void open(RedisTransport transport) {
+		transport.subscribe(this.channel, this);
+	}
+
+	/**
+	 * Waits until Redis has confirmed or rejected the subscription.
+	 */
+	void awaitOutcome(Duration limit) {
+		try {
+			this.outcome.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+	/**
+	 * Reports the subscription as disconnected.
+	 * @return its successor, which is not open yet
+	 */
+	RevocableSubscription revoke() {
+		this.revoked = true;
+		this.subscriber.disconnected();
+		return new RevocableSubscription(this.channel, this.subscriber);
+	}
+
+	@Override
+	public void subscribed() {
+		if (!this.revoked) {
+			this.subscriber.subscribed();
+			this.outcome.countDown();
+		}
+	}
+
+	@Override
+	public void disconnected() {
+		if (!this.revoked) {
+			this.subscriber.disconnected();
+		}
+	}
+
+	@Override
+	public void failed(Throwable cause) {
+		if (!this.revoked) {
+			this.subscriber.failed(cause);
+			this.outcome.countDown();
+		}
+	}
+
+	@Override
+	public void message(byte[] message) {
+		this.subscriber.message(message);
+	}
+
+}
