@@ -6,6 +6,8 @@ import java.util.List;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineLifecycle;
+import io.distributedlock.boot.autoconfigure.engine.LockEngineShutdown;
+import io.distributedlock.boot.autoconfigure.engine.MovableClients;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesCheck;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
@@ -14,13 +16,16 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.core.task.TaskDecorator;
 
 /**
  * Auto-configuration for the engine that takes and holds locks, over all
@@ -60,18 +65,31 @@ public final class DistributedLockAutoConfiguration {
 		if (found.isEmpty()) {
 			MissingDataSource.tell((ConfigurableListableBeanFactory) beanFactory, environment);
 		}
+		new MovableClients((ConfigurableListableBeanFactory) beanFactory).checkAllStores();
 		return new LockEngineFactory(properties).create(found, listeners.orderedStream().toList());
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	LockEngineLifecycle lockEngineLifecycle(BeanFactory beanFactory, DistributedLockProperties properties,
+	LockEngineShutdown lockEngineShutdown(ConfigurableApplicationContext context, DistributedLockProperties properties,
 			Environment environment) {
 		Duration phaseTimeout = Binder.get(environment)
 			.bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
 			.orElse(BOOTS_PHASE_TIMEOUT);
-		return new LockEngineLifecycle((ConfigurableListableBeanFactory) beanFactory, properties.shutdown().timeout(),
-				phaseTimeout);
+		return new LockEngineShutdown(context, properties.shutdown().timeout(), phaseTimeout);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	LockEngineLifecycle lockEngineLifecycle(LockEngineShutdown shutdown) {
+		return new LockEngineLifecycle(shutdown);
+	}
+
+	// The first locked call obtains these beans. It may come while beans are destroyed,
+	// when Spring does not create any.
+	@Bean
+	static LazyInitializationExcludeFilter lockLazyInitializationExcludeFilter() {
+		return LazyInitializationExcludeFilter.forBeanTypes(LockTemplate.class, TaskDecorator.class);
 	}
 
 }

@@ -273,7 +273,7 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
-	void engineStopsBetweenExecutorsAndConnections() {
+	void workUnderLocksIsAwaitedBetweenExecutorsAndConnections() {
 		this.memory.run((context) -> {
 			int phase = context.getBean(LockEngineLifecycle.class).getPhase();
 			assertThat(phase).isLessThan(Integer.MAX_VALUE / 2).isPositive();

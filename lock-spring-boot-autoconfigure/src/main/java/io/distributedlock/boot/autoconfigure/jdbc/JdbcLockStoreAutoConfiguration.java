@@ -13,6 +13,7 @@ import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.LockStoreHelp;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.MarkedBeanCheck;
+import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -97,8 +99,9 @@ public final class JdbcLockStoreAutoConfiguration {
 	@DependsOnDatabaseInitialization
 	JdbcLockStore jdbcLockStore(@LockDataSource ObjectProvider<DataSource> marked, ObjectProvider<DataSource> all,
 			JdbcLockProperties jdbc, DistributedLockProperties properties, LockInstanceId instanceId,
-			ObjectProvider<JdbcLockSchemaInitializer> initializer) {
+			ObjectProvider<JdbcLockSchemaInitializer> initializer, ConfigurableListableBeanFactory beanFactory) {
 		DataSource dataSource = dataSource(marked, all);
+		StoreClients.register(beanFactory, "jdbcLockStore", DataSource.class, LockDataSource.class);
 		if (marked.getIfAvailable() == null) {
 			RoutingDataSources.tellOfSharedLocks(dataSource);
 		}
@@ -111,6 +114,11 @@ public final class JdbcLockStoreAutoConfiguration {
 			.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
 			.commandTimeout(properties.commandTimeout())
 			.build(), (store) -> check(store, initializer.getIfAvailable()));
+	}
+
+	@Bean
+	JdbcLockStoreLifecycle jdbcLockStoreLifecycle(ConfigurableListableBeanFactory beanFactory) {
+		return new JdbcLockStoreLifecycle(beanFactory);
 	}
 
 	private static JdbcLockStore.Builder builder(DataSource dataSource) {

@@ -9,6 +9,7 @@ import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.LockStoreHelp;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.MarkedBeanCheck;
+import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import io.distributedlock.store.redis.RedisLockStore;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -71,9 +73,11 @@ public final class RedisLockStoreAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean
 	RedisLockStore redisLockStore(@LockRedisConnectionFactory ObjectProvider<RedisConnectionFactory> marked,
-			ObjectProvider<RedisConnectionFactory> all, DistributedLockProperties properties,
-			LockInstanceId instanceId) {
+			ObjectProvider<RedisConnectionFactory> all, DistributedLockProperties properties, LockInstanceId instanceId,
+			ConfigurableListableBeanFactory beanFactory) {
 		RedisConnectionFactory connectionFactory = connectionFactory(marked, all);
+		StoreClients.register(beanFactory, "redisLockStore", RedisConnectionFactory.class,
+				LockRedisConnectionFactory.class);
 		return HELP.start(() -> {
 			RedisLockStore.Builder builder = RedisLockStore.builder(connectionFactory)
 				.prefix(properties.redis().prefix())
