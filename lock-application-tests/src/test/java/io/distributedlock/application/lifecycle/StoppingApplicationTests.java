@@ -15,6 +15,7 @@ import com.zaxxer.hikari.HikariPoolMXBean;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.application.Servers;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,6 +35,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A whole application with its locks in PostgreSQL is stopped or closed.
  */
+@Tag("all")
 @Timeout(120)
 class StoppingApplicationTests {
 
