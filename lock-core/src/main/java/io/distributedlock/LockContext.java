@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leases around the running code. They follow the {@linkplain LockOwner owner}: the
- * calling thread, or the owner that was {@linkplain #bind(LockOwner) bound} to it.
+ * calling thread, or the owner that was {@linkplain #bind(LockOwner) bound} to it. They
+ * include the leases of the calls that this owner is
+ * {@linkplain LockOwner#enclosingLeases nested in}.
  * <p>
  * Use it where code must run under a lock but did not take it itself:
  *
@@ -74,6 +76,17 @@ public final class LockContext {
 		};
 	}
 
+	/**
+	 * Makes the calling thread run a task of an owner that was propagated to it. Unlike
+	 * {@link #bind}, this gives parallel tasks of an asynchronous call separate owners.
+	 * An explicit owner is bound as it is. For the library, not for applications.
+	 * @param owner the owner that was propagated
+	 * @return the scope, to be closed on the same thread, innermost first
+	 */
+	public static Scope resume(LockOwner owner) {
+		return bind(owner.resumedFrom(CURRENT.get()));
+	}
+
 	private static void restore(@Nullable LockOwner previous) {
 		if (previous != null) {
 			CURRENT.set(previous);
@@ -91,7 +104,7 @@ public final class LockContext {
 	 */
 	public static List<Lease> leases() {
 		LockOwner owner = CURRENT.get();
-		return (owner != null) ? owner.leases() : List.of();
+		return (owner != null) ? owner.leasesInScope(null) : List.of();
 	}
 
 	/**
@@ -134,7 +147,7 @@ public final class LockContext {
 	 */
 	public static Optional<Lease> current(LockKey key) {
 		LockOwner owner = CURRENT.get();
-		List<Lease> leases = (owner != null) ? owner.leases(key) : List.of();
+		List<Lease> leases = (owner != null) ? owner.leasesInScope(key) : List.of();
 		return leases.isEmpty() ? Optional.empty() : Optional.of(leases.get(leases.size() - 1));
 	}
 

@@ -1,16 +1,28 @@
 package io.distributedlock;
 
 import java.lang.ref.WeakReference;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
 /**
- * On whose behalf locks are held: a thread, or an explicit owner that work carries from
- * thread to thread. Locks are re-entrant per owner. An owner is compared by identity and
- * means nothing outside its JVM.
+ * On whose behalf locks are held. Locks are re-entrant per owner. An owner is compared by
+ * identity and means nothing outside its JVM. There are three kinds of owner:
+ * <ul>
+ * <li>Each thread has one.</li>
+ * <li>An application {@linkplain #create creates} an explicit owner, which all code that
+ * is given this owner shares.</li>
+ * <li>The library creates a nested owner for each asynchronous locked call, and for each
+ * task that such a call starts. A nested owner may also re-enter the locks of its
+ * {@linkplain #enclosingLeases enclosing leases}. Nested owners exclude each other: if
+ * several re-enter the same lock, they do so one at a time.</li>
+ * </ul>
  * <p>
  * Safe for use by many threads.
  */
@@ -31,9 +43,32 @@ public final class LockOwner {
 	// on.
 	private final OpenLeases open = new OpenLeases();
 
+	/**
+	 * The owner of the asynchronous call that a nested owner belongs to, which may be
+	 * this one. Null for the other kinds.
+	 */
+	private final @Nullable LockOwner call;
+
+	/** Outermost first. Fixed at creation, so later leases of the parent are excluded. */
+	private final List<EnclosingLease> enclosing;
+
+	/** Shared by the owners of one call, and empty for the other kinds. */
+	private final List<Lease> keptInCall;
+
 	private LockOwner(String description, @Nullable Thread thread) {
 		this.description = description;
 		this.thread = (thread != null) ? new WeakReference<>(thread) : null;
+		this.call = null;
+		this.enclosing = List.of();
+		this.keptInCall = List.of();
+	}
+
+	private LockOwner(String description, @Nullable LockOwner call, List<EnclosingLease> enclosing) {
+		this.description = description;
+		this.thread = null;
+		this.call = (call != null) ? call : this;
+		this.enclosing = enclosing;
+		this.keptInCall = (call != null) ? call.keptInCall : new CopyOnWriteArrayList<>();
 	}
 
 	/**
@@ -50,6 +85,95 @@ public final class LockOwner {
 		return new LockOwner(name.isEmpty() ? "thread-" + SEQUENCE.incrementAndGet() : name, thread);
 	}
 
+	/**
+	 * Returns the owner of an asynchronous locked call that starts on behalf of this
+	 * owner. For the library, not for applications.
+	 * @param description for logs and the endpoint
+	 * @return a new nested owner, or this owner if the application supplied it
+	 */
+	public LockOwner forCall(String description) {
+		return isExplicit() ? this : new LockOwner(description + "#" + SEQUENCE.incrementAndGet(), null, scope());
+	}
+
+	/**
+	 * Returns the owner of a task that may run in parallel with the code of this owner.
+	 * For the library, not for applications.
+	 * @return a new nested owner, or this owner if the application supplied it
+	 */
+	public LockOwner forTask() {
+		return isExplicit() ? this : new LockOwner(this.description, this.call, scope());
+	}
+
+	/**
+	 * Returns the owner of the body of an asynchronous call whose locks this owner has
+	 * acquired. For the library, not for applications.
+	 * @return this owner if it is nested, or else a new owner that is nested in it
+	 */
+	public LockOwner forBody() {
+		return (this.call != null) ? this : new LockOwner(this.description, null, scope());
+	}
+
+	/** The owner of a thread is explicit on other threads, which must have bound it. */
+	private boolean isExplicit() {
+		return this.call == null && !isThread(Thread.currentThread());
+	}
+
+	/** Returns the leases that work is nested in if this owner starts it now. */
+	private List<EnclosingLease> scope() {
+		List<EnclosingLease> scope;
+		this.mutex.lock();
+		try {
+			scope = this.open.enclosing();
+		}
+		finally {
+			this.mutex.unlock();
+		}
+		scope.addAll(0, this.enclosing);
+		scope.removeIf(EnclosingLease::hasEnded);
+		return scope;
+	}
+
+	/**
+	 * Returns the owner that a thread binds to run a task of this owner.
+	 * @param current the thread's owner, which is retained if it belongs to the same call
+	 * and may re-enter the same locks
+	 */
+	LockOwner resumedFrom(@Nullable LockOwner current) {
+		if (this.call == null || current == this) {
+			return this;
+		}
+		boolean covered = current != null && current.call == this.call
+				&& new HashSet<>(current.scope()).containsAll(scope());
+		return covered ? current : forTask();
+	}
+
+	/**
+	 * Returns the leases of other owners that this owner is nested in: those of the calls
+	 * that were running when they started this owner's work, and that have not ended.
+	 * @param key the key to look for, or null for all keys
+	 * @return a snapshot, outermost first; always empty unless this is a nested owner
+	 */
+	public List<Lease> enclosingLeases(@Nullable LockKey key) {
+		if (this.enclosing.isEmpty()) {
+			return List.of();
+		}
+		return this.enclosing.stream().map((each) -> each.lease(key)).filter(Objects::nonNull).toList();
+	}
+
+	/** Returns the enclosing leases, followed by this owner's leases. */
+	List<Lease> leasesInScope(@Nullable LockKey key) {
+		List<Lease> own = (key != null) ? leases(key) : leases();
+		return this.enclosing.isEmpty() ? own : Stream.concat(enclosingLeases(key).stream(), own.stream()).toList();
+	}
+
+	/**
+	 * Returns whether this is the owner of a thread.
+	 * @return false for explicit and nested owners
+	 */
+	public boolean isThread() {
+		return this.thread != null;
+	}
+
 	/** Tells whether this is a thread's own owner. */
 	boolean isThread(Thread candidate) {
 		return this.thread != null && this.thread.get() == candidate;
@@ -63,6 +187,9 @@ public final class LockOwner {
 	void actingThread(@Nullable Thread acting) {
 		if (this.thread == null) {
 			this.actingThread = acting;
+		}
+		if (this.call != null) {
+			this.call.actingThread = acting;
 		}
 	}
 
@@ -128,9 +255,37 @@ public final class LockOwner {
 	 * @param lease the lease that was just granted
 	 */
 	public void opened(Lease lease) {
+		opened(lease, false);
+	}
+
+	/**
+	 * Adds a lease to those that this owner holds. For implementations of
+	 * {@link LockTemplate}, not for applications.
+	 * @param lease the lease that was just granted
+	 * @param work whether it was requested {@linkplain LockRequest#asWork() for work}. Of
+	 * a thread's leases, only these enclose the asynchronous calls that the thread starts
+	 */
+	public void opened(Lease lease, boolean work) {
 		this.mutex.lock();
 		try {
-			this.open.add(lease);
+			this.open.add(lease, work || !isThread());
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	/**
+	 * Records that the call that acquired a lease has returned while the lease stays
+	 * open, for example until a transaction completes. This owner can still re-enter the
+	 * lock, but nested owners wait for its release. For the library, not for
+	 * applications.
+	 * @param lease a lease of this owner
+	 */
+	public void callReturned(Lease lease) {
+		this.mutex.lock();
+		try {
+			this.open.stopEnclosing(lease);
 		}
 		finally {
 			this.mutex.unlock();
@@ -160,13 +315,15 @@ public final class LockOwner {
 	 * with it and have that name too.
 	 */
 	List<Lease> innermost(String name) {
+		List<Lease> own;
 		this.mutex.lock();
 		try {
-			return this.open.innermost(name);
+			own = this.open.innermost(name);
 		}
 		finally {
 			this.mutex.unlock();
 		}
+		return own.isEmpty() ? EnclosingLease.innermost(this.enclosing, name) : own;
 	}
 
 	/**
@@ -199,6 +356,19 @@ public final class LockOwner {
 		finally {
 			this.mutex.unlock();
 		}
+		if (this.call != null) {
+			this.keptInCall.add(lease);
+		}
+	}
+
+	/**
+	 * Returns the leases that any task of this owner's asynchronous call has
+	 * {@linkplain #kept kept}, so that one task can unlock what another has locked. For
+	 * implementations of {@link LockTemplate}, not for applications.
+	 * @return a snapshot, oldest first; always empty unless this is a nested owner
+	 */
+	public List<Lease> keptInCall() {
+		return List.copyOf(this.keptInCall);
 	}
 
 	/**
@@ -213,6 +383,9 @@ public final class LockOwner {
 		}
 		finally {
 			this.mutex.unlock();
+		}
+		if (this.call != null) {
+			this.keptInCall.remove(lease);
 		}
 	}
 

@@ -17,7 +17,8 @@ import java.util.function.Consumer;
  * <p>
  * Open settings of a request come from the configuration. The calling thread owns what it
  * acquires, unless the request names an owner; the same owner may acquire the same key
- * again and gets a nested lease at once.
+ * again and gets a nested lease. Asynchronous locked calls and their tasks have
+ * {@linkplain LockOwner nested owners}, which exclude each other.
  * <p>
  * A lock that was lost stays lost for its owner until all leases are closed that the
  * owner has of it. Until then each method here that would take the same lock for the same
@@ -63,7 +64,8 @@ public interface LockTemplate {
 	 * Acquires a lock without blocking the calling thread. Unless the request or the
 	 * {@linkplain LockContext context of the caller} names an explicit owner, each call
 	 * is an owner of its own, so that the same thread calling again waits like anybody
-	 * else.
+	 * else. Inside an asynchronous locked call, that owner may re-enter the locks of the
+	 * {@linkplain LockOwner#enclosingLeases enclosing calls}.
 	 * @param request what to lock
 	 * @return completes, on a thread of the engine, with the lease or with what
 	 * {@link #acquire} throws; cancelling it, or completing it in another way such as
@@ -173,15 +175,16 @@ public interface LockTemplate {
 
 	/**
 	 * Returns the innermost lease that the owner of a request has of the lock that it
-	 * asks for. Another template may have a lock of the same key, and so may another
-	 * store: {@link LockContext} knows them all, this method only its own.
+	 * asks for, or else the innermost {@linkplain LockOwner#enclosingLeases enclosing
+	 * lease}. Another template may have a lock of the same key, and so may another store:
+	 * {@link LockContext} knows them all, this method only its own.
 	 * @param request which lock; its mode is of no importance
 	 * @return the lease, which may be lost; empty if the owner does not hold this lock
 	 */
 	default Optional<Lease> current(LockRequest request) {
 		LockOwner owner = (request.owner() != null) ? request.owner() : LockContext.owner();
 		String store = request.settings().store();
-		return owner.leases(request.key())
+		return owner.leasesInScope(request.key())
 			.stream()
 			.filter((lease) -> store == null || store.equals(lease.store()))
 			.reduce((outer, inner) -> inner);

@@ -35,9 +35,21 @@ final class OpenLeases {
 	/** Lost leases that no code has any more; null until one is lost. */
 	private @Nullable ReferenceQueue<Lease> unreachable;
 
+	/** The leases that other owners are nested in; null until there is one. */
+	private @Nullable Map<Entry, EnclosingLease> enclosing;
+
 	void add(Lease lease) {
+		add(lease, true);
+	}
+
+	/**
+	 * Adds a lease.
+	 * @param encloses whether work that starts while it is open is nested in it
+	 */
+	void add(Lease lease, boolean encloses) {
 		forgetUnreachable();
 		Entry added = new Entry(lease);
+		added.encloses = encloses;
 		added.outerOfKey = (this.byKey != null) ? this.byKey.put(lease.key(), added) : innermostOf(lease.key());
 		added.outer = this.innermost;
 		if (this.innermost != null) {
@@ -88,6 +100,38 @@ final class OpenLeases {
 			if (found != null) {
 				found.group = group;
 			}
+		}
+	}
+
+	/** Returns the leases that work is nested in if it starts now, outermost first. */
+	List<EnclosingLease> enclosing() {
+		List<EnclosingLease> found = new ArrayList<>();
+		for (Entry each = this.innermost; each != null; each = each.outer) {
+			Lease lease = each.lease();
+			if (each.encloses && lease != null) {
+				if (this.enclosing == null) {
+					this.enclosing = new HashMap<>();
+				}
+				found.add(this.enclosing.computeIfAbsent(each, (entry) -> new EnclosingLease(lease, entry.group)));
+			}
+		}
+		Collections.reverse(found);
+		return found;
+	}
+
+	/** Ends the nesting of other owners in a lease that stays open. */
+	void stopEnclosing(Lease lease) {
+		Entry found = find(lease);
+		if (found != null) {
+			stopEnclosing(found);
+		}
+	}
+
+	private void stopEnclosing(Entry entry) {
+		entry.encloses = false;
+		EnclosingLease shared = (this.enclosing != null) ? this.enclosing.remove(entry) : null;
+		if (shared != null) {
+			shared.end();
 		}
 	}
 
@@ -157,6 +201,7 @@ final class OpenLeases {
 	}
 
 	private void remove(Entry entry) {
+		stopEnclosing(entry);
 		removeFromItsKey(entry);
 		if (entry.outer != null) {
 			entry.outer.inner = entry.inner;
@@ -213,6 +258,9 @@ final class OpenLeases {
 
 		/** Nobody else has it in hand. */
 		private boolean kept;
+
+		/** Work that starts now is nested in it. */
+		private boolean encloses;
 
 		/** The same for all that were taken together. */
 		private @Nullable Object group;

@@ -121,16 +121,31 @@ final class LockView implements Lock {
 
 	@Override
 	public void unlock() {
-		List<LeaseHandle> leases = this.engine.openLeases(this.request);
-		for (int i = leases.size() - 1; i >= 0; i--) {
-			if (leases.get(i).mode() == this.request.mode()) {
-				leases.get(i).close();
+		LockOwner owner = (this.request.owner() != null) ? this.request.owner() : LockContext.owner();
+		if (unlock(this.request, owner)) {
+			return;
+		}
+		// The operators of one reactive call may lock and unlock as different owners.
+		for (Lease locked : owner.keptInCall()) {
+			if (locked.key().equals(this.request.key())
+					&& unlock(this.request.withOwner(locked.owner()), locked.owner())) {
 				return;
 			}
 		}
-		LockOwner owner = (this.request.owner() != null) ? this.request.owner() : LockContext.owner();
 		throw new IllegalMonitorStateException("Lock '" + this.request.key() + "' is not held by " + owner
 				+ ((this.request.mode() == LockMode.READ) ? " to read" : ""));
+	}
+
+	/** Closes the innermost lease of an owner, but never one that only encloses it. */
+	private boolean unlock(LockRequest owned, LockOwner owner) {
+		List<LeaseHandle> leases = this.engine.openLeases(owned);
+		for (int i = leases.size() - 1; i >= 0; i--) {
+			if (leases.get(i).mode() == owned.mode() && leases.get(i).owner() == owner) {
+				leases.get(i).close();
+				return true;
+			}
+		}
+		return false;
 	}
 
 	@Override

@@ -46,7 +46,7 @@ public final class AsyncAcquire {
 
 	private final CompletableFuture<LeaseHandle> fate = new CompletableFuture<>();
 
-	private final CompletableFuture<Lease> result = new CompletableFuture<>();
+	private final CompletableFuture<Lease> result;
 
 	private final Waiter waiter;
 
@@ -63,11 +63,27 @@ public final class AsyncAcquire {
 		this.gates = gates;
 		this.request = request;
 		this.profile = profile;
-		LockOwner given = (request.owner() != null) ? request.owner() : LockContext.boundOwner();
+		this.result = new CompletableFuture<>();
+		LockOwner bound = LockContext.boundOwner();
+		LockOwner given = (request.owner() != null || bound == null) ? request.owner() : bound.forCall("async");
 		this.owner = (given != null) ? given : LockOwner.create("async");
-		long now = context.clock().now();
-		this.waiter = Waiter.asynchronous(this.owner, given != null, profile, now,
-				context.options().lastAnswer(profile.ttl()), this.fate);
+		this.waiter = waiter(given != null, context.clock().now());
+	}
+
+	/** Creates a retry that has the same deadline and completes the same result. */
+	private AsyncAcquire(AsyncAcquire previous) {
+		this.context = previous.context;
+		this.gates = previous.gates;
+		this.request = previous.request;
+		this.profile = previous.profile;
+		this.result = previous.result;
+		this.owner = previous.owner;
+		this.waiter = waiter(previous.waiter.sharesOwner(), previous.waiter.enteredAt());
+	}
+
+	private Waiter waiter(boolean sharesOwner, long enteredAt) {
+		return Waiter.asynchronous(this.owner, sharesOwner, this.profile, enteredAt,
+				this.context.options().lastAnswer(this.profile.ttl()), this.fate);
 	}
 
 	private boolean admitted() {
@@ -99,7 +115,7 @@ public final class AsyncAcquire {
 				this.suspicion = this.context.timers()
 					.schedule(() -> suspect(gate), suspicious - this.context.clock().now());
 			}
-			if (!this.context.isRunning() && this.waiter.cancel()) {
+			if (!admitted() && this.waiter.cancel()) {
 				gate.left(this.waiter);
 				this.fate.completeExceptionally(refusal(Reason.SHUTTING_DOWN));
 			}
@@ -162,6 +178,10 @@ public final class AsyncAcquire {
 			this.context.listeners()
 				.notify((listener) -> listener.onWaitingEnded(this.request.key(), this.gates.name()));
 		}
+		if (this.waiter.mustRetry()) {
+			retry();
+			return;
+		}
 		Duration waited = Duration.ofNanos(this.context.clock().now() - this.waiter.enteredAt());
 		LockLostException lost = this.gates.lostBefore(this.request.key(), this.waiter);
 		if (lease != null && lost != null) {
@@ -181,8 +201,17 @@ public final class AsyncAcquire {
 		this.result.completeExceptionally(failure);
 	}
 
+	private void retry() {
+		try {
+			new AsyncAcquire(this).start();
+		}
+		catch (RuntimeException ex) {
+			this.result.completeExceptionally(ex);
+		}
+	}
+
 	private void granted(LeaseHandle lease, Duration waited) {
-		this.owner.opened(lease);
+		lease.open();
 		if (!lease.isNested()) {
 			this.context.listeners().notify((listener) -> listener.onAcquired(lease, waited));
 			complete(lease);

@@ -39,7 +39,8 @@ public final class AsyncMultiAcquire {
 	public AsyncMultiAcquire(AcquireContext context, LockOwner owner, List<Target> targets) {
 		this.context = context;
 		this.executor = context.callbacks();
-		this.plan = new MultiPlan(context, owner, targets);
+		boolean bound = targets.get(0).request().owner() == null;
+		this.plan = new MultiPlan(context, bound ? owner.forCall("async") : owner, targets);
 	}
 
 	public CompletableFuture<MultiLease> start() {

@@ -51,7 +51,8 @@ public final class BlockingAcquire {
 
 	private final LockOwner owner;
 
-	private final Waiter waiter;
+	/** Replaced when the caller has to retry. */
+	private Waiter waiter;
 
 	/** The gate at which the caller waits already, null if it has to enter it. */
 	private final @Nullable KeyGate entered;
@@ -94,6 +95,10 @@ public final class BlockingAcquire {
 
 	public Lease run() {
 		LockException failure = await((this.entered != null) ? this.entered : enter());
+		while (this.waiter.mustRetry()) {
+			this.waiter = this.waiter.again();
+			failure = await(enter());
+		}
 		LockLostException lost = this.gates.lostBefore(this.key, this.waiter);
 		if (failure != null) {
 			throw notAcquired((lost != null && AcquireContext.isContention(failure)) ? lost : failure);
@@ -105,7 +110,7 @@ public final class BlockingAcquire {
 			Waits.get(given);
 			throw notAcquired(lost);
 		}
-		this.owner.opened(lease);
+		lease.open();
 		if (lease.isNested()) {
 			lengthen(lease);
 		}
@@ -120,10 +125,14 @@ public final class BlockingAcquire {
 		if (Thread.currentThread().isInterrupted()) {
 			throw notAcquired(refusal(Reason.INTERRUPTED));
 		}
-		if (!this.context.admits(this.gates, this.key, this.owner)) {
+		if (!isAdmitted()) {
 			throw notAcquired(refusal(Reason.SHUTTING_DOWN));
 		}
 		return this.gates.enter(this.key, this.waiter);
+	}
+
+	private boolean isAdmitted() {
+		return this.context.admits(this.gates, this.key, this.owner);
 	}
 
 	/**
@@ -193,7 +202,7 @@ public final class BlockingAcquire {
 		// to
 		// wake it.
 		this.waiter.parked(true);
-		if (this.context.isRunning() && this.waiter.isWaiting() && (told || !this.waiter.isBusy())) {
+		if (isAdmitted() && this.waiter.isWaiting() && (told || !this.waiter.isBusy())) {
 			LockSupport.parkNanos(this.waiter, this.context.clock().park(nanos));
 		}
 		this.waiter.parked(false);
@@ -201,7 +210,7 @@ public final class BlockingAcquire {
 		if (Thread.currentThread().isInterrupted()) {
 			reason = Reason.INTERRUPTED;
 		}
-		else if (!this.context.isRunning()) {
+		else if (!isAdmitted()) {
 			reason = Reason.SHUTTING_DOWN;
 		}
 		if (reason == null || !this.waiter.cancel()) {

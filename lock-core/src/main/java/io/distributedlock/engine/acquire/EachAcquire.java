@@ -105,7 +105,7 @@ public final class EachAcquire {
 			Waits.get(lease.discard());
 		}
 		else if (lease != null) {
-			this.owner.opened(lease);
+			lease.open();
 			if (!lease.isNested()) {
 				this.context.listeners().notify((listener) -> listener.onAcquired(lease, part.waited()));
 			}

@@ -179,7 +179,7 @@ final class MultiPlan {
 
 	/** A lease of a batch is the caller's from now on. */
 	private void opened(LeaseHandle lease, Duration waited) {
-		this.owner.opened(lease);
+		lease.open();
 		this.held.add(lease);
 		if (!lease.isNested()) {
 			this.context.listeners().notify((listener) -> listener.onAcquired(lease, waited));

@@ -22,6 +22,7 @@ import io.distributedlock.LockInspector.StoredShare;
 import io.distributedlock.engine.gate.EngineContext;
 import io.distributedlock.engine.gate.Gate;
 import io.distributedlock.engine.gate.KeyGate;
+import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.time.Clock;
@@ -304,8 +305,9 @@ public final class DeadlockDetector {
 
 	private void toHoldersHere(StoreGates gates, List<WaitStep> path, Set<String> seen) {
 		WaitStep last = path.get(path.size() - 1);
+		LongWait waiting = this.waits.find(last.waitId());
 		for (LongWait holder : this.waits.ofHolders(gates, last.key())) {
-			long hold = holder.holdInTheWay(gates, last.key(), last.kind());
+			long hold = holder.holdInTheWay(gates, last.key(), last.kind(), waiting);
 			if (hold == 0 || !holder.isBlocked()) {
 				continue;
 			}
@@ -455,8 +457,9 @@ public final class DeadlockDetector {
 	 * Tells whether a caller waits as the probe has seen it, and still holds what the one
 	 * before it waits for.
 	 */
-	private static boolean stands(LongWait wait, WaitStep step, WaitStep before) {
-		return wait.isBlocked() && step.key().equals(wait.keyId()) && wait.held().stream().anyMatch((lease) -> {
+	private boolean stands(LongWait wait, WaitStep step, WaitStep before) {
+		List<LeaseHandle> held = wait.heldAgainst(this.waits.find(before.waitId()));
+		return wait.isBlocked() && step.key().equals(wait.keyId()) && held.stream().anyMatch((lease) -> {
 			KeyGate gate = lease.gate();
 			return LongWait.idOf(lease.hold()) == step.hold() && gate.key().id().equals(before.key())
 					&& before.kind().waitsFor(WaitStep.Kind.heldAt(gate));

@@ -76,14 +76,34 @@ public final class LongWait {
 		return new WaitStep(this.id, address, hold, owner().toString(), keyId(), wanted(), this.since);
 	}
 
-	/** Returns what the owner holds at this moment, of this engine. */
+	/**
+	 * Returns the leases of this engine that stay open while the caller waits: those of
+	 * its owner and of the enclosing asynchronous calls. A thread may release its lease
+	 * without waiting for the calls that it has started.
+	 */
 	List<LeaseHandle> held() {
+		List<Lease> leases = new ArrayList<>(owner().enclosingLeases(null));
+		leases.removeIf((lease) -> lease.owner().isThread());
+		leases.addAll(owner().leases());
 		List<LeaseHandle> held = new ArrayList<>();
-		for (Lease lease : owner().leases()) {
+		for (Lease lease : leases) {
 			if (lease instanceof LeaseHandle handle && handle.gate().context() == this.gates.context()
 					&& handle.isHeld()) {
 				held.add(handle);
 			}
+		}
+		return held;
+	}
+
+	/**
+	 * Returns the {@linkplain #held held leases} that another caller may be waiting for.
+	 * That caller does not wait for the leases that it is nested in.
+	 * @param other its wait, or null if it is in another JVM
+	 */
+	List<LeaseHandle> heldAgainst(@Nullable LongWait other) {
+		List<LeaseHandle> held = held();
+		if (other != null) {
+			held.removeAll(other.gates.openLeases(other.gate.key(), other.owner()));
 		}
 		return held;
 	}
@@ -100,10 +120,11 @@ public final class LongWait {
 	 * @param store whose lock
 	 * @param key id of the lock
 	 * @param wanted how it is wanted
+	 * @param other the wait of the caller that wants it, or null if it is in another JVM
 	 * @return which hold, zero if the owner is not in the way
 	 */
-	long holdInTheWay(StoreGates store, String key, WaitStep.Kind wanted) {
-		for (LeaseHandle lease : held()) {
+	long holdInTheWay(StoreGates store, String key, WaitStep.Kind wanted, @Nullable LongWait other) {
+		for (LeaseHandle lease : heldAgainst(other)) {
 			KeyGate where = lease.gate();
 			if (where.gates() == store && where.key().id().equals(key)
 					&& wanted.waitsFor(WaitStep.Kind.heldAt(where))) {

@@ -101,7 +101,7 @@ final class CallerGate extends KeyGate {
 		long now = now();
 		for (Seat seat : this.holding.values()) {
 			Hold hold = seat.hold();
-			if (hold.owner == waiter.owner && hold.isHeld(now)) {
+			if (hold.owner == waiter.owner && hold.isHeld(now) && hold.conflict(waiter, now) == null) {
 				nest(hold, waiter, effects);
 				return true;
 			}
@@ -625,7 +625,7 @@ final class CallerGate extends KeyGate {
 	private Obstacle holder(@Nullable Seat refused) {
 		if (!this.holding.isEmpty()) {
 			Seat first = this.holding.values().iterator().next();
-			return Refusals.heldHere(first.hold().owner, this.holding.size() - 1);
+			return Refusals.heldHere(first.hold().owner(), this.holding.size() - 1);
 		}
 		return (refused != null) ? refused.attempt.holder : Obstacle.UNKNOWN;
 	}

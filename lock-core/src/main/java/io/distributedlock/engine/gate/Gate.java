@@ -199,7 +199,8 @@ public final class Gate extends LineGate {
 
 	private void enterHeld(Waiter waiter, Effects effects) {
 		Hold current = hold();
-		if (current.owner == waiter.owner && current.state == Hold.State.HELD) {
+		if (current.owner == waiter.owner && current.state == Hold.State.HELD
+				&& current.conflict(waiter, now()) == null) {
 			if (admits(current, waiter)) {
 				nest(current, waiter, effects);
 			}
@@ -1034,7 +1035,7 @@ public final class Gate extends LineGate {
 		Hold current = (this.grant != null) ? this.grant.hold : null;
 		Obstacle who = Obstacle.UNKNOWN;
 		if (current != null) {
-			who = Refusals.heldHere(current.owner, 0);
+			who = Refusals.heldHere(current.owner(), 0);
 		}
 		else if (this.state == State.COOLING) {
 			who = Refusals.kept(this.coolUntil - now());

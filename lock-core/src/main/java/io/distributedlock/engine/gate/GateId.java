@@ -26,7 +26,10 @@ record GateId(Kind kind, long ttl, String keyId) {
 		SINGLE_READER,
 
 		/** Holders of permits. */
-		PERMITS
+		PERMITS,
+
+		/** Parallel calls that re-enter a hold one at a time. */
+		NESTED
 
 	}
 
@@ -38,8 +41,16 @@ record GateId(Kind kind, long ttl, String keyId) {
 		return new GateId((profile.permits() > 1) ? Kind.PERMITS : Kind.STRICT_ORDER, 0, key.id());
 	}
 
+	static GateId nested(LockKey key) {
+		return new GateId(Kind.NESTED, 0, key.id());
+	}
+
 	KeyGate newGate(StoreGates gates, LockKey key) {
-		return (this.kind == Kind.READERS) ? new ReaderGate(gates, key, this) : new CallerGate(gates, key, this);
+		return switch (this.kind) {
+			case READERS -> new ReaderGate(gates, key, this);
+			case NESTED -> new NestedGate(gates, key, this);
+			case STRICT_ORDER, SINGLE_READER, PERMITS -> new CallerGate(gates, key, this);
+		};
 	}
 
 	boolean isShared() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LossReason;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One owner's use of a grant: a fencing token, and the leases that the owner has opened
- * under it (more than one if it re-entered, rule E11).
+ * under it (more than one if it re-entered, rule E11). Owners that are nested in these
+ * leases add theirs (rule E19).
  * <p>
  * There is one for every lease that an application holds, so what only nested leases and
  * extensions need is not there without them.
@@ -63,7 +65,10 @@ public final class Hold {
 
 	private boolean openerClosed;
 
-	private @Nullable List<LeaseHandle> nested;
+	/**
+	 * Null until the hold is re-entered. The reference is also read without the mutex.
+	 */
+	private volatile @Nullable NestedLeases nested;
 
 	// Only the watchdog's thread uses these two.
 
@@ -80,8 +85,14 @@ public final class Hold {
 		this.opener = new LeaseHandle(this, grant.gate.isForReaders(), terms);
 	}
 
+	/**
+	 * Returns the owner of the outermost open lease. A nested call can outlive the owner
+	 * that began the hold.
+	 */
 	public LockOwner owner() {
-		return this.owner;
+		NestedLeases leases = this.nested;
+		LockOwner successor = (leases != null) ? leases.successor : null;
+		return (successor != null) ? successor : this.owner;
 	}
 
 	public long startedAt() {
@@ -95,20 +106,59 @@ public final class Hold {
 	/**
 	 * The owner enters again. Called under the gate's mutex.
 	 */
-	void nest(LeaseHandle lease, HoldTerms asked, long now) {
+	void nest(NestedLease lease, HoldTerms asked, long now) {
 		if (this.nested == null) {
-			this.nested = new ArrayList<>(1);
+			this.nested = new NestedLeases();
 		}
-		this.nested.add(lease);
+		this.nested.open.add(lease);
 		TERMS.updateAndGet(this, (before) -> before.with(asked, now - this.startedAt));
 	}
 
 	/**
 	 * Tells whether the owner has ever entered again, so that somebody has seen the token
-	 * even if the opener has not. Called under the gate's mutex.
+	 * even if the opener has not.
 	 */
 	boolean wasReentered() {
 		return this.nested != null;
+	}
+
+	/**
+	 * Returns whether an owner has an open lease of this hold or is nested in one. Called
+	 * under the gate's mutex.
+	 */
+	boolean encloses(LockOwner caller) {
+		List<Lease> enclosing = caller.enclosingLeases(this.opener.key());
+		for (LeaseHandle lease : openLeases()) {
+			if (lease.owner() == caller || enclosing.contains(lease)) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Returns a lease that prevents a caller from re-entering, or null if there is none
+	 * (rule E19). The caller's own leases and its enclosing leases never do, and readers
+	 * do not conflict with each other. Called under the gate's mutex.
+	 */
+	@Nullable LeaseHandle conflict(Waiter waiter, long now) {
+		List<Lease> enclosing = waiter.owner.enclosingLeases(this.opener.key());
+		for (LeaseHandle lease : openLeases()) {
+			boolean bothRead = waiter.profile.reads() && lease.mode() == LockMode.READ;
+			if (lease.owner() != waiter.owner && !bothRead && !enclosing.contains(lease)) {
+				return lease;
+			}
+		}
+		return keptAgainst(waiter.owner, now);
+	}
+
+	/**
+	 * Returns the closed nested lease of another owner whose keep period has not expired,
+	 * or null if there is none. Called under the gate's mutex.
+	 */
+	@Nullable NestedLease keptAgainst(LockOwner caller, long now) {
+		NestedLease kept = (this.nested != null) ? this.nested.kept : null;
+		return (kept != null && kept.owner() != caller && now < kept.keepEnd) ? kept : null;
 	}
 
 	/**
@@ -122,7 +172,10 @@ public final class Hold {
 			this.openerClosed = true;
 		}
 		else {
-			wasOpen = this.nested != null && this.nested.remove(lease);
+			wasOpen = this.nested != null && lease instanceof NestedLease inner && this.nested.close(inner);
+		}
+		if (this.openerClosed && this.nested != null && !this.nested.open.isEmpty()) {
+			this.nested.successor = this.nested.open.get(0).owner();
 		}
 		return wasOpen && openLeases().isEmpty();
 	}
@@ -135,11 +188,11 @@ public final class Hold {
 		if (this.nested == null) {
 			return this.openerClosed ? List.of() : List.of(this.opener);
 		}
-		List<LeaseHandle> open = new ArrayList<>(this.nested.size() + 1);
+		List<LeaseHandle> open = new ArrayList<>(this.nested.open.size() + 1);
 		if (!this.openerClosed) {
 			open.add(this.opener);
 		}
-		open.addAll(this.nested);
+		open.addAll(this.nested.open);
 		return open;
 	}
 
@@ -242,7 +295,7 @@ public final class Hold {
 		if (isOverMaxHold(now)) {
 			return LossReason.MAX_HOLD;
 		}
-		return this.owner.isGone() ? LossReason.OWNER_GONE : LossReason.EXPIRED;
+		return owner().isGone() ? LossReason.OWNER_GONE : LossReason.EXPIRED;
 	}
 
 	/**

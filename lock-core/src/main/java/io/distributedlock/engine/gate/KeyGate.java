@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Gate} for those that want to be alone, {@link ReaderGate} for readers,
  * {@link CallerGate} for those of whom each has a place of its own in the store's queue.
  * The gates of one key know nothing of each other; the store decides between them.
+ * Parallel calls that re-enter a hold of any of them wait at a {@link NestedGate}.
  * <p>
  * The fields of all gates of a key are guarded by its {@linkplain StoreGates#mutex
  * mutex}, which is held for a few instructions and never over I/O, callbacks, unparks or
@@ -171,26 +172,39 @@ public abstract class KeyGate {
 	abstract Closing close(LeaseHandle lease);
 
 	/**
-	 * The owner of a hold enters once more (rule E11), perhaps in another way than
-	 * before.
-	 * @return false if the hold has ended meanwhile, or is not one that the owner may
-	 * enter in this way any more
+	 * Lets a caller re-enter a hold (rule E11), perhaps in another mode than before, or
+	 * queues it behind a parallel call that has re-entered the hold (rule E19).
+	 * @return the gate that decides about the caller; null if the hold has ended
+	 * meanwhile, or if the caller may not re-enter it in this mode any more
 	 */
-	boolean nest(Hold held, Waiter waiter) {
+	@Nullable KeyGate reenter(Hold held, Waiter waiter) {
 		Effects effects = new Effects(this.key);
-		boolean nested;
+		KeyGate deciding = this;
 		mutex().lock();
 		try {
-			nested = held.isHeld(now()) && admits(held, waiter);
-			if (nested) {
+			long now = now();
+			if (!mayReenter(held, waiter, now)) {
+				return null;
+			}
+			if (held.conflict(waiter, now) == null) {
 				nest(held, waiter, effects);
+			}
+			else {
+				NestedGate queue = this.gates.nestedGate(this.key);
+				queue.queueUp(waiter, held, effects);
+				deciding = queue;
 			}
 		}
 		finally {
 			mutex().unlock();
 		}
 		effects.run();
-		return nested;
+		return deciding;
+	}
+
+	/** Returns whether a caller is entitled to re-enter a hold. Under the mutex. */
+	final boolean mayReenter(Hold held, Waiter waiter, long now) {
+		return held.isHeld(now) && admits(held, waiter) && held.encloses(waiter.owner);
 	}
 
 	/**
@@ -215,8 +229,7 @@ public abstract class KeyGate {
 	 */
 	protected boolean nest(Hold held, Waiter waiter, Effects effects) {
 		long now = now();
-		LeaseHandle lease = new LeaseHandle(held, waiter.profile.reads(),
-				waiter.profile.terms().after(now - held.startedAt));
+		NestedLease lease = new NestedLease(held, waiter, now);
 		if (!waiter.grant(lease)) {
 			return false;
 		}
@@ -346,7 +359,7 @@ public abstract class KeyGate {
 
 	private HeldLock show(Hold held, int waiters) {
 		long now = now();
-		return new HeldLock(this.key, calls().name(), held.owner.toString(), held.token,
+		return new HeldLock(this.key, calls().name(), held.owner().toString(), held.token,
 				Duration.ofNanos(now - held.startedAt), Duration.ofNanos(held.grant.remaining(now)),
 				held.openLeases().size(), waiters);
 	}
@@ -576,6 +589,7 @@ public abstract class KeyGate {
 		List<LeaseHandle> open = held.openLeases();
 		if (!open.isEmpty()) {
 			effects.then(() -> reportLoss(open.get(0), open));
+			effects.then(() -> this.gates.advanceNested(held));
 		}
 	}
 

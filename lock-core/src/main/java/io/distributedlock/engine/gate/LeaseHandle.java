@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * One lease of a {@link Hold}. It keeps only what is its own: whether it was closed, how
  * it ended, and its callbacks. Everything else is asked of the hold and its grant.
  */
-public final class LeaseHandle implements Lease {
+public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	/**
 	 * {@code OPEN -> CLOSING -> RELEASED | LOST}. Whether an open lease is held is asked
@@ -94,10 +94,16 @@ public final class LeaseHandle implements Lease {
 	}
 
 	/**
-	 * Tells whether it was opened while its owner held the lock already.
+	 * Tells whether it was opened while its owner, or a call that encloses its owner,
+	 * held the lock already.
 	 */
 	public boolean isNested() {
 		return this.hold.opener != this;
+	}
+
+	/** Adds this lease to the open leases of its owner. */
+	public void open() {
+		owner().opened(this, this.asked.work());
 	}
 
 	@Override
@@ -323,7 +329,12 @@ public final class LeaseHandle implements Lease {
 	 * {@link KeyGate.Closing#AGAIN} if it was closed before
 	 */
 	public KeyGate.Closing beginRelease() {
-		return STAGE.compareAndSet(this, Stage.OPEN, Stage.CLOSING) ? gate().close(this) : KeyGate.Closing.AGAIN;
+		if (!STAGE.compareAndSet(this, Stage.OPEN, Stage.CLOSING)) {
+			return KeyGate.Closing.AGAIN;
+		}
+		KeyGate.Closing closing = gate().close(this);
+		gate().gates().advanceNested(this.hold);
+		return closing;
 	}
 
 	public boolean endRelease(KeyGate.Closing closing) {
@@ -380,7 +391,7 @@ public final class LeaseHandle implements Lease {
 
 	private void finished(boolean held, boolean last) {
 		this.stage = held ? Stage.RELEASED : Stage.LOST;
-		this.hold.owner.closed(this);
+		owner().closed(this);
 		StoreException silence = this.hold.silence;
 		if (last && silence != null) {
 			context().listeners().notify((listener) -> listener.onReleaseUnconfirmed(this, silence));

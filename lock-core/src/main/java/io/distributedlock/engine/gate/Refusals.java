@@ -67,6 +67,12 @@ public final class Refusals {
 		return heldBy(owner + " of this instance" + ((others > 0) ? " and " + others + " more" : ""));
 	}
 
+	/** Describes a call that has re-entered the same enclosing lock as the caller. */
+	static Obstacle reenteredBy(LockOwner owner) {
+		String holder = owner + " of this instance";
+		return new Obstacle("re-entered by " + holder + ", and parallel calls re-enter a lock one at a time", holder);
+	}
+
 	/** What is in the way: nobody, but the key is kept. */
 	static Obstacle kept(long left) {
 		return new Obstacle(

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
@@ -155,7 +156,10 @@ public final class StoreGates implements SignalReceiver {
 			waiter.deliver();
 			return open.hold.grant.gate;
 		}
-		KeyGate gate = enterGate(key, waiter);
+		KeyGate gate = (open != null) ? reenter(key, waiter) : null;
+		if (gate == null) {
+			gate = waiter.profile.isAlone() ? enterAlone(key, waiter) : enterSideGate(key, waiter);
+		}
 		if (open != null && waiter.isWaiting() && open.isOpenAfterLoss()) {
 			// It was lost just now, and the caller would wait for what it must not have.
 			gate.turnAway(waiter, open.stillOpen());
@@ -164,11 +168,16 @@ public final class StoreGates implements SignalReceiver {
 	}
 
 	/**
-	 * Returns the leases that an owner has here on a key, outermost first. It may have
-	 * others in stores of other engines, also if they have the same name.
+	 * Returns the leases here on a key that an owner has or is nested in, outermost
+	 * first. It may have others in stores of other engines, also if they have the same
+	 * name.
 	 */
 	public List<LeaseHandle> openLeases(LockKey key, LockOwner owner) {
 		List<Lease> leases = owner.leases(key);
+		List<Lease> enclosing = owner.enclosingLeases(key);
+		if (!enclosing.isEmpty()) {
+			leases = Stream.concat(enclosing.stream(), leases.stream()).toList();
+		}
 		if (leases.isEmpty()) {
 			return List.of();
 		}
@@ -208,17 +217,6 @@ public final class StoreGates implements SignalReceiver {
 	 * Brings a caller to its gate. One that has just closed for good turns the caller
 	 * away, and a new one takes its place.
 	 */
-	private KeyGate enterGate(LockKey key, Waiter waiter) {
-		boolean alone = waiter.profile.isAlone();
-		if (!alone || !this.sideGates.isEmpty()) {
-			KeyGate entered = reenter(key, waiter);
-			if (entered != null) {
-				return entered;
-			}
-		}
-		return alone ? enterAlone(key, waiter) : enterSideGate(key, waiter);
-	}
-
 	private Gate enterAlone(LockKey key, Waiter waiter) {
 		while (true) {
 			Gate gate = this.gates.get(key.id());
@@ -248,10 +246,10 @@ public final class StoreGates implements SignalReceiver {
 		for (LeaseHandle held : openLeases(key, waiter.owner)) {
 			if (held.isHeld()) {
 				KeyGate gate = held.hold.grant.gate;
-				while (gate != null) {
-					refuseOtherWay(key, held.hold, gate, waiter);
-					if (gate.nest(held.hold, waiter)) {
-						return gate;
+				while (gate != null && isCompatible(held, gate, waiter)) {
+					KeyGate deciding = gate.reenter(held.hold, waiter);
+					if (deciding != null) {
+						return deciding;
 					}
 					// A writer may have become a reader meanwhile.
 					KeyGate next = held.hold.grant.gate;
@@ -262,12 +260,37 @@ public final class StoreGates implements SignalReceiver {
 		return null;
 	}
 
-	private static void refuseOtherWay(LockKey key, Hold held, KeyGate gate, Waiter waiter) {
-		if (gate.onlyReads(held) && !waiter.profile.reads()) {
-			throw Refusals.readsAndWantsToWrite(key, waiter.owner);
+	/**
+	 * Returns whether a lease gives a caller all that it requests. If not, a call that a
+	 * blocking method has started waits for the release, because the method's thread does
+	 * not have to wait for that call.
+	 * @throws HeldOtherwiseException if the caller would wait for itself
+	 */
+	private static boolean isCompatible(LeaseHandle held, KeyGate gate, Waiter waiter) {
+		boolean upgrades = gate.onlyReads(held.hold) && !waiter.profile.reads();
+		boolean wantsAllPermits = gate.isShared() && !gate.isForReaders() && waiter.profile.permits() <= 1;
+		if (!upgrades && !wantsAllPermits) {
+			return true;
 		}
-		if (gate.isShared() && !gate.isForReaders() && waiter.profile.permits() <= 1) {
-			throw Refusals.hasPermitAndWantsAll(key, waiter.owner);
+		if (held.owner() != waiter.owner && held.owner().isThread()) {
+			return false;
+		}
+		throw upgrades ? Refusals.readsAndWantsToWrite(gate.key, waiter.owner)
+				: Refusals.hasPermitAndWantsAll(gate.key, waiter.owner);
+	}
+
+	/**
+	 * Returns the queue of the calls that wait to re-enter a key, a new one if there is
+	 * none. Called under the mutex of the key, so that the gate is not dead.
+	 */
+	NestedGate nestedGate(LockKey key) {
+		return (NestedGate) this.sideGates.computeIfAbsent(GateId.nested(key), (absent) -> absent.newGate(this, key));
+	}
+
+	/** Notifies the calls that wait to re-enter a hold that its leases have changed. */
+	void advanceNested(Hold hold) {
+		if (hold.wasReentered() && this.sideGates.get(GateId.nested(hold.opener.key())) instanceof NestedGate queue) {
+			queue.transition(queue::advance);
 		}
 	}
 

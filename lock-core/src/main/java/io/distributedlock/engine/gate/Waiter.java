@@ -72,6 +72,9 @@ public final class Waiter {
 	 */
 	final boolean sharesOwner;
 
+	/** Set before the caller is refused, under the gate's mutex. */
+	boolean mustRetry;
+
 	/** What the granting thread does for a caller that sleeps, null if nothing. */
 	private final @Nullable Runnable ahead;
 
@@ -136,6 +139,20 @@ public final class Waiter {
 	/** Tells whether others may act for the same owner at the same time. */
 	public boolean sharesOwner() {
 		return this.sharesOwner;
+	}
+
+	/**
+	 * Returns whether the caller was refused only because the lease that it waited to
+	 * re-enter has ended. It then requests the lock again, with the remaining wait time.
+	 */
+	public boolean mustRetry() {
+		return this.state == State.REFUSED && this.mustRetry;
+	}
+
+	/** Returns a caller with the same owner and deadline, for a blocking retry. */
+	public Waiter again() {
+		return new Waiter(this.owner, this.sharesOwner, this.profile, this.enteredAt, this.limit - this.deadline,
+				this.thread, null, this.ahead);
 	}
 
 	/** Tells whether somebody else is known to have the lock. */

@@ -209,7 +209,7 @@ public final class Watchdog implements Runnable {
 	 */
 	boolean wantsRenewal(Hold hold, long now) {
 		return hold.state == Hold.State.HELD && hold.terms().renew() && this.renewing && !hold.isOverMaxHold(now)
-				&& !hold.owner.isGone();
+				&& !hold.owner().isGone();
 	}
 
 	private void reportOddHolder(Hold hold, long now) {
@@ -217,13 +217,13 @@ public final class Watchdog implements Runnable {
 			hold.longHoldReported = true;
 			report(hold, now);
 		}
-		if (hold.owner.isGone() && !hold.ownerGoneReported) {
+		if (hold.owner().isGone() && !hold.ownerGoneReported) {
 			hold.ownerGoneReported = true;
 			EngineLog.logger.atError()
 				.addKeyValue("lock.key", hold.grant.gate.key.id())
 				.log("Lock '{}' is held by thread '{}', which has ended without closing its lease. It is not"
 						+ " renewed any more and ends after its ttl. Use try-with-resources or execute().",
-						hold.grant.gate.key, hold.owner);
+						hold.grant.gate.key, hold.owner());
 		}
 	}
 

@@ -1,0 +1,109 @@
+package io.distributedlock.engine.gate;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockMode;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Random trees of calls on one key (rule E19). Calls read or write, block or do not, give
+ * up early, and outlive their parents. Calls that conflict overlap only if one is nested
+ * in the other, every patient call acquires the lock, and no state is left.
+ */
+class NestedOwnerRaceTests extends EngineFixture {
+
+	private final List<Call> inside = new ArrayList<>();
+
+	private final Queue<CompletableFuture<Void>> started = new ConcurrentLinkedQueue<>();
+
+	@ParameterizedTest
+	@ValueSource(longs = { 1, 2, 3, 4 })
+	void unrelatedCallsNeverOverlap(long seed) throws Exception {
+		Random random = new Random(seed);
+		for (int round = 0; round < 15; round++) {
+			for (int root = 0; root < 3; root++) {
+				start(new Call(null, LockContext.owner().forCall("root"), 0, false), random.nextLong());
+			}
+			for (CompletableFuture<Void> call = this.started.poll(); call != null; call = this.started.poll()) {
+				call.get(30, TimeUnit.SECONDS);
+			}
+		}
+		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+	}
+
+	private CompletableFuture<Void> start(Call call, long seed) {
+		CompletableFuture<Void> running = CompletableFuture.runAsync(() -> run(call, new Random(seed)), this.threads);
+		this.started.add(running);
+		return running;
+	}
+
+	private void run(Call call, Random random) {
+		Lease lease = acquire(call, random);
+		if (lease == null) {
+			return;
+		}
+		try (lease) {
+			enter(call);
+			List<CompletableFuture<Void>> awaited = new ArrayList<>();
+			for (int i = (call.depth < 3 && !call.reads) ? random.nextInt(4) : 0; i > 0; i--) {
+				Call inner = new Call(call, call.owner.forCall("inner"), call.depth + 1, random.nextInt(4) == 0);
+				CompletableFuture<Void> running = start(inner, random.nextLong());
+				if (random.nextInt(4) > 0) {
+					awaited.add(running);
+				}
+			}
+			Thread.yield();
+			awaited.forEach(CompletableFuture::join);
+			leave(call);
+		}
+	}
+
+	private @Nullable Lease acquire(Call call, Random random) {
+		LockRequest request = stock().withOwner(call.owner).withMode(call.reads ? LockMode.READ : LockMode.WRITE);
+		if (random.nextInt(6) > 0) {
+			LockRequest patient = request.withWaitTime(Duration.ofSeconds(20));
+			return random.nextBoolean() ? this.engine.acquire(patient) : this.engine.acquireAsync(patient).join();
+		}
+		try {
+			return this.engine.acquire(request.withWaitTime(Duration.ofMillis(random.nextInt(2))));
+		}
+		catch (LockNotAcquiredException ex) {
+			return null;
+		}
+	}
+
+	private synchronized void enter(Call call) {
+		assertThat(this.inside).allMatch((other) -> call.isNestedIn(other) || (call.reads && other.reads));
+		this.inside.add(call);
+	}
+
+	private synchronized void leave(Call call) {
+		this.inside.remove(call);
+	}
+
+	private record Call(@Nullable Call parent, LockOwner owner, int depth, boolean reads) {
+
+		boolean isNestedIn(Call other) {
+			return this.parent != null && (this.parent == other || this.parent.isNestedIn(other));
+		}
+
+	}
+
+}
