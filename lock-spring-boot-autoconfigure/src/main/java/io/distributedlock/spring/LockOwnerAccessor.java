@@ -5,6 +5,7 @@ import java.util.Deque;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import io.distributedlock.spring.held.CallerScope;
 import io.micrometer.context.ThreadLocalAccessor;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * The registry sets and restores in pairs, innermost first, so each thread has a stack of
  * what was bound. A thread's own owner is never carried away: another thread must not
  * release or re-enter what that thread holds.
+ * <p>
+ * Tasks that receive the same context may run in parallel, so each one has a separate
+ * owner. That owner is nested in the leases that were open when the context was captured.
  */
 public final class LockOwnerAccessor implements ThreadLocalAccessor<LockOwner> {
 
@@ -35,19 +39,24 @@ public final class LockOwnerAccessor implements ThreadLocalAccessor<LockOwner> {
 
 	@Override
 	public @Nullable LockOwner getValue() {
-		return LockContext.boundOwner();
+		LockOwner bound = LockContext.boundOwner();
+		return (bound != null) ? bound.forTask() : null;
 	}
 
 	@Override
 	public void setValue(LockOwner owner) {
-		BOUND.get().push(LockContext.bind(owner));
+		BOUND.get().push(LockContext.resume(owner));
 	}
 
 	@Override
 	public void setValue() {
-		// What runs in a context without owner must not act for the one of another
+		// Code in a context without an owner must not act for the owner of another
 		// context.
-		BOUND.get().push((LockContext.boundOwner() != null) ? LockContext.bind(LockOwner.create("nobody")) : () -> {
+		// A caller that is receiving its result has an owner even if its context has
+		// none.
+		LockOwner bound = LockContext.boundOwner();
+		boolean foreign = bound != null && !CallerScope.isContinuing(bound);
+		BOUND.get().push(foreign ? LockContext.bind(LockOwner.create("nobody").forBody()) : () -> {
 		});
 	}
 

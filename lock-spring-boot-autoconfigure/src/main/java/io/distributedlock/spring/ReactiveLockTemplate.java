@@ -16,11 +16,12 @@ import reactor.core.publisher.Mono;
  * three failures, as error signals. Safe for use by many threads.
  * <p>
  * Nothing happens before subscription, and each subscription takes the lock anew. The
- * owner is, in this order: the one of the request; the one under the key
- * {@code LockOwner.class} in the Reactor context; the one that is
- * {@linkplain io.distributedlock.LockContext#bind bound} to the subscribing thread; one
- * of its own. {@link #execute} and {@link #executeMany} put it into the context of the
- * work, so that what is nested in it re-enters.
+ * application can supply an explicit owner, in this order of precedence: in the request,
+ * under the key {@code LockOwner.class} in the Reactor context, or
+ * {@linkplain io.distributedlock.LockContext#bind bound} to the subscribing thread.
+ * Otherwise each subscription is a separate owner. Calls that are nested in the work of
+ * {@link #execute} or {@link #executeMany} may re-enter its lock, and parallel calls
+ * exclude each other.
  * <p>
  * Signals go on with a thread of {@link reactor.core.scheduler.Schedulers#parallel()},
  * which must not be blocked.

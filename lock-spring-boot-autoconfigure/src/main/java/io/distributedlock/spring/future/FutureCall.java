@@ -16,6 +16,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.AbandonedWork;
 import io.distributedlock.spring.held.Acquisition;
+import io.distributedlock.spring.held.CallerScope;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.method.LockOperation;
@@ -58,6 +59,8 @@ public final class FutureCall {
 
 	private final LockOwner owner;
 
+	private final CallerScope caller = CallerScope.capture();
+
 	private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
 	private final OwnFutures work;
@@ -67,9 +70,8 @@ public final class FutureCall {
 		this.call = call;
 		this.threads = threads;
 		this.beginning = threads.callerContext();
-		LockOwner bound = LockContext.boundOwner();
-		this.owner = (bound != null) ? bound : LockOwner.create(operation.location());
-		this.work = new OwnFutures(this.owner, threads);
+		this.owner = LockContext.owner().forCall(operation.location());
+		this.work = new OwnFutures(threads);
 	}
 
 	/**
@@ -85,7 +87,8 @@ public final class FutureCall {
 				granted(held);
 			}
 			else if (thrown != null && !this.result.isDone()) {
-				execute(this.beginning, () -> refused(thrown), (ex) -> this.result.completeExceptionally(thrown));
+				execute(this.beginning, () -> this.caller.run(() -> refused(thrown)),
+						(ex) -> this.result.completeExceptionally(thrown));
 			}
 		});
 		return this.result;
@@ -117,9 +120,16 @@ public final class FutureCall {
 	}
 
 	private CompletionStage<?> begin() throws Throwable {
-		LockContext.Scope scope = LockContext.bind(this.owner);
+		LockOwner body = this.owner.forBody();
+		// Bound twice, because advice may call the method on another thread.
+		return stage(callAs(body, () -> this.call.proceed(this.call.arguments(),
+				(method) -> this.work.call(() -> callAs(body, method)))));
+	}
+
+	private static @Nullable Object callAs(LockOwner owner, LockedCall.Body body) throws Throwable {
+		LockContext.Scope scope = LockContext.bind(owner);
 		try {
-			return stage(this.call.proceed(this.call.arguments(), this.work));
+			return body.call();
 		}
 		finally {
 			scope.close();
@@ -127,13 +137,14 @@ public final class FutureCall {
 	}
 
 	private void ended(HeldLocks held, @Nullable Object value, @Nullable Throwable thrown) {
+		Runnable finish = () -> this.caller.run(() -> finished(held, value, thrown));
 		if (this.work.areOver()) {
-			release(held, thrown == null, () -> finished(held, value, thrown));
+			release(held, thrown == null, finish);
 		}
 		else {
 			// The advice has lost its patience with the method.
 			this.work.whenOver(() -> release(held, this.work.haveSucceeded(), () -> reportLoss(held)));
-			finished(held, value, thrown);
+			finish.run();
 		}
 	}
 

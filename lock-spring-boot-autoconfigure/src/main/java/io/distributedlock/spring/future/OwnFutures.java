@@ -5,8 +5,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
-import io.distributedlock.LockContext;
-import io.distributedlock.LockOwner;
 import io.distributedlock.spring.method.LockedCall;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Each call puts its end into {@link #last} and waits for the one that it finds there, so
  * the end of the last call is the end of all.
  */
-final class OwnFutures implements LockedCall.Guard {
-
-	private final LockOwner owner;
+final class OwnFutures {
 
 	private final MethodThreads threads;
 
@@ -33,13 +29,14 @@ final class OwnFutures implements LockedCall.Guard {
 	private final AtomicReference<CompletableFuture<Boolean>> last = new AtomicReference<>(
 			CompletableFuture.completedFuture(false));
 
-	OwnFutures(LockOwner owner, MethodThreads threads) {
-		this.owner = owner;
+	OwnFutures(MethodThreads threads) {
 		this.threads = threads;
 	}
 
-	@Override
-	public @Nullable Object call(LockedCall.Body method) throws Throwable {
+	/**
+	 * Calls the method, immediately or when the previous call has ended.
+	 */
+	@Nullable Object call(LockedCall.Body method) throws Throwable {
 		CompletableFuture<Boolean> end = new CompletableFuture<>();
 		CompletableFuture<Boolean> before = this.last.getAndSet(end);
 		if (before.isDone()) {
@@ -65,16 +62,12 @@ final class OwnFutures implements LockedCall.Guard {
 	private @Nullable CompletableFuture<@Nullable Object> begin(LockedCall.Body method, CompletableFuture<Boolean> end)
 			throws Throwable {
 		CompletionStage<?> own;
-		LockContext.Scope scope = LockContext.bind(this.owner);
 		try {
 			own = (CompletionStage<?>) method.call();
 		}
 		catch (Throwable ex) {
 			end.complete(false);
 			throw ex;
-		}
-		finally {
-			scope.close();
 		}
 		if (own == null) {
 			end.complete(true);

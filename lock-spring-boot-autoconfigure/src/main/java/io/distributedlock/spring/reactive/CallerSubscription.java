@@ -118,13 +118,13 @@ final class CallerSubscription<T> implements CoreSubscriber<T>, Subscription {
 
 	private void give(T value) {
 		this.demand.updateAndGet((asked) -> (asked != Long.MAX_VALUE) ? asked - 1 : asked);
-		this.section.work().threads().signal(() -> this.caller.onNext(value));
+		this.section.signal(() -> this.caller.onNext(value));
 	}
 
 	@Override
 	public void onError(Throwable failure) {
 		if (end()) {
-			this.section.work().threads().signal(() -> this.caller.onError(failure));
+			this.section.signal(() -> this.caller.onError(failure));
 		}
 		else {
 			AbandonedWork.failed(this.section.owner(), failure);
@@ -134,7 +134,7 @@ final class CallerSubscription<T> implements CoreSubscriber<T>, Subscription {
 	@Override
 	public void onComplete() {
 		if (end()) {
-			this.section.work().threads().signal(this.caller::onComplete);
+			this.section.signal(this.caller::onComplete);
 		}
 	}
 

@@ -1,5 +1,7 @@
 package io.distributedlock.spring.reactive;
 
+import java.util.concurrent.atomic.AtomicReference;
+
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
 import kotlin.Unit;
@@ -8,8 +10,8 @@ import kotlin.coroutines.Continuation;
 import kotlin.coroutines.ContinuationInterceptor;
 import kotlin.coroutines.CoroutineContext;
 import kotlin.coroutines.EmptyCoroutineContext;
+import kotlinx.coroutines.CopyableThreadContextElement;
 import kotlinx.coroutines.Job;
-import kotlinx.coroutines.ThreadContextElement;
 import kotlinx.coroutines.channels.BufferOverflow;
 import kotlinx.coroutines.flow.Flow;
 import kotlinx.coroutines.flow.FlowKt;
@@ -24,7 +26,8 @@ import reactor.util.context.ContextView;
 
 /**
  * Makes every thread that runs a coroutine act for the owner of its lock while it does,
- * so that {@link LockContext#current()} works in suspend functions.
+ * so that {@link LockContext#current()} works in suspend functions. Each coroutine that
+ * is launched inside receives a copy of this element with a separate, nested owner.
  * <p>
  * It also knows when the coroutine has ended. Spring runs a suspend function as a
  * {@code Mono}, and cancelling that only asks the coroutine to end: its {@code finally}
@@ -35,7 +38,7 @@ import reactor.util.context.ContextView;
  * called.
  */
 final class CoroutineOwner extends AbstractCoroutineContextElement
-		implements ThreadContextElement<LockContext.Scope>, ReactiveWork.Coroutine {
+		implements CopyableThreadContextElement<LockContext.Scope>, ReactiveWork.Coroutine {
 
 	private static final CoroutineContext.Key<CoroutineOwner> KEY = new CoroutineContext.Key<>() {
 	};
@@ -45,11 +48,27 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 
 	private final LockOwner owner;
 
-	private volatile @Nullable Job job;
+	/** The coroutine of the locked function. Shared by all copies of this element. */
+	private final AtomicReference<@Nullable Job> job;
 
 	CoroutineOwner(LockOwner owner) {
+		this(owner, new AtomicReference<>());
+	}
+
+	private CoroutineOwner(LockOwner parent, AtomicReference<@Nullable Job> job) {
 		super(KEY);
-		this.owner = owner;
+		this.owner = parent.forTask();
+		this.job = job;
+	}
+
+	@Override
+	public CoroutineOwner copyForChild() {
+		return new CoroutineOwner(this.owner, this.job);
+	}
+
+	@Override
+	public CoroutineContext mergeForChild(CoroutineContext.Element overwriting) {
+		return ((CoroutineOwner) overwriting).copyForChild();
 	}
 
 	/**
@@ -116,7 +135,7 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 	 */
 	@Override
 	public boolean cancel() {
-		Job started = this.job;
+		Job started = this.job.get();
 		if (started == null) {
 			return false;
 		}
@@ -126,7 +145,7 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 
 	@Override
 	public void whenEnded(Runnable action) {
-		Job started = this.job;
+		Job started = this.job.get();
 		if (started == null) {
 			action.run();
 		}
@@ -140,10 +159,10 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 
 	@Override
 	public LockContext.Scope updateThreadContext(CoroutineContext context) {
-		Job known = this.job;
+		Job known = this.job.get();
 		if (known == null || known.isCompleted()) {
 			// A retry behind the lock runs the function in one coroutine after the other.
-			this.job = context.get(Job.Key);
+			this.job.set(context.get(Job.Key));
 		}
 		return LockContext.bind(this.owner);
 	}

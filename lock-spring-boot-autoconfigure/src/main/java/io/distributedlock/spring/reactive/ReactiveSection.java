@@ -14,6 +14,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.Acquisition;
+import io.distributedlock.spring.held.CallerScope;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,12 @@ public final class ReactiveSection {
 	static final Consumer<HeldLocks> KEEPS_NOTHING = (held) -> {
 	};
 
-	private final LockOwner owner;
+	/**
+	 * The owner of the locks, and from the moment the work begins the owner of its body.
+	 */
+	private volatile LockOwner owner;
+
+	private final CallerScope caller;
 
 	private final Consumer<HeldLocks> keep;
 
@@ -65,6 +71,7 @@ public final class ReactiveSection {
 
 	private ReactiveSection(LockOwner owner, ContextView context, Consumer<HeldLocks> keep, Acquisition acquiring) {
 		this.owner = owner;
+		this.caller = context.hasKey(OWNER) ? CallerScope.NONE : CallerScope.capture();
 		this.work = new ReactiveWork(owner, context);
 		this.keep = keep;
 		this.acquiring = acquiring;
@@ -94,14 +101,17 @@ public final class ReactiveSection {
 	}
 
 	private static LockOwner owner(LockRequest request, ContextView context, String description) {
-		LockOwner owner = request.owner();
-		if (owner == null) {
-			owner = context.getOrDefault(OWNER, null);
+		if (request.owner() != null) {
+			return request.owner();
 		}
-		if (owner == null) {
-			owner = LockContext.boundOwner();
+		// The thread may have acquired further locks for the call that the context names.
+		LockContext.Scope scope = LockContext.resume(context.getOrDefault(OWNER, LockContext.owner()));
+		try {
+			return LockContext.owner().forCall(description);
 		}
-		return (owner != null) ? owner : LockOwner.create(description);
+		finally {
+			scope.close();
+		}
 	}
 
 	/**
@@ -161,6 +171,7 @@ public final class ReactiveSection {
 	 */
 	private <T> Publisher<T> entering(HeldLocks held, Publisher<T> publisher) {
 		return (subscriber) -> {
+			this.owner = this.owner.forBody();
 			this.work.isUnder(held);
 			if (this.entrance.compareAndSet(Entrance.OPEN, Entrance.PASSED)) {
 				this.work.threads().run(() -> publisher.subscribe(subscriber));
@@ -186,6 +197,13 @@ public final class ReactiveSection {
 
 	LockOwner owner() {
 		return this.owner;
+	}
+
+	/**
+	 * Delivers a signal to the subscriber.
+	 */
+	void signal(Runnable signal) {
+		this.work.threads().signal(() -> this.caller.run(signal));
 	}
 
 	ReactiveWork work() {
