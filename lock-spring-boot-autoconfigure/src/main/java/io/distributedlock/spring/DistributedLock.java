@@ -3,6 +3,7 @@ package io.distributedlock.spring;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
+import java.lang.annotation.Repeatable;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
@@ -24,7 +25,11 @@ import org.springframework.core.annotation.AliasFor;
  * On a type it applies to all public methods that the type declares. It works on
  * interfaces, on abstract methods, and as a meta-annotation whose attributes are set with
  * {@link AliasFor @AliasFor}. Calls from within the same object go past the proxy and are
- * not locked; {@link io.distributedlock.LockContext#assertHeld(String)} finds them.
+ * not locked; the startup audit reports them.
+ * <p>
+ * A method with several annotations acquires all of their locks together, in the same
+ * global order as {@link #lockAll}, and waits for the shortest of their wait times. An
+ * annotation on an overriding method replaces those on the overridden method.
  * <p>
  * A method may also return a {@code CompletableFuture}, a {@code CompletionStage}, a
  * {@code Mono}, a {@code Flux} or another reactive type, or be a suspend function of
@@ -48,6 +53,7 @@ import org.springframework.core.annotation.AliasFor;
 @Inherited
 @Documented
 @Reflective
+@Repeatable(DistributedLocks.class)
 public @interface DistributedLock {
 
 	/**

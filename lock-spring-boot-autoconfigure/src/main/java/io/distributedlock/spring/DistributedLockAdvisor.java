@@ -5,7 +5,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.future.MethodThreads;
+import io.distributedlock.spring.method.LockOperation;
 import org.aopalliance.aop.Advice;
 
 import org.springframework.aop.Pointcut;
@@ -38,7 +40,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 
 	private final LockOperationSource source;
 
-	private final Pointcut pointcut;
+	private final DistributedLockPointcut pointcut;
 
 	private final Advice advice;
 
@@ -84,7 +86,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 	 * @throws InvalidDistributedLockException if an annotation cannot work
 	 */
 	public List<DeclaredLock> check(ConfigurableListableBeanFactory beanFactory) {
-		new LockedBeans(this, this.source).check(beanFactory);
+		new LockedBeans(beanFactory).audit(this, false, (lock) -> {
+		});
 		return declaredLocks();
 	}
 
@@ -95,9 +98,22 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered {
 	public List<DeclaredLock> declaredLocks() {
 		return this.source.all()
 			.stream()
-			.map((operation) -> new DeclaredLock(operation.location(), operation.name(), operation.settings(),
-					operation.mode()))
+			.flatMap((locked) -> locked.locks().stream())
+			.map(DistributedLockAdvisor::declaredLock)
 			.toList();
+	}
+
+	static DeclaredLock declaredLock(MethodLock lock) {
+		LockOperation operation = lock.operation();
+		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
+	}
+
+	LockOperationSource source() {
+		return this.source;
+	}
+
+	void setDeferErrors(boolean deferErrors) {
+		this.pointcut.setDeferErrors(deferErrors);
 	}
 
 	@Override

@@ -1,9 +1,10 @@
 package io.distributedlock.spring;
 
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import io.distributedlock.spring.method.ProxyExposure;
@@ -17,11 +18,8 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
-import org.springframework.core.MethodIntrospector;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -39,8 +37,7 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 	@Override
 	public @Nullable BeanRegistrationAotContribution processAheadOfTime(RegisteredBean registeredBean) {
 		Class<?> type = ClassUtils.getUserClass(registeredBean.getBeanClass());
-		Map<Method, MergedAnnotation<DistributedLock>> annotated = AnnotationUtils.isCandidateClass(type,
-				DistributedLock.class) ? annotated(type) : Map.of();
+		List<AnnotatedElement> annotated = LockAnnotations.elements(type);
 		if (annotated.isEmpty()) {
 			return null;
 		}
@@ -48,26 +45,22 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 			ReflectionHints hints = context.getRuntimeHints().reflection();
 			hints.registerType(LockExpressionRoot.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 			ProxyExposure.registerHints(context.getRuntimeHints());
-			annotated.forEach((method, annotation) -> {
-				fallbacks(type, annotation)
+			for (AnnotatedElement element : annotated) {
+				MergedAnnotations.from(element)
+					.stream(DistributedLock.class)
+					.flatMap((annotation) -> fallbacks(type, annotation).stream())
 					.forEach((fallback) -> hints.registerMethod(fallback, ExecutableMode.INVOKE));
-				for (Class<?> parameter : method.getParameterTypes()) {
-					if (!BeanUtils.isSimpleProperty(parameter) && !parameter.getName().equals(CONTINUATION)) {
-						this.binding.registerReflectionHints(hints, parameter);
-					}
-				}
-			});
+			}
+			LockAnnotations.methods(type)
+				.stream()
+				.filter((method) -> !ReflectionUtils.isObjectMethod(method))
+				.filter((method) -> PrimaryAnnotations.find(method).isPresent()
+						|| !LockAnnotations.find(method, type).isEmpty())
+				.flatMap((method) -> Arrays.stream(method.getParameterTypes()))
+				.filter((parameter) -> !BeanUtils.isSimpleProperty(parameter)
+						&& !parameter.getName().equals(CONTINUATION))
+				.forEach((parameter) -> this.binding.registerReflectionHints(hints, parameter));
 		};
-	}
-
-	private static Map<Method, MergedAnnotation<DistributedLock>> annotated(Class<?> type) {
-		MergedAnnotation<DistributedLock> ofType = MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY)
-			.get(DistributedLock.class);
-		return MethodIntrospector.selectMethods(type, (Method method) -> {
-			MergedAnnotation<DistributedLock> own = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
-				.get(DistributedLock.class);
-			return own.isPresent() ? own : (ofType.isPresent() ? ofType : null);
-		});
 	}
 
 	private static List<Method> fallbacks(Class<?> type, MergedAnnotation<DistributedLock> annotation) {

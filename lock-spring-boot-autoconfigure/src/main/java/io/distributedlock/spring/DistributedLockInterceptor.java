@@ -1,5 +1,6 @@
 package io.distributedlock.spring;
 
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -56,8 +57,10 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
 		Object target = invocation.getThis();
-		LockOperation operation = this.source.find(invocation.getMethod(),
-				(target != null) ? AopUtils.getTargetClass(target) : null);
+		Method method = invocation.getMethod();
+		LockOperation operation = (target != null)
+				? this.source.find(method, AopUtils.getTargetClass(target), target.getClass())
+				: this.source.find(method, method.getDeclaringClass());
 		AspectSettings aspect = this.settings.get();
 		if (operation == null || !aspect.enabled() || isForSpy(target, operation, invocation)) {
 			return invocation.proceed();

@@ -1,10 +1,11 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
+import java.util.Collection;
 
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
-
-import org.springframework.util.ClassUtils;
 
 /**
  * A {@link DistributedLock @DistributedLock} that cannot work as it is written. Thrown
@@ -35,29 +36,27 @@ public class InvalidDistributedLockException extends IllegalStateException {
 	}
 
 	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action) {
-		this(describe(method, targetClass), problem, action, null);
-	}
-
-	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action,
-			@Nullable Throwable cause) {
-		this(describe(method, targetClass), problem, action, cause);
+		this(LockOperation.describe(method, targetClass), problem, action, null);
 	}
 
 	/**
-	 * Writes a method as people write it: {@code com.acme.Shop.buy(String, long)}.
-	 * @param method the method
-	 * @param targetClass the class of the bean
-	 * @return the text
+	 * Creates one exception for all findings of the audit.
 	 */
-	static String describe(Method method, Class<?> targetClass) {
-		StringBuilder text = new StringBuilder(ClassUtils.getUserClass(targetClass).getName()).append('.')
-			.append(method.getName())
-			.append('(');
-		Class<?>[] types = method.getParameterTypes();
-		for (int i = 0; i < types.length; i++) {
-			text.append((i > 0) ? ", " : "").append(types[i].getSimpleName());
+	static InvalidDistributedLockException of(Collection<Finding> findings) {
+		Finding first = findings.iterator().next();
+		if (findings.size() == 1 && first.fatal()) {
+			return new InvalidDistributedLockException(first.location(), first.problem(), first.action(),
+					first.cause());
 		}
-		return text.append(')').toString();
+		String action = findings.stream().anyMatch(Finding::fatal) ? "Apply the remedy of each finding."
+				: "Apply the remedy of each finding, or set distributed-lock.audit.fail-on-warning=false.";
+		return new InvalidDistributedLockException(Finding.locations(findings),
+				"the startup audit found the following." + Finding.list(findings) + System.lineSeparator(), action,
+				null);
+	}
+
+	Finding toFinding(boolean fatal) {
+		return new Finding(this.location, this.problem, this.action, fatal, getCause());
 	}
 
 	/**

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.LockAnnotations.Placement;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.LockExpressionParser;
@@ -52,6 +53,8 @@ final class LockOperationParser {
 
 	private final Map<String, Class<?>> defaultNames = new ConcurrentHashMap<>();
 
+	private final Map<String, Class<?>> enforcedDefaultNames = new ConcurrentHashMap<>();
+
 	LockOperationParser(Supplier<AspectSettings> settings, StringValueResolver placeholders) {
 		this.settings = settings;
 		this.placeholders = placeholders;
@@ -59,24 +62,44 @@ final class LockOperationParser {
 
 	/**
 	 * Parses an annotation.
-	 * @param annotation the annotation
+	 * @param placement the annotation
 	 * @param method the method in the class of the bean
-	 * @param declared the method that was asked for, perhaps that of an interface
 	 * @param targetClass class of the bean, not a subclass made at run time
 	 * @return the operation
 	 * @throws InvalidDistributedLockException if it cannot work
 	 */
-	LockOperation parse(MergedAnnotation<DistributedLock> annotation, Method method, Method declared,
-			Class<?> targetClass) {
+	LockOperation parse(Placement placement, Method method, Class<?> targetClass) {
 		try {
 			refuseUnreachable(method, targetClass);
-			if (annotation.getSource() instanceof Method) {
+			if (placement.isOnMethod()) {
 				SpringCalls.refuse(method);
 			}
-			return operation(annotation, method, declared, targetClass);
+			return operation(placement.annotation(), method, placement.declaration(), targetClass);
 		}
 		catch (AnnotationProblem ex) {
 			throw new InvalidDistributedLockException(method, targetClass, ex.problem(), ex.action());
+		}
+	}
+
+	/**
+	 * Reserves the default name of a lock for its class.
+	 * @param enforced whether a conflict fails startup, which only another enforced lock
+	 * may cause
+	 * @throws InvalidDistributedLockException if another class has the same default name
+	 */
+	void claimDefaultName(Placement placement, Method method, Class<?> targetClass, boolean enforced) {
+		if (!text(placement.annotation(), "name").isEmpty()) {
+			return;
+		}
+		Class<?> namingClass = namingClass(placement.annotation(), placement.declaration(), targetClass);
+		String name = name(placement.annotation(), method, namingClass);
+		Class<?> first = this.defaultNames.putIfAbsent(name, namingClass);
+		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
+		if (other != null && other != namingClass) {
+			throw new InvalidDistributedLockException(method, targetClass,
+					"the lock would be named '" + name + "', but so is one of " + other.getName()
+							+ ", and the two would exclude each other.",
+					"Set name = \"...\" on both, to what each lock protects.");
 		}
 	}
 
@@ -96,12 +119,12 @@ final class LockOperationParser {
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass);
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
-		return new LockOperation(method, InvalidDistributedLockException.describe(method, targetClass),
-				namingClass.getSimpleName(), name, List.copyOf(key), lockAll,
-				condition.isEmpty() ? null : expressions.parse("condition", condition), settings(annotation, name),
-				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
+		return new LockOperation(method, LockOperation.describe(method, targetClass), namingClass.getSimpleName(), name,
+				List.copyOf(key), lockAll, condition.isEmpty() ? null : expressions.parse("condition", condition),
+				settings(annotation, name), onFailure == OnFailure.SKIP,
+				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
-				ReturnTypes.of(method, targetClass), new AtomicBoolean());
+				ReturnTypes.of(method, targetClass), new AtomicBoolean(), List.of());
 	}
 
 	private static List<LockExpression> lockAll(MergedAnnotation<DistributedLock> annotation,
@@ -130,7 +153,7 @@ final class LockOperationParser {
 				logger
 					.warn("{} locks by {}, a BigDecimal, of which 42 and 42.00 are two locks. Pass what is the same in all"
 							+ " callers, such as a long of cents, or the text of amount.stripTrailingZeros().toPlainString().",
-							InvalidDistributedLockException.describe(method, targetClass), key);
+							LockOperation.describe(method, targetClass), key);
 			}
 		}
 	}
@@ -175,13 +198,6 @@ final class LockOperationParser {
 			if (namingClass.getSimpleName().isEmpty()) {
 				throw new AnnotationProblem("the class has no name that the lock could take over.",
 						"Set name = \"...\" to what the lock protects.");
-			}
-			Class<?> other = this.defaultNames.putIfAbsent(name, namingClass);
-			if (other != null && other != namingClass) {
-				throw new AnnotationProblem(
-						"the lock would be named '" + name + "', but so is one of " + other.getName()
-								+ ", and the two would exclude each other.",
-						"Set name = \"...\" on both, to what each lock protects.");
 			}
 		}
 		try {

@@ -1,59 +1,170 @@
 package io.distributedlock.spring;
 
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 
-import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.spring.LockOperationSource.LockedClass;
+import io.distributedlock.spring.audit.AuditedBean;
+import io.distributedlock.spring.audit.BeanChecks;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.MethodLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
-import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.util.ClassUtils;
 
 /**
- * Looks at all beans when the application has started: finds mistakes in classes whose
- * beans are not made yet, and beans that should be locked but are not.
+ * The startup audit, which reports in one message every annotation that does not take
+ * effect. For the auto-configuration, not for applications.
+ * <p>
+ * The audit never creates a bean. A bean that does not exist at startup is checked by its
+ * declared type, and again when its first instance is created. This post-processor has no
+ * order, so it sees that instance with its proxy.
  */
-final class LockedBeans {
+public final class LockedBeans implements SmartInstantiationAwareBeanPostProcessor {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockedBeans.class);
 
-	private final DistributedLockAdvisor advisor;
+	private final ConfigurableListableBeanFactory beanFactory;
 
-	private final LockOperationSource source;
+	private final BeanChecks checks = new BeanChecks();
 
-	LockedBeans(DistributedLockAdvisor advisor, LockOperationSource source) {
-		this.advisor = advisor;
-		this.source = source;
+	private final Set<Identity> seen = ConcurrentHashMap.newKeySet();
+
+	private final Queue<Candidate> unchecked = new ConcurrentLinkedQueue<>();
+
+	private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
+
+	// Set after the audit at startup. A thread adds its bean before it reads this field,
+	// and the audit sets the field before it empties the queue, so no bean is left over.
+	private volatile @Nullable DistributedLockAdvisor advisor;
+
+	/**
+	 * Creates an audit.
+	 * @param beanFactory the beans to check
+	 */
+	public LockedBeans(ConfigurableListableBeanFactory beanFactory) {
+		this.beanFactory = beanFactory;
 	}
 
-	void check(ConfigurableListableBeanFactory beanFactory) {
-		for (String beanName : beanFactory.getBeanNamesForType(Object.class, true, false)) {
-			Class<?> type = targetClass(beanFactory, beanName);
-			if (type == null || ScopedObject.class.isAssignableFrom(type)
-					|| AopInfrastructureBean.class.isAssignableFrom(type)) {
-				continue;
+	/**
+	 * Makes an advisor leave invalid annotations to {@link #audit} instead of failing the
+	 * creation of the first bean that has one.
+	 * @param advisor the advisor
+	 * @return the same advisor
+	 */
+	public DistributedLockAdvisor collectErrorsOf(DistributedLockAdvisor advisor) {
+		advisor.setDeferErrors(true);
+		return advisor;
+	}
+
+	@Override
+	public Object getEarlyBeanReference(Object bean, String beanName) {
+		return postProcessAfterInitialization(bean, beanName);
+	}
+
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String beanName) {
+		if (enqueue(beanName, bean)) {
+			checkLateBeans();
+		}
+		return bean;
+	}
+
+	private boolean enqueue(String beanName, Object bean) {
+		// A scoped proxy delegates to the beans of its scope, and those are locked.
+		Candidate candidate = (bean instanceof ScopedObject) ? null : unwrap(beanName, bean);
+		// Inner beans get a new name for each instance.
+		return candidate != null
+				&& this.seen
+					.add(new Identity(this.beanFactory.containsLocalBean(beanName) ? beanName : "", candidate.type()))
+				&& this.unchecked.add(candidate);
+	}
+
+	/**
+	 * Finds the annotated class behind any number of proxies, and the proxy that locks
+	 * it.
+	 */
+	private static @Nullable Candidate unwrap(String beanName, Object bean) {
+		Candidate found = null;
+		for (Object layer = bean; layer != null; layer = AopProxyUtils.getSingletonTarget(layer)) {
+			if (layer instanceof Advised advised && !TestDoubles.isMock(layer)
+					&& Arrays.stream(advised.getAdvisors()).anyMatch(DistributedLockAdvisor.class::isInstance)) {
+				return new Candidate(beanName, ClassUtils.getUserClass(AopUtils.getTargetClass(layer)), layer, true);
 			}
-			List<LockOperation> operations = operations(beanName, type);
-			Object bean = operations.isEmpty() ? null : instance(beanFactory, beanName);
-			if (bean != null) {
-				check(beanName, bean, operations);
+			Class<?> type = ClassUtils.getUserClass(layer);
+			if (!LockAnnotations.elements(type).isEmpty()) {
+				found = TestDoubles.isMock(layer) ? null : new Candidate(beanName, type, layer, false);
 			}
+		}
+		return found;
+	}
+
+	/**
+	 * Checks all beans and reports the findings together.
+	 * @param advisor the advisor that locks the beans
+	 * @param failOnWarning whether warnings fail startup
+	 * @param lockCheck an additional check of each lock, which reports a problem by
+	 * throwing {@link InvalidDistributedLockException}
+	 * @throws InvalidDistributedLockException if startup must fail
+	 */
+	public void audit(DistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck) {
+		Set<Finding> findings = new LinkedHashSet<>();
+		for (String beanName : this.beanFactory.getBeanNamesForType(Object.class, true, false)) {
+			enqueueByName(beanName);
+		}
+		checkQueue(advisor, findings);
+		for (LockedClass locked : advisor.source().all()) {
+			findings.addAll(locked.findings());
+			locked.locks().forEach((lock) -> check(lock, lockCheck, findings));
+		}
+		advisor.setDeferErrors(false);
+		if (findings.stream().anyMatch((finding) -> finding.fatal() || failOnWarning)) {
+			throw InvalidDistributedLockException.of(findings);
+		}
+		warn(findings);
+		this.advisor = advisor;
+		checkLateBeans();
+	}
+
+	private void enqueueByName(String beanName) {
+		Class<?> type = targetClass(beanName);
+		if (type == null || ScopedObject.class.isAssignableFrom(type) || LockAnnotations.elements(type).isEmpty()) {
+			return;
+		}
+		Object singleton = this.beanFactory.containsSingleton(beanName) ? this.beanFactory.getSingleton(beanName)
+				: null;
+		if (singleton == null || singleton instanceof FactoryBean) {
+			this.unchecked.add(new Candidate(beanName, type, null, false));
+		}
+		else {
+			// It may have been created before this post-processor was registered.
+			enqueue(beanName, singleton);
 		}
 	}
 
-	private static @Nullable Class<?> targetClass(ConfigurableListableBeanFactory beanFactory, String beanName) {
+	private @Nullable Class<?> targetClass(String beanName) {
 		try {
-			return AutoProxyUtils.determineTargetClass(beanFactory, beanName);
+			Class<?> type = AutoProxyUtils.determineTargetClass(this.beanFactory, beanName);
+			return (type != null) ? ClassUtils.getUserClass(type) : null;
 		}
 		catch (RuntimeException | LinkageError ex) {
 			logger.debug("Class of bean '{}' is not known, so it is not checked for @DistributedLock", beanName, ex);
@@ -61,68 +172,68 @@ final class LockedBeans {
 		}
 	}
 
-	private List<LockOperation> operations(String beanName, Class<?> type) {
+	private static void check(MethodLock lock, Consumer<DeclaredLock> lockCheck, Set<Finding> findings) {
 		try {
-			return this.source.findAll(type);
+			lockCheck.accept(DistributedLockAdvisor.declaredLock(lock));
 		}
-		catch (IllegalStateException ex) {
-			if (!(ex.getCause() instanceof LinkageError)) {
-				throw ex;
-			}
-			// A lazy bean whose dependencies are missing; it could not be made either.
-			logger.debug("Methods of bean '{}' are not known, so it is not checked for @DistributedLock", beanName, ex);
-			return List.of();
+		catch (InvalidDistributedLockException ex) {
+			findings.add(ex.toFinding(lock.enforced()));
 		}
 	}
 
-	// Never makes a bean: a lazy one stays lazy, and is checked by its class only.
-	private static @Nullable Object instance(ConfigurableListableBeanFactory beanFactory, String beanName) {
-		if (ScopedProxyUtils.isScopedTarget(beanName) || !beanFactory.containsSingleton(beanName)
-				|| (beanFactory.containsBeanDefinition(beanName) && beanFactory.isFactoryBean(beanName))) {
-			return null;
-		}
-		return beanFactory.getSingleton(beanName);
-	}
-
-	private void check(String beanName, Object bean, List<LockOperation> operations) {
-		if (bean instanceof ScopedObject) {
-			// It stands before the beans of its scope, and those are locked.
-			return;
-		}
-		if (!(bean instanceof Advised advised) || Arrays.stream(advised.getAdvisors()).noneMatch(this::isThis)) {
-			logger.warn("Bean '{}' has @DistributedLock on {}, but its calls are NOT locked, since it was made before"
-					+ " the advisor could be applied. Does a BeanPostProcessor or another early bean depend on it? Make"
-					+ " that dependency lazy. (Mocks can ignore this.)", beanName, operations.get(0).location());
-			return;
-		}
-		if (Proxy.isProxyClass(bean.getClass())) {
-			operations.forEach((operation) -> requireExposed(bean, operation));
+	private void checkLateBeans() {
+		DistributedLockAdvisor advisor = this.advisor;
+		if (advisor != null) {
+			Set<Finding> findings = new LinkedHashSet<>();
+			checkQueue(advisor, findings);
+			warn(findings);
 		}
 	}
 
-	private boolean isThis(Object candidate) {
-		return candidate == this.advisor;
-	}
-
-	private static void requireExposed(Object bean, LockOperation operation) {
-		if (!isExposed(bean.getClass(), AopUtils.getTargetClass(bean), operation.method())) {
-			throw new InvalidDistributedLockException(operation.location(),
-					"the bean has an interface proxy, and the method is in none of its interfaces.",
-					"Add it to an interface, or leave spring.aop.proxy-target-class at true.", null);
-		}
-	}
-
-	// A generic interface may declare other types of parameters than the class.
-	private static boolean isExposed(Class<?> proxy, Class<?> target, Method method) {
-		for (Class<?> implemented : proxy.getInterfaces()) {
-			for (Method declared : implemented.getMethods()) {
-				if (declared.getName().equals(method.getName())
-						&& AopUtils.getMostSpecificMethod(declared, target).equals(method)) {
-					return true;
+	private void checkQueue(DistributedLockAdvisor advisor, Set<Finding> findings) {
+		for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
+			try {
+				LockedClass locked = advisor.source().inspect(bean.type());
+				findings.addAll(locked.findings());
+				if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
+					findings.addAll(this.checks.check(audited(bean, locked, advisor)));
 				}
 			}
+			catch (IllegalStateException ex) {
+				if (!(ex.getCause() instanceof LinkageError)) {
+					throw ex;
+				}
+				// A lazy bean whose dependencies are missing cannot be created either.
+				logger.debug("Methods of bean '{}' are not known, so it is not checked for @DistributedLock",
+						bean.name(), ex);
+			}
 		}
-		return ClassUtils.hasMethod(proxy, method.getName(), method.getParameterTypes());
+	}
+
+	private AuditedBean audited(Candidate bean, LockedClass locked, DistributedLockAdvisor advisor) {
+		String name = bean.name();
+		// The definition of a FactoryBean describes the factory, not its product.
+		boolean described = this.beanFactory.containsBeanDefinition(name)
+				&& this.beanFactory.isFactoryBean(name) == FactoryBean.class.isAssignableFrom(bean.type());
+		BeanDefinition definition = described ? this.beanFactory.getMergedBeanDefinition(name) : null;
+		return new AuditedBean(name, bean.type(), definition, bean.instance(), bean.proxied(),
+				LockAnnotations.elements(bean.type()), locked.locks(), !locked.findings().isEmpty(),
+				advisor.getPointcut().getMethodMatcher());
+	}
+
+	private void warn(Collection<Finding> findings) {
+		List<Finding> unreported = new ArrayList<>(findings);
+		unreported.removeIf((finding) -> !this.reported.add(finding));
+		if (!unreported.isEmpty()) {
+			logger.warn("@DistributedLock does not protect {}:{}", Finding.locations(unreported),
+					Finding.list(unreported));
+		}
+	}
+
+	private record Identity(String name, Class<?> type) {
+	}
+
+	private record Candidate(String name, Class<?> type, @Nullable Object instance, boolean proxied) {
 	}
 
 }

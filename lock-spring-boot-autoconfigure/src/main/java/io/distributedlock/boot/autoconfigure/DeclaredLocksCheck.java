@@ -11,11 +11,13 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.LockedBeans;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,17 +42,23 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private final DistributedLockProperties properties;
 
+	private final LockedBeans audit;
+
+	private final LockAuditProperties auditProperties;
+
 	private final ObjectProvider<LockInspector> inspector;
 
 	private final ObjectProvider<LockTemplate> locks;
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	DeclaredLocksCheck(DistributedLockAdvisor advisor, DistributedLockProperties properties,
-			ObjectProvider<LockInspector> inspector, ObjectProvider<LockTemplate> locks,
-			ConfigurableListableBeanFactory beanFactory) {
+	DeclaredLocksCheck(DistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
+			LockAuditProperties auditProperties, ObjectProvider<LockInspector> inspector,
+			ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) {
 		this.advisor = advisor;
 		this.properties = properties;
+		this.audit = audit;
+		this.auditProperties = auditProperties;
 		this.inspector = inspector;
 		this.locks = locks;
 		this.beanFactory = beanFactory;
@@ -58,7 +66,17 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		List<DeclaredLock> locks = this.advisor.check(this.beanFactory);
+		// Creates the engine, so that an unreachable store is found at startup.
+		LockInspector inspector = this.properties.enabled() ? this.inspector.getIfAvailable() : null;
+		if (inspector != null) {
+			requireConfiguredStores(inspector.stores());
+		}
+		this.audit.audit(this.advisor, this.auditProperties.failOnWarning(), (lock) -> {
+			if (inspector != null) {
+				requireStore(lock, inspector.stores());
+			}
+		});
+		List<DeclaredLock> locks = this.advisor.declaredLocks();
 		if (!isInChildContext()) {
 			warnOfUnusedEntries(locks,
 					this.beanFactory.getBeanProvider(AdapterLockName.class)
@@ -74,7 +92,6 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			}
 			return;
 		}
-		requireStores(locks);
 		warnOfShortTtls(locks);
 		warnOfLongTtls(locks);
 	}
@@ -117,27 +134,22 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		return (parts.length > 1) ? parts[parts.length - 2] + "." + parts[parts.length - 1] : parts[0];
 	}
 
-	private void requireStores(List<DeclaredLock> locks) {
-		// Makes the engine, so that a store that cannot be reached is found now.
-		LockInspector inspector = this.inspector.getIfAvailable();
-		if (inspector == null) {
-			return;
-		}
-		List<String> stores = inspector.stores();
+	private void requireConfiguredStores(List<String> stores) {
 		this.properties.locks().forEach((name, lock) -> {
 			if (isMissing(lock.store(), stores)) {
 				throw new LockStoreSetupException("distributed-lock.locks." + name + ".store is '" + lock.store()
 						+ "', but there is no such lock store.", useOneOf(stores, lock.store()));
 			}
 		});
-		for (DeclaredLock lock : locks) {
-			String store = lock.settings().store();
-			if (isMissing(store, stores)) {
-				throw new InvalidDistributedLockException(lock.method(), "there is no store '" + store + "'.",
-						useOneOf(stores, store), null);
-			}
-			requireCapabilities(lock);
+	}
+
+	private void requireStore(DeclaredLock lock, List<String> stores) {
+		String store = lock.settings().store();
+		if (isMissing(store, stores)) {
+			throw new InvalidDistributedLockException(lock.method(), "there is no store '" + store + "'.",
+					useOneOf(stores, store), null);
 		}
+		requireCapabilities(lock);
 	}
 
 	/**

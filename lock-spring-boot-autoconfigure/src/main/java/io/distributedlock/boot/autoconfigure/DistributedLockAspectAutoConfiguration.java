@@ -8,11 +8,13 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.aop.AdviceAroundLocks;
 import io.distributedlock.boot.autoconfigure.aop.ProxyCreatorRegistrar;
+import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
 import io.distributedlock.boot.autoconfigure.common.VirtualThreads;
 import io.distributedlock.boot.autoconfigure.engine.MockedLocks;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.AspectSettings;
 import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.LockedBeans;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -35,7 +37,7 @@ import org.springframework.core.task.support.CompositeTaskDecorator;
  * {@link io.distributedlock.spring.DistributedLock @DistributedLock}.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
-@EnableConfigurationProperties(DistributedLockProperties.class)
+@EnableConfigurationProperties({ DistributedLockProperties.class, LockAuditProperties.class })
 @Import(ProxyCreatorRegistrar.class)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 public final class DistributedLockAspectAutoConfiguration {
@@ -47,14 +49,14 @@ public final class DistributedLockAspectAutoConfiguration {
 	@ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
 	static DistributedLockAdvisor distributedLockAdvisor(ObjectProvider<LockTemplate> locks,
 			ObjectProvider<DistributedLockProperties> properties, ObjectProvider<TaskDecorator> decorators,
-			BeanFactory beanFactory, Environment environment) {
+			LockedBeans audit, BeanFactory beanFactory, Environment environment) {
 		ConfigurableListableBeanFactory beans = (ConfigurableListableBeanFactory) beanFactory;
 		// The environment as well: without a strict resolver in the bean factory, unknown
 		// placeholders would stay as they are.
-		return new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks.getObject()),
+		return audit.collectErrorsOf(new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks.getObject()),
 				() -> aspectSettings(properties.getObject()),
 				(text) -> environment.resolveRequiredPlaceholders(String.valueOf(beans.resolveEmbeddedValue(text))),
-				() -> VirtualThreads.areWanted(environment), () -> asForExecutors(decorators));
+				() -> VirtualThreads.areWanted(environment), () -> asForExecutors(decorators)));
 	}
 
 	// One within the other as in Spring Boot's own executors.
@@ -70,11 +72,18 @@ public final class DistributedLockAspectAutoConfiguration {
 	}
 
 	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static LockedBeans distributedLockAudit(BeanFactory beanFactory) {
+		return new LockedBeans((ConfigurableListableBeanFactory) beanFactory);
+	}
+
+	@Bean
 	@ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
 	@Lazy(false)
 	static DeclaredLocksCheck declaredLocksCheck(DistributedLockAdvisor advisor, DistributedLockProperties properties,
-			ObjectProvider<LockInspector> inspector, ObjectProvider<LockTemplate> locks, BeanFactory beanFactory) {
-		return new DeclaredLocksCheck(advisor, properties, inspector, locks,
+			LockedBeans audit, LockAuditProperties auditProperties, ObjectProvider<LockInspector> inspector,
+			ObjectProvider<LockTemplate> locks, BeanFactory beanFactory) {
+		return new DeclaredLocksCheck(advisor, properties, audit, auditProperties, inspector, locks,
 				(ConfigurableListableBeanFactory) beanFactory);
 	}
 

@@ -23,15 +23,23 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class FallbackMethods {
 
-	private static final FallbackMethods NONE = new FallbackMethods(null, null);
+	private static final FallbackMethods NONE = new FallbackMethods(null, null, List.of());
 
 	private final @Nullable Method contention;
 
 	private final @Nullable Method outage;
 
-	private FallbackMethods(@Nullable Method contention, @Nullable Method outage) {
+	// For a method with several annotations, each of which has its own fallback.
+	private final List<LockOperation> parts;
+
+	private FallbackMethods(@Nullable Method contention, @Nullable Method outage, List<LockOperation> parts) {
 		this.contention = contention;
 		this.outage = outage;
+		this.parts = parts;
+	}
+
+	static FallbackMethods of(List<LockOperation> parts) {
+		return new FallbackMethods(null, null, parts);
 	}
 
 	/**
@@ -63,7 +71,7 @@ public final class FallbackMethods {
 				ReflectionUtils.makeAccessible(found);
 			}
 		}
-		return new FallbackMethods(contention, outage);
+		return new FallbackMethods(contention, outage, List.of());
 	}
 
 	private static List<Method> candidates(String name, Class<?> targetClass) {
@@ -138,6 +146,11 @@ public final class FallbackMethods {
 	}
 
 	private @Nullable Method methodFor(LockException exception) {
+		for (LockOperation part : this.parts) {
+			if (part.isConcernedBy(exception) && part.fallback().answers(exception)) {
+				return part.fallback().methodFor(exception);
+			}
+		}
 		if (exception instanceof LockNotAcquiredException) {
 			return this.contention;
 		}

@@ -3,9 +3,15 @@ package io.distributedlock.spring.method;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
+import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
@@ -15,6 +21,7 @@ import io.distributedlock.spring.expression.LockExpression;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.expression.EvaluationException;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
@@ -37,11 +44,47 @@ import org.springframework.util.ObjectUtils;
  * @param style when the work of the method is over
  * @param returnType type of what the method returns, as the class declares it
  * @param warned whether the warning about surrounding transactions was given
+ * @param parts the operations of all annotations if the method has several, otherwise
+ * empty
  */
 public record LockOperation(Method method, String location, String simpleClassName, String name,
 		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
 		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, AtomicBoolean warned) {
+		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, AtomicBoolean warned,
+		List<LockOperation> parts) {
+
+	/**
+	 * Combines the annotations of one method. Their locks are acquired like those of
+	 * {@code lockAll}: all or none, and in the global order of the engine.
+	 */
+	public static LockOperation allOf(List<LockOperation> parts) {
+		LockOperation first = parts.get(0);
+		Object skipResult = parts.stream()
+			.map(LockOperation::skipResult)
+			.filter(Objects::nonNull)
+			.findAny()
+			.orElse(null);
+		return new LockOperation(first.method, first.location, first.simpleClassName,
+				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
+				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts),
+				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
+				first.warned, List.copyOf(parts));
+	}
+
+	boolean isConcernedBy(LockException failure) {
+		LockKey failed = failure.key();
+		return failed == null || failed.name().equals(this.name);
+	}
+
+	/**
+	 * Describes a method for messages: {@code com.acme.Shop.buy(String, long)}.
+	 */
+	public static String describe(Method method, Class<?> targetClass) {
+		return Arrays.stream(method.getParameterTypes())
+			.map(Class::getSimpleName)
+			.collect(Collectors.joining(", ",
+					ClassUtils.getUserClass(targetClass).getName() + "." + method.getName() + "(", ")"));
+	}
 
 	/**
 	 * Tells whether a call is to be locked.
@@ -50,7 +93,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	 */
 	public boolean applies(@Nullable Object[] arguments) {
 		if (this.condition == null) {
-			return true;
+			return this.parts.isEmpty() || this.parts.stream().anyMatch((part) -> part.applies(arguments));
 		}
 		Object value = evaluate(this.condition, arguments);
 		if (value instanceof Boolean applies) {
@@ -103,7 +146,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	 * Tells whether a call takes several locks together.
 	 */
 	public boolean locksSeveral() {
-		return !this.lockAll.isEmpty();
+		return !this.lockAll.isEmpty() || !this.parts.isEmpty();
 	}
 
 	/**
@@ -115,6 +158,9 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	public List<LockRequest> requests(@Nullable Object[] arguments) {
 		if (!locksSeveral()) {
 			return List.of(request(arguments));
+		}
+		if (!this.parts.isEmpty()) {
+			return requestsOfParts(arguments);
 		}
 		List<@Nullable Object> keys = new ArrayList<>();
 		for (LockExpression expression : this.lockAll) {
@@ -147,19 +193,36 @@ public record LockOperation(Method method, String location, String simpleClassNa
 		return requests;
 	}
 
+	// If two annotations yield the same lock, the stronger request is used.
+	private List<LockRequest> requestsOfParts(@Nullable Object[] arguments) {
+		Map<List<?>, LockRequest> requests = new LinkedHashMap<>();
+		this.parts.stream()
+			.filter((part) -> part.applies(arguments))
+			.sorted(Comparator.comparing((LockOperation part) -> part.mode == LockMode.READ)
+				.thenComparing((part) -> !part.keeps()))
+			.flatMap((part) -> part.requests(arguments).stream())
+			.forEach((request) -> requests.putIfAbsent(Arrays.asList(request.key(), request.settings().store()),
+					request));
+		return List.copyOf(requests.values());
+	}
+
 	/**
 	 * Tells whether a call that did not get the lock is passed over.
 	 * @param failure why it did not get the lock
 	 */
 	public boolean skips(Throwable failure) {
-		return this.skipsRefused && failure instanceof LockNotAcquiredException;
+		return failure instanceof LockNotAcquiredException refusal && (this.parts.isEmpty() ? this.skipsRefused
+				: this.parts.stream()
+					.filter((part) -> part.isConcernedBy(refusal))
+					.allMatch(LockOperation::skipsRefused));
 	}
 
 	/**
 	 * Tells whether the lock stays taken after a call that returned normally.
 	 */
 	public boolean keeps() {
-		return Boolean.TRUE.equals(this.settings.keep());
+		return Boolean.TRUE.equals(this.settings.keep())
+				|| (!this.parts.isEmpty() && this.parts.stream().anyMatch(LockOperation::keeps));
 	}
 
 	private @Nullable Object evaluate(LockExpression expression, @Nullable Object[] arguments) {

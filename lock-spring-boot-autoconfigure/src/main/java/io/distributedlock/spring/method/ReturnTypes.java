@@ -1,6 +1,7 @@
 package io.distributedlock.spring.method;
 
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +45,11 @@ public final class ReturnTypes {
 
 	private static final Set<String> PUBLISHERS = Set.of("org.reactivestreams.Publisher",
 			"java.util.concurrent.Flow$Publisher", "kotlinx.coroutines.flow.Flow");
+
+	// Iterable and Supplier are absent, because they are usually not lazy or are meant to
+	// run later.
+	private static final Set<String> LAZY = Set.of("java.util.stream.BaseStream", "java.util.Iterator",
+			"java.util.Spliterator", "java.util.Enumeration", "kotlin.sequences.Sequence");
 
 	private static final boolean REACTOR_PRESENT = ClassUtils.isPresent("reactor.core.publisher.Flux",
 			ReturnTypes.class.getClassLoader());
@@ -103,6 +109,30 @@ public final class ReturnTypes {
 			}
 			refuseWorkWithin(value, depth - 1);
 		}
+	}
+
+	/**
+	 * Finds a type in the result of a method whose elements are computed when the caller
+	 * consumes them.
+	 */
+	public static Optional<Class<?>> lazyResult(Method method, Class<?> targetClass) {
+		return lazyResult(isSuspending(method) ? ResolvableType.forClass(of(method, targetClass))
+				: ResolvableType.forMethodReturnType(method, targetClass), MAX_DEPTH);
+	}
+
+	private static Optional<Class<?>> lazyResult(ResolvableType type, int depth) {
+		Class<?> raw = type.toClass();
+		if (LAZY.stream().anyMatch((name) -> isSubtype(raw, name))) {
+			return Optional.of(raw);
+		}
+		return (depth > 0)
+				? carried(type).stream().flatMap((value) -> lazyResult(value, depth - 1).stream()).findFirst()
+				: Optional.empty();
+	}
+
+	private static boolean isSubtype(@Nullable Class<?> type, String name) {
+		return type != null && (type.getName().equals(name) || isSubtype(type.getSuperclass(), name)
+				|| Arrays.stream(type.getInterfaces()).anyMatch((implemented) -> isSubtype(implemented, name)));
 	}
 
 	private static List<ResolvableType> carried(ResolvableType type) {

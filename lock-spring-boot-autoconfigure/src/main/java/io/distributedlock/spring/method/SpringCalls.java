@@ -44,7 +44,10 @@ public final class SpringCalls {
 		}
 	}
 
-	private static boolean isLifecycle(Method method) {
+	/**
+	 * Tells whether Spring calls a method as a lifecycle callback.
+	 */
+	public static boolean isLifecycle(Method method) {
 		if (method.getParameterCount() > 0) {
 			return false;
 		}

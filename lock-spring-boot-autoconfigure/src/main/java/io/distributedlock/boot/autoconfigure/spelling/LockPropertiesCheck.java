@@ -50,11 +50,13 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	 * What is bound below the root by classes of their own, in packages beside that of
 	 * the root. They may need what an application does not have.
 	 */
-	private static final Map<String, String> OTHERS = Map.of("cache", "cache.CacheLockProperties", "etcd",
-			"etcd.EtcdLockProperties", "events", "event.LockEventsProperties", "health", "health.LockHealthProperties",
-			"integration", "integration.IntegrationLockProperties", "jdbc", "jdbc.JdbcLockProperties", "metrics",
-			"metrics.LockMetricsProperties", "redlock", "redlock.RedlockProperties", "shedlock",
-			"shedlock.ShedLockProperties", "zookeeper", "zookeeper.ZooKeeperLockProperties");
+	private static final Map<String, String> OTHERS = Map.ofEntries(Map.entry("audit", "audit.LockAuditProperties"),
+			Map.entry("cache", "cache.CacheLockProperties"), Map.entry("etcd", "etcd.EtcdLockProperties"),
+			Map.entry("events", "event.LockEventsProperties"), Map.entry("health", "health.LockHealthProperties"),
+			Map.entry("integration", "integration.IntegrationLockProperties"),
+			Map.entry("jdbc", "jdbc.JdbcLockProperties"), Map.entry("metrics", "metrics.LockMetricsProperties"),
+			Map.entry("redlock", "redlock.RedlockProperties"), Map.entry("shedlock", "shedlock.ShedLockProperties"),
+			Map.entry("zookeeper", "zookeeper.ZooKeeperLockProperties"));
 
 	private final Class<?> properties;
 

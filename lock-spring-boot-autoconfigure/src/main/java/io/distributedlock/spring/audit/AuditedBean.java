@@ -1,0 +1,29 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.reflect.AnnotatedElement;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.aop.MethodMatcher;
+import org.springframework.beans.factory.config.BeanDefinition;
+
+/**
+ * A bean whose class has lock annotations.
+ *
+ * @param name the name of the bean
+ * @param type its class or, if there is no instance, its declared type
+ * @param definition its definition, or null for the product of a factory bean and for an
+ * instance that was registered directly
+ * @param instance the object that callers use, or null if none has been created
+ * @param proxied whether the instance is a proxy with the lock advisor
+ * @param annotated the annotated types and methods in its hierarchy, found without the
+ * pointcut
+ * @param locks the valid annotations
+ * @param hasInvalidAnnotations whether other annotations are already reported as invalid
+ * @param pointcut the methods that the lock advisor intercepts
+ */
+public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
+		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
+		MethodMatcher pointcut) {
+}

@@ -1,0 +1,42 @@
+package io.distributedlock.spring.audit;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * All checks that the audit applies to a bean. To add a kind of finding, add a function
+ * to the list. Equal findings of several beans are reported once.
+ */
+public final class BeanChecks {
+
+	private static final Logger logger = LoggerFactory.getLogger(BeanChecks.class);
+
+	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
+			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, oncePerClass(SelfCalls::check));
+
+	public List<Finding> check(AuditedBean bean) {
+		List<Finding> findings = new ArrayList<>();
+		for (Function<AuditedBean, Stream<Finding>> check : this.checks) {
+			try {
+				check.apply(bean).forEach(findings::add);
+			}
+			catch (TypeNotPresentException | LinkageError ex) {
+				logger.debug("Bean '{}' refers to a missing class and is not checked completely", bean.name(), ex);
+			}
+		}
+		return findings;
+	}
+
+	private static Function<AuditedBean, Stream<Finding>> oncePerClass(Function<AuditedBean, List<Finding>> check) {
+		Map<Class<?>, List<Finding>> classes = new ConcurrentHashMap<>();
+		return (bean) -> classes.computeIfAbsent(bean.type(), (type) -> check.apply(bean)).stream();
+	}
+
+}

@@ -1,0 +1,66 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds locked methods that a bean definition makes Spring call on the bean itself. An
+ * annotation on a type is not meant for {@code close()} or {@code shutdown()}, so it is
+ * reported only for methods that the definition names.
+ */
+final class LifecycleMethods {
+
+	private LifecycleMethods() {
+	}
+
+	static Stream<Finding> check(AuditedBean bean) {
+		if (!(bean.definition() instanceof AbstractBeanDefinition definition)) {
+			return Stream.empty();
+		}
+		return bean.locks().stream().flatMap((lock) -> Stream.ofNullable(check(lock, definition, bean)));
+	}
+
+	private static @Nullable Finding check(MethodLock lock, AbstractBeanDefinition definition, AuditedBean bean) {
+		Method method = lock.operation().method();
+		if (isNamed(method, definition.getInitMethodNames())) {
+			return Finding.warning(lock.operation().location(), problem("init", bean),
+					"Remove initMethod and call the method from an ApplicationRunner bean, or replace the annotation"
+							+ " with LockTemplate.execute.");
+		}
+		if (!definition.isPrototype() && (isNamed(method, definition.getDestroyMethodNames())
+				|| (lock.onMethod() && isNamed(method, inferredDestroyMethod(definition, bean.type()))))) {
+			return Finding.warning(lock.operation().location(), problem("destroy", bean),
+					"Declare the bean with @Bean(destroyMethod = \"\") and call the method from another bean's listener"
+							+ " for ContextClosedEvent, or replace the annotation with LockTemplate.execute.");
+		}
+		return null;
+	}
+
+	private static String problem(String kind, AuditedBean bean) {
+		return "it is the " + kind + " method of bean '" + bean.name()
+				+ "'. Spring calls it on the bean itself, not on the proxy, so that call is not locked.";
+	}
+
+	private static boolean isNamed(Method method, String @Nullable ... names) {
+		return names != null && method.getParameterCount() == 0 && Arrays.asList(names).contains(method.getName());
+	}
+
+	// The rules of DisposableBeanAdapter, which is not public.
+	private static String[] inferredDestroyMethod(AbstractBeanDefinition definition, Class<?> type) {
+		String declared = definition.getDestroyMethodName();
+		boolean inferred = AbstractBeanDefinition.INFER_METHOD.equals(declared)
+				|| (declared == null && AutoCloseable.class.isAssignableFrom(type));
+		List<String> names = (inferred && !DisposableBean.class.isAssignableFrom(type)) ? List.of("close", "shutdown")
+				: List.of();
+		return names.stream().filter((name) -> ClassUtils.hasMethod(type, name)).limit(1).toArray(String[]::new);
+	}
+
+}

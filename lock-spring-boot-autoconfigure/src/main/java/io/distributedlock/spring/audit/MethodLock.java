@@ -1,0 +1,13 @@
+package io.distributedlock.spring.audit;
+
+import io.distributedlock.spring.method.LockOperation;
+
+/**
+ * One valid annotation, applied to one method.
+ *
+ * @param operation the operation of this annotation alone
+ * @param onMethod whether the annotation is on a method rather than on a type
+ * @param enforced whether an invalid declaration of this lock fails startup
+ */
+public record MethodLock(LockOperation operation, boolean onMethod, boolean enforced) {
+}

@@ -1,0 +1,244 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.audit.ClassFiles.Body;
+import io.distributedlock.spring.audit.MethodInterpreter.Call;
+import io.distributedlock.spring.audit.Value.Expression;
+import io.distributedlock.spring.audit.Value.Instance;
+import io.distributedlock.spring.audit.Value.Known;
+import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.spring.method.SpringCalls;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.Type;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds calls through {@code this} to locked methods in the bytecode of a bean's class.
+ * <p>
+ * The search starts at each entry method with the locks of that method. It follows
+ * {@code this} into the methods, lambdas and nested classes of the bean's hierarchy until
+ * it reaches a locked method. A method that is not public is an entry only if it is
+ * annotated or no other entry reaches it, so a helper inherits the locks of its callers.
+ */
+final class SelfCalls {
+
+	// Recursion over a property, as in visit(node.parent()), has ever new arguments.
+	private static final int MAX_VISITS_OF_METHOD = 16;
+
+	private final Class<?> type;
+
+	private final String internalName;
+
+	private final ClassFiles files;
+
+	private final Set<String> hierarchy;
+
+	private final Map<String, List<LockOperation>> locked;
+
+	private final Set<Body> reached = new HashSet<>();
+
+	private final List<Finding> findings = new ArrayList<>();
+
+	private SelfCalls(AuditedBean bean) {
+		this.type = bean.type();
+		this.internalName = Type.getInternalName(this.type);
+		this.files = new ClassFiles(this.type.getClassLoader());
+		this.hierarchy = this.files.hierarchy(this.internalName);
+		this.locked = bean.locks()
+			.stream()
+			.map(MethodLock::operation)
+			.collect(Collectors.groupingBy((operation) -> signature(operation.method())));
+	}
+
+	static List<Finding> check(AuditedBean bean) {
+		// The class behind a declared interface may override its default methods.
+		return (bean.locks().isEmpty() || bean.type().isInterface()) ? List.of() : new SelfCalls(bean).search();
+	}
+
+	private List<Finding> search() {
+		Map<Body, Boolean> candidates = new LinkedHashMap<>();
+		for (String owner : this.hierarchy) {
+			Set<String> annotated = annotatedMethods(owner);
+			this.files.methods(owner)
+				.values()
+				.stream()
+				.filter(this::mayBeEntry)
+				.forEach((body) -> candidates.put(body, body.is(Opcodes.ACC_PUBLIC) || body.isConstructor()
+						|| annotated.contains(body.signature()) || this.locked.containsKey(body.signature())));
+		}
+		candidates.keySet().stream().filter(candidates::get).forEach((body) -> new Entry(body).search());
+		for (Body body : candidates.keySet()) {
+			if (!this.reached.contains(body) && !body.is(Opcodes.ACC_PRIVATE)) {
+				new Entry(body).search();
+			}
+		}
+		return this.findings;
+	}
+
+	private boolean mayBeEntry(Body body) {
+		if (body.is(Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC) || (body.isDefault() && isOfLibrary(body.owner()))) {
+			return false;
+		}
+		return body.isConstructor() || body.is(Opcodes.ACC_PRIVATE)
+				|| body.equals(this.files.resolve(this.internalName, body.signature()));
+	}
+
+	// Callback interfaces have default methods, such as andThen, that are rarely called.
+	private boolean isOfLibrary(String owner) {
+		return owner.startsWith("org/springframework/") && !this.internalName.startsWith("org/springframework/");
+	}
+
+	private Set<String> annotatedMethods(String owner) {
+		return Stream.<Class<?>>iterate(this.type, (next) -> next != null, Class::getSuperclass)
+			.filter((candidate) -> Type.getInternalName(candidate).equals(owner))
+			.flatMap((candidate) -> Arrays.stream(candidate.getDeclaredMethods()))
+			.filter((method) -> method.getDeclaredAnnotations().length > 0)
+			.map(SelfCalls::signature)
+			.collect(Collectors.toSet());
+	}
+
+	private static String signature(Method method) {
+		return method.getName() + Type.getMethodDescriptor(method);
+	}
+
+	// Kotlin stores the receiver of a function reference in a superclass of its runtime.
+	private boolean isOwnCode(String owner) {
+		return owner.startsWith("kotlin/jvm/internal/")
+				|| this.hierarchy.stream().anyMatch((host) -> owner.equals(host) || owner.startsWith(host + "$"));
+	}
+
+	private static String describe(Body body) {
+		String owner = ClassUtils.getShortName(body.owner().replace('/', '.'));
+		return Arrays.stream(Type.getArgumentTypes(body.descriptor()))
+			.map((parameter) -> ClassUtils.getShortName(parameter.getClassName()))
+			.collect(Collectors.joining(", ", (body.isConstructor() ? "new " + owner : owner + "." + body.name()) + "(",
+					")"));
+	}
+
+	/**
+	 * The search from one entry method.
+	 */
+	private final class Entry {
+
+		private final Body entry;
+
+		private final List<Value> parameters = new ArrayList<>(List.of(Known.BEAN));
+
+		private final List<SymbolicLock> held;
+
+		private final Map<String, Value> fields = new HashMap<>();
+
+		private final Map<Body, Set<List<Object>>> visits = new HashMap<>();
+
+		Entry(Body entry) {
+			this.entry = entry;
+			Type[] types = Type.getArgumentTypes(entry.descriptor());
+			for (int i = 0; i < types.length; i++) {
+				this.parameters.addAll(Collections.nCopies(types[i].getSize(), new Expression("#p" + i)));
+			}
+			this.held = SelfCalls.this.locked.getOrDefault(entry.signature(), List.of())
+				.stream()
+				.filter((operation) -> !SpringCalls.isLifecycle(operation.method()))
+				.map((operation) -> new SymbolicLock(operation, this.parameters))
+				.toList();
+		}
+
+		void search() {
+			visit(this.entry, this.parameters, Set.of());
+		}
+
+		/**
+		 * Follows the calls of a method.
+		 * @param acquired the names that the callers may have passed to a lock template
+		 */
+		private void visit(Body body, List<Value> slots, Set<String> acquired) {
+			Set<List<Object>> earlier = this.visits.computeIfAbsent(body, (same) -> new HashSet<>());
+			if (earlier.size() == MAX_VISITS_OF_METHOD || !earlier.add(List.of(slots, acquired))) {
+				return;
+			}
+			SelfCalls.this.reached.add(body);
+			MethodInterpreter interpreter = new MethodInterpreter(slots, this.fields);
+			body.accept(interpreter);
+			Set<String> names = new HashSet<>(acquired);
+			if (interpreter.calls().stream().anyMatch((call) -> call.owner().endsWith("LockTemplate"))) {
+				names.addAll(interpreter.strings());
+			}
+			for (Call call : interpreter.calls()) {
+				if (call.receiver() == Known.BEAN
+						|| (call.slots().stream().anyMatch(Value::reachesBean) && isOwnCode(call.owner()))) {
+					follow(call, names);
+				}
+			}
+		}
+
+		private void follow(Call call, Set<String> acquired) {
+			String signature = call.name() + call.descriptor();
+			Body target = target(call, signature);
+			List<LockOperation> needed = SelfCalls.this.locked.get(signature);
+			boolean ownSuperMethod = call.opcode() == Opcodes.INVOKESPECIAL && call.name().equals(this.entry.name())
+					&& !this.held.isEmpty();
+			if (call.receiver() == Known.BEAN && needed != null && !ownSuperMethod) {
+				needed.stream()
+					.filter((operation) -> !acquired.contains(operation.name()))
+					.forEach((operation) -> reportUnlessHeld(new SymbolicLock(operation, call.slots()), call));
+			}
+			else if (target != null && !target.isOfContinuation()) {
+				visit(target, call.slots(), acquired);
+				if (target.isConstructor() && call.receiver() instanceof Instance instance
+						&& instance.type().equals(target.owner())) {
+					visitMethodsOf(instance, acquired);
+				}
+			}
+		}
+
+		private @Nullable Body target(Call call, String signature) {
+			Body named = SelfCalls.this.files.resolve(call.owner(), signature);
+			boolean virtual = (call.opcode() == Opcodes.INVOKEVIRTUAL || call.opcode() == Opcodes.INVOKEINTERFACE)
+					&& (named == null || !named.is(Opcodes.ACC_PRIVATE));
+			return (virtual && call.receiver() == Known.BEAN)
+					? SelfCalls.this.files.resolve(SelfCalls.this.internalName, signature) : named;
+		}
+
+		// Whatever receives a nested object may call any of its methods.
+		private void visitMethodsOf(Instance instance, Set<String> acquired) {
+			for (Body body : SelfCalls.this.files.methods(instance.type()).values()) {
+				if (!body.isConstructor() && !body.is(Opcodes.ACC_STATIC | Opcodes.ACC_PRIVATE)) {
+					visit(body, List.of(instance), acquired);
+				}
+			}
+		}
+
+		private void reportUnlessHeld(SymbolicLock needed, Call call) {
+			if (this.held.stream().anyMatch((lock) -> lock.covers(needed))) {
+				return;
+			}
+			LockOperation operation = needed.operation();
+			boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(operation.name()));
+			SelfCalls.this.findings.add(Finding
+				.warning(operation.location() + " called from " + describe(this.entry), "the call through 'this'"
+						+ ((call.line() > 0) ? " in line " + call.line() : "")
+						+ " bypasses the proxy and does not acquire the lock '" + operation.name() + "'."
+						+ (sameName
+								? " The caller holds a lock of that name, but its key, mode or condition may differ."
+								: ""),
+						"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
+								+ " another bean, or acquire the lock around the call with LockTemplate.execute."));
+		}
+
+	}
+
+}

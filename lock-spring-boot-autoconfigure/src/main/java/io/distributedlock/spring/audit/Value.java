@@ -1,0 +1,56 @@
+package io.distributedlock.spring.audit;
+
+/**
+ * What the analysis of bytecode knows about a variable or an operand.
+ */
+sealed interface Value {
+
+	/**
+	 * Combines the values of two paths through a method. A variable that is the bean on
+	 * either path counts as the bean.
+	 */
+	default Value merge(Value other) {
+		if (equals(other) || other == Known.RESTORED) {
+			return this;
+		}
+		if (this == Known.RESTORED) {
+			return other;
+		}
+		return (this == Known.BEAN || other == Known.BEAN) ? Known.BEAN : Known.NOTHING;
+	}
+
+	default boolean reachesBean() {
+		return this == Known.BEAN || this instanceof Instance;
+	}
+
+	enum Known implements Value {
+
+		/** The bean itself, not its proxy. */
+		BEAN,
+
+		/** A variable that a Kotlin coroutine saved before it was suspended. */
+		RESTORED,
+
+		/** Any other value. */
+		NOTHING
+
+	}
+
+	/**
+	 * A value that a key expression can describe as well.
+	 *
+	 * @param text a literal, or a parameter of the entry method with its properties, such
+	 * as {@code #p0.id}
+	 */
+	record Expression(String text) implements Value {
+	}
+
+	/**
+	 * An instance of a nested class, which may refer to the bean.
+	 *
+	 * @param type the internal name of the class
+	 */
+	record Instance(String type) implements Value {
+	}
+
+}
