@@ -163,6 +163,10 @@
 				<configuration>
 					<!-- They share their applications and servers. -->
 					<forkCount>1</forkCount>
+					<!-- Also reaches the applications that run in separate processes. -->
+					<environmentVariables>
+						<DISTRIBUTEDLOCK_AUDIT_FAILONWARNING>true</DISTRIBUTEDLOCK_AUDIT_FAILONWARNING>
+					</environmentVariables>
 				</configuration>
 			</plugin>
 			<plugin>

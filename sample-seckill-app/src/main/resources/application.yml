@@ -44,6 +44,9 @@ spring:
 distributed-lock:
   # For so long an instance that has died holds up the others.
   ttl: 5s
+  audit:
+    # Startup fails if a lock annotation does not take effect.
+    fail-on-warning: true
   locks:
     stock:
       # In a flash sale, buyers that could not be served within the wait time are told so at once.

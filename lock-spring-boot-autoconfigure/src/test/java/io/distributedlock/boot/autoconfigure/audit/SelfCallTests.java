@@ -85,7 +85,7 @@ class SelfCallTests {
 		AuditedApplications.runner()
 			.withPropertyValues(AuditedApplications.STRICT)
 			.withClassLoader(loader)
-			.withBean(loader.loadClass(Bypassing.class.getName()))
+			.withBean(loader.loadClass(Unreadable.class.getName()))
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
@@ -104,6 +104,14 @@ class SelfCallTests {
 		@DistributedLock(name = "stock", key = "#product")
 		public List<String> sell(String product) {
 			return AuditedApplications.heldLocks();
+		}
+
+	}
+
+	public static class Unreadable extends Shop {
+
+		public void direct() {
+			sell("tea");
 		}
 
 	}
