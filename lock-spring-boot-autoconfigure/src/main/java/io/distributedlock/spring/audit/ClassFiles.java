@@ -19,7 +19,6 @@ import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
 
 /**
  * Reads the methods of classes from their class files. A class of the JDK, and a class
@@ -93,7 +92,7 @@ final class ClassFiles {
 	}
 
 	private static void visit(ClassReader reader, Function<Body, @Nullable MethodVisitor> visitors) {
-		reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+		reader.accept(new ClassVisitor(Opcodes.ASM9) {
 
 			@Override
 			public @Nullable MethodVisitor visitMethod(int access, String name, String descriptor,

@@ -18,7 +18,6 @@ import org.springframework.asm.Handle;
 import org.springframework.asm.Label;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 import org.springframework.util.StringUtils;
 
@@ -75,7 +74,7 @@ final class MethodInterpreter extends MethodVisitor {
 	 * @param fields the fields of nested objects, which this method reads and updates
 	 */
 	MethodInterpreter(List<Value> slots, Map<String, Value> fields) {
-		super(SpringAsmInfo.ASM_VERSION);
+		super(Opcodes.ASM9);
 		this.fields = fields;
 		for (int i = 0; i < slots.size(); i++) {
 			this.frame.locals().put(i, slots.get(i));
