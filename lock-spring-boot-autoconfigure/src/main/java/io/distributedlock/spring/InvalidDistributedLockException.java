@@ -48,15 +48,17 @@ public class InvalidDistributedLockException extends IllegalStateException {
 			return new InvalidDistributedLockException(first.location(), first.problem(), first.action(),
 					first.cause());
 		}
-		String action = findings.stream().anyMatch(Finding::fatal) ? "Apply the remedy of each finding."
-				: "Apply the remedy of each finding, or set distributed-lock.audit.fail-on-warning=false.";
-		return new InvalidDistributedLockException(Finding.locations(findings),
-				"the startup audit found the following." + Finding.list(findings) + System.lineSeparator(), action,
-				null);
+		String problems = "the startup audit found the following." + Finding.list(findings, Finding::problem);
+		String actions = "Apply these remedies." + Finding.list(findings, Finding::action);
+		if (findings.stream().noneMatch(Finding::fatal)) {
+			actions += "%nTo start anyway, set distributed-lock.audit.fail-on-warning=false.".formatted();
+		}
+		return new InvalidDistributedLockException(Finding.locations(findings), problems + System.lineSeparator(),
+				actions, null);
 	}
 
 	Finding toFinding(boolean fatal) {
-		return new Finding(this.location, this.problem, this.action, fatal, getCause());
+		return new Finding(this.location, this.problem, this.action, fatal, (getCause() != null) ? getCause() : this);
 	}
 
 	/**

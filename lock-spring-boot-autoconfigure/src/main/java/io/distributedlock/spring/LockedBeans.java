@@ -226,7 +226,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		unreported.removeIf((finding) -> !this.reported.add(finding));
 		if (!unreported.isEmpty()) {
 			logger.warn("@DistributedLock does not protect {}:{}", Finding.locations(unreported),
-					Finding.list(unreported));
+					Finding.list(unreported, (finding) -> finding.problem() + " " + finding.action()));
 		}
 	}
 

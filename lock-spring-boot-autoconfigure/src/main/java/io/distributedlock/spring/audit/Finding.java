@@ -1,6 +1,7 @@
 package io.distributedlock.spring.audit;
 
 import java.util.Collection;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
@@ -30,9 +31,9 @@ public record Finding(String location, String problem, String action, boolean fa
 	/**
 	 * Returns findings as a list in which each begins a new line.
 	 */
-	public static String list(Collection<Finding> findings) {
+	public static String list(Collection<Finding> findings, Function<Finding, String> text) {
 		return findings.stream()
-			.map((finding) -> "%n - %s: %s %s".formatted(finding.location, finding.problem, finding.action))
+			.map((finding) -> "%n - %s: %s".formatted(finding.location, text.apply(finding)))
 			.sorted()
 			.collect(Collectors.joining());
 	}
