@@ -45,7 +45,8 @@ final class LastWork {
 
 	private final Collection<StoreGates> stores;
 
-	private final LockOwner ending;
+	/** The owner that ends the application, and the owners of the calls around it. */
+	private final Set<LockOwner> ending = new HashSet<>();
 
 	private final long momentEnds;
 
@@ -59,7 +60,8 @@ final class LastWork {
 	 */
 	LastWork(Collection<StoreGates> stores, LockOwner ending, long now) {
 		this.stores = stores;
-		this.ending = ending;
+		this.ending.add(ending);
+		ending.enclosingLeases(null).forEach((lease) -> this.ending.add(lease.owner()));
 		this.momentEnds = now + MOMENT;
 		this.nextLook = now;
 	}
@@ -113,7 +115,7 @@ final class LastWork {
 	}
 
 	private boolean isWork(Hold hold, long now) {
-		if (hold.owner() == this.ending || hold.owner().isGone() || this.exiting.contains(hold.owner())) {
+		if (this.ending.contains(hold.owner()) || hold.owner().isGone() || this.exiting.contains(hold.owner())) {
 			return false;
 		}
 		return hold.owner().thread() != null || hold.terms().work() || now < this.momentEnds;

@@ -353,7 +353,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	/** Lets the thread do what it has to between a grant and its work. */
 	private static void prepare(Consumer<? super Lease> preparation, List<Lease> granted) {
 		try {
-			granted.stream().filter((lease) -> !((LeaseHandle) lease).isNested()).findFirst().ifPresent(preparation);
+			// The first lease of a nested owner follows the work of its siblings.
+			granted.stream()
+				.filter((lease) -> !((LeaseHandle) lease).isNested() || lease.owner().leases(lease.key()).size() == 1)
+				.findFirst()
+				.ifPresent(preparation);
 		}
 		catch (Throwable ex) {
 			LeaseGroup.releaseAll(granted);
@@ -402,9 +406,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T execute(LockRequest request, LockCallback<T, E> work) throws E {
 		if (this.executions != null) {
-			return this.executions.execute(this, working(request), keeps(request), work);
+			return this.executions.execute(this, request.asWork(), keeps(request), work);
 		}
-		try (Lease lease = acquire(working(request))) {
+		try (Lease lease = acquire(request.asWork())) {
 			T result = work.call(lease);
 			if (keeps(request) && lease.isHeld()) {
 				lease.keep();
@@ -415,11 +419,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private boolean keeps(LockRequest request) {
 		return Boolean.TRUE.equals(this.targets.settings(request).keep());
-	}
-
-	/** Work of an explicit owner is to be told from what its owner holds for good. */
-	private static LockRequest working(LockRequest request) {
-		return (request.owner() != null || LockContext.boundOwner() != null) ? request.asWork() : request;
 	}
 
 	// ---- Several locks
@@ -448,7 +447,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
-		List<LockRequest> asked = requests.stream().map(LockEngine::working).toList();
+		List<LockRequest> asked = requests.stream().map(LockRequest::asWork).toList();
 		if (this.executions != null && !asked.isEmpty()) {
 			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
 		}

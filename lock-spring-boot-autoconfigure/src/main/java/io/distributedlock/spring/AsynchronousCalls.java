@@ -12,6 +12,7 @@ import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.LockedCall;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.reactive.ReactiveCalls;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,10 @@ final class AsynchronousCalls {
 
 	private final Supplier<MethodThreads> threads;
 
-	AsynchronousCalls(Supplier<LockTemplate> locks, Supplier<MethodThreads> threads) {
+	private final Supplier<TransactionRule> transactions;
+
+	AsynchronousCalls(Supplier<LockTemplate> locks, Supplier<MethodThreads> threads, Supplier<TransactionRule> transactions) {
+		this.transactions = transactions;
 		this.locks = locks;
 		this.threads = threads;
 	}
@@ -43,7 +47,7 @@ final class AsynchronousCalls {
 		if (operation.style() == MethodStyle.FUTURE) {
 			return future(operation, invocation, lock);
 		}
-		return new ReactiveCalls(this.locks).invoke(operation, new LockedCall(invocation, lock));
+		return new ReactiveCalls(this.locks, this.transactions.get()).invoke(operation, new LockedCall(invocation, lock));
 	}
 
 	private @Nullable Object future(LockOperation operation, MethodInvocation invocation, MethodInterceptor lock)
@@ -63,7 +67,7 @@ final class AsynchronousCalls {
 		if (requests == null) {
 			return invocation.proceed();
 		}
-		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get()).start(this.locks.get(),
+		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get()).start(this.locks.get(),
 				requests);
 	}
 

@@ -14,6 +14,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.reactive.ReactiveSection;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -28,6 +29,8 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	private final AspectSettings settings;
 
+	private final TransactionRule transactions;
+
 	/**
 	 * Makes a template.
 	 * @param locks takes the locks
@@ -36,6 +39,8 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	public DefaultReactiveLockTemplate(LockTemplate locks, AspectSettings settings) {
 		this.locks = locks;
 		this.settings = settings;
+		this.transactions = TransactionRule.create(settings.onActiveTransaction() == OnActiveTransaction.REJECT,
+				settings.forgetEarlierReads(), null);
 	}
 
 	@Override
@@ -99,14 +104,23 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	}
 
 	private ReactiveSection begin(LockRequest request, ContextView context) {
+		checkTransaction(List.of(request), context);
 		return ReactiveSection.begin(this.locks, request, keeps(request) ? HeldLocks::keepIfHeld : (held) -> {
 		}, context, request.key().name());
 	}
 
 	private ReactiveSection beginAll(List<LockRequest> requests, ContextView context) {
+		checkTransaction(requests, context);
 		Set<LockKey> kept = requests.stream().filter(this::keeps).map(LockRequest::key).collect(Collectors.toSet());
 		return ReactiveSection.beginAll(this.locks, requests, (held) -> keep(held, kept), context,
 				requests.get(0).key().name());
+	}
+
+	// The subscriber of acquire decides itself when to release.
+	private void checkTransaction(List<LockRequest> requests, ContextView context) {
+		if (requests.get(0).isWork()) {
+			ReactiveSection.checkTransaction(this.transactions, "ReactiveLockTemplate", requests, context);
+		}
 	}
 
 	private static void keep(HeldLocks held, Set<LockKey> kept) {

@@ -77,13 +77,13 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 			Supplier<List<TaskDecorator>> decorators) {
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
 		this.source = new LockOperationSource(new LockOperationParser(settingsOnce, placeholders));
-		this.pointcut = new DistributedLockPointcut(this.source);
+		this.pointcut = new DistributedLockPointcut(this.source, (type) -> PrimaryAnnotations.preserveClassOfCurrentBean(type, this.beanFactory));
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
+		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
-				new AsynchronousCalls(locksOnce, threads),
-				SingletonSupplier.of(() -> transactionRule(settingsOnce.get())));
+				new AsynchronousCalls(locksOnce, threads, transactions), transactions);
 	}
 
 	private TransactionRule transactionRule(AspectSettings settings) {

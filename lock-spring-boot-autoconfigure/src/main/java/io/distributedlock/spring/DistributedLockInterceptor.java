@@ -13,14 +13,13 @@ import io.distributedlock.spring.held.LossInterrupter;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
+import io.distributedlock.spring.method.SkippedCalls;
 import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.CallScope;
 import io.distributedlock.spring.transaction.TransactionRule;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.support.AopUtils;
 
@@ -33,8 +32,6 @@ import org.springframework.aop.support.AopUtils;
  * the caller as it is.
  */
 final class DistributedLockInterceptor implements MethodInterceptor {
-
-	private static final Logger logger = LoggerFactory.getLogger(DistributedLockInterceptor.class);
 
 	private final LockOperationSource source;
 
@@ -80,8 +77,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			scope = this.transactions.get()
 				.enter(new BlockingCall(operation.location(), operation.method(),
 						(target != null) ? AopUtils.getTargetClass(target) : null, this.locks.get(), requests,
-						operation.keeps() ? requests : List.of()));
-			held = operation.locksSeveral() ? new HeldLocks.Several(this.locks.get().acquireAll(requests))
+						operation.kept(requests)));
+			held = operation.locksSeveral() ? new HeldLocks.Several(this.locks.get().acquireAll(requests), requests)
 					: new HeldLocks.One(this.locks.get().acquire(requests.get(0)));
 		}
 		catch (LockNotAcquiredException ex) {
@@ -93,7 +90,13 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			}
 			return operation.fallback().answer(target, invocation.getArguments(), ex);
 		}
-		return scope.run(held, () -> run(held, operation, invocation));
+		try {
+			return scope.run(held, () -> run(held, operation, invocation));
+		}
+		catch (Throwable ex) {
+			SkippedCalls.failed(operation, invocation, ex);
+			throw ex;
+		}
 	}
 
 	/**
@@ -110,8 +113,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return operation.fallback().answer(invocation.getThis(), invocation.getArguments(), ex);
 		}
 		if (operation.skips(ex)) {
-			logger.debug("Skipped {}: {}", operation.location(), ex.getMessage());
-			return operation.skipResult();
+			return SkippedCalls.skip(operation, invocation, ex);
 		}
 		throw ex;
 	}

@@ -1,6 +1,7 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
+import java.util.function.Consumer;
 
 import io.distributedlock.spring.LockOperationSource.LockedClass;
 import io.distributedlock.spring.method.LockOperation;
@@ -16,9 +17,15 @@ final class DistributedLockPointcut extends StaticMethodMatcherPointcut {
 
 	private volatile boolean deferErrors;
 
-	DistributedLockPointcut(LockOperationSource source) {
+	DistributedLockPointcut(LockOperationSource source, Consumer<Class<?>> onProxy) {
 		this.source = source;
-		setClassFilter(this::needsProxy);
+		setClassFilter((type) -> {
+			boolean matches = needsProxy(type);
+			if (matches) {
+				onProxy.accept(type);
+			}
+			return matches;
+		});
 	}
 
 	/**

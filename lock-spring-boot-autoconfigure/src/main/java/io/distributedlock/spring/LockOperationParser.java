@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -124,7 +123,7 @@ final class LockOperationParser {
 				settings(annotation, name), onFailure == OnFailure.SKIP,
 				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
-				ReturnTypes.of(method, targetClass), new AtomicBoolean(), List.of());
+				ReturnTypes.of(method, targetClass), List.of());
 	}
 
 	private static List<LockExpression> lockAll(MergedAnnotation<DistributedLock> annotation,

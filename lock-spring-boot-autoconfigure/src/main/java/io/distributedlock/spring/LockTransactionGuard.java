@@ -102,12 +102,18 @@ public final class LockTransactionGuard implements TransactionExecutionListener 
 	}
 
 	private void requireHeld(Lease lease) {
-		if (lease.state() == LeaseState.RELEASED || OptionalLock.isOptional(lease)) {
+		// Read first, because an enclosing call can release its lease on another thread.
+		Duration remaining = lease.remaining();
+		if (OptionalLock.isOptional(lease)) {
 			return;
 		}
-		lease.assertHeld();
+		if (!lease.isHeld()) {
+			if (lease.state() == LeaseState.LOST) {
+				lease.assertHeld();
+			}
+			return;
+		}
 		Duration margin = this.commitMargin.get();
-		Duration remaining = lease.remaining();
 		if (remaining.compareTo(margin) < 0) {
 			throw new LockLostException(lease.key(), LossReason.EXPIRED, lease.isDegraded() ? 0 : lease.fencingToken(),
 					"The transaction was rolled back, since " + remaining.toMillis()

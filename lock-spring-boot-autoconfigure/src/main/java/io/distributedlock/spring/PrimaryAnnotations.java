@@ -1,12 +1,19 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.framework.autoproxy.ProxyCreationContext;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
@@ -34,6 +41,19 @@ final class PrimaryAnnotations {
 		return (own.isPresent() || !LockAnnotations.isCoveredByTypeAnnotation(method)) ? own
 				: MergedAnnotations.from(method.getDeclaringClass(), SearchStrategy.TYPE_HIERARCHY)
 					.get(DistributedLock.class);
+	}
+
+	/**
+	 * Keeps the bean that is being proxied injectable by its class if released versions do
+	 * not proxy it. An interface-based proxy would stop such an application from starting.
+	 */
+	static void preserveClassOfCurrentBean(Class<?> type, @Nullable BeanFactory beanFactory) {
+		String name = ProxyCreationContext.getCurrentProxiedBeanName();
+		if (name != null && beanFactory instanceof ConfigurableListableBeanFactory beans
+				&& beans.containsBeanDefinition(name) && !Modifier.isFinal(type.getModifiers())
+				&& enforcedMethods(ClassUtils.getUserClass(type)).stream().noneMatch((each) -> find(each).isPresent())) {
+			beans.getBeanDefinition(name).setAttribute(AutoProxyUtils.PRESERVE_TARGET_CLASS_ATTRIBUTE, true);
+		}
 	}
 
 	/**

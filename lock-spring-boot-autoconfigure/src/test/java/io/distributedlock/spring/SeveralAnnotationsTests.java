@@ -56,6 +56,14 @@ class SeveralAnnotationsTests extends LockedProxies {
 		payment.close();
 	}
 
+	@ParameterizedTest
+	@EnumSource
+	void onlyTheLockWithKeepForIsKept(Style style) {
+		style.call.apply(this.shop);
+		holdElsewhere("stock", "tea").close();
+		assertThat(style.call.apply(this.shop)).isEqualTo("fallback");
+	}
+
 	@Test
 	void skipOfOneLockDoesNotApplyToAnother() {
 		Lease strict = holdElsewhere("strict");

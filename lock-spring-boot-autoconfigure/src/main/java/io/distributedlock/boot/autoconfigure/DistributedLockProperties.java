@@ -330,8 +330,9 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How locks end with the application.
 	 *
-	 * @param timeout How long to go on renewing the locks of methods that still run.
-	 * Should be shorter than spring.lifecycle.timeout-per-shutdown-phase.
+	 * @param timeout How long to wait at shutdown for work under locks, and how long a
+	 * caller may wait for a lock during shutdown. Should be shorter than
+	 * spring.lifecycle.timeout-per-shutdown-phase.
 	 */
 	public record Shutdown(@DefaultValue("20s") Duration timeout) {
 

@@ -21,6 +21,8 @@ import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.LockedCall;
+import io.distributedlock.spring.method.SkippedCalls;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +67,13 @@ public final class FutureCall {
 
 	private final OwnFutures work;
 
-	public FutureCall(LockOperation operation, LockedCall call, MethodThreads threads) {
+	private final TransactionRule transactions;
+
+	// The outcome of the transactions on the method's thread; null if there were none.
+	private volatile @Nullable Boolean committed;
+
+	public FutureCall(LockOperation operation, LockedCall call, MethodThreads threads, TransactionRule transactions) {
+		this.transactions = transactions;
 		this.operation = operation;
 		this.call = call;
 		this.threads = threads;
@@ -110,7 +118,8 @@ public final class FutureCall {
 		try {
 			// Without the owner, which is for the work only.
 			this.ending = this.threads.callerContext();
-			stage = begin();
+			stage = this.operation.keeps() ? this.transactions.observe(this.operation.method(), this::begin,
+					(outcome) -> this.committed = outcome) : begin();
 		}
 		catch (Throwable ex) {
 			ended(held, null, ex);
@@ -137,6 +146,9 @@ public final class FutureCall {
 	}
 
 	private void ended(HeldLocks held, @Nullable Object value, @Nullable Throwable thrown) {
+		if (thrown != null) {
+			SkippedCalls.failed(this.operation, this.call.invocation(), cause(thrown));
+		}
 		Runnable finish = () -> this.caller.run(() -> finished(held, value, thrown));
 		if (this.work.areOver()) {
 			release(held, thrown == null, finish);
@@ -149,7 +161,8 @@ public final class FutureCall {
 	}
 
 	private void release(HeldLocks held, boolean succeeded, Runnable afterwards) {
-		if (succeeded && this.operation.keeps()) {
+		Boolean outcome = this.committed;
+		if (((outcome != null) ? outcome : succeeded) && this.operation.keeps()) {
 			held.keepIfHeld();
 		}
 		CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
@@ -198,7 +211,7 @@ public final class FutureCall {
 					.whenComplete((value, thrown) -> OwnFutures.complete(this.result, value, thrown));
 			}
 			else if (this.operation.skips(failure)) {
-				this.result.complete(this.operation.skipResult());
+				this.result.complete(SkippedCalls.skip(this.operation, this.call.invocation(), failure));
 			}
 			else {
 				this.result.completeExceptionally(failure);

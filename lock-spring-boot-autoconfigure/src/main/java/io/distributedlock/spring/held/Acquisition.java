@@ -24,15 +24,18 @@ public final class Acquisition {
 
 	private final CompletableFuture<?> future;
 
-	private Acquisition(CompletableFuture<?> future) {
+	private final List<LockRequest> requests;
+
+	private Acquisition(CompletableFuture<?> future, List<LockRequest> requests) {
 		this.future = future;
+		this.requests = requests;
 	}
 
 	/**
 	 * Begins to acquire one lock.
 	 */
 	public static Acquisition one(LockTemplate locks, LockRequest request, LockOwner owner) {
-		return new Acquisition(locks.acquireAsync(request.withOwner(owner)));
+		return new Acquisition(locks.acquireAsync(request.withOwner(owner)), List.of());
 	}
 
 	/**
@@ -40,7 +43,7 @@ public final class Acquisition {
 	 */
 	public static Acquisition all(LockTemplate locks, List<LockRequest> requests, LockOwner owner) {
 		return new Acquisition(
-				locks.acquireAllAsync(requests.stream().map((request) -> request.withOwner(owner)).toList()));
+				locks.acquireAllAsync(requests.stream().map((request) -> request.withOwner(owner)).toList()), requests);
 	}
 
 	/**
@@ -66,9 +69,9 @@ public final class Acquisition {
 				: held(this.future.getNow(null));
 	}
 
-	private static @Nullable HeldLocks held(@Nullable Object had) {
+	private @Nullable HeldLocks held(@Nullable Object had) {
 		if (had instanceof MultiLease all) {
-			return new HeldLocks.Several(all);
+			return new HeldLocks.Several(all, this.requests);
 		}
 		return (had instanceof Lease lease) ? new HeldLocks.One(lease) : null;
 	}

@@ -1,12 +1,16 @@
 package io.distributedlock.spring.held;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
+import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
+import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import org.jspecify.annotations.Nullable;
 
@@ -113,11 +117,12 @@ public sealed interface HeldLocks {
 	}
 
 	/**
-	 * The locks of {@code lockAll}.
+	 * The locks of {@code lockAll} or of several annotations.
 	 *
 	 * @param all their leases
+	 * @param requests their requests, of which only some may keep their key
 	 */
-	record Several(MultiLease all) implements HeldLocks {
+	record Several(MultiLease all, List<LockRequest> requests) implements HeldLocks {
 
 		@Override
 		public List<Lease> leases() {
@@ -136,7 +141,12 @@ public sealed interface HeldLocks {
 
 		@Override
 		public void keep() {
-			this.all.keep();
+			this.all.assertHeld();
+			Set<LockKey> kept = this.requests.stream()
+				.filter((request) -> Boolean.TRUE.equals(request.settings().keep()))
+				.map(LockRequest::key)
+				.collect(Collectors.toSet());
+			leases().stream().filter((lease) -> kept.contains(lease.key())).forEach(Lease::keep);
 		}
 
 		@Override

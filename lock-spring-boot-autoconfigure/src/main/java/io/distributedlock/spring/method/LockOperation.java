@@ -8,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 import io.distributedlock.LockException;
@@ -43,14 +42,13 @@ import org.springframework.util.ObjectUtils;
  * @param mode whether the lock is shared with readers
  * @param style when the work of the method is over
  * @param returnType type of what the method returns, as the class declares it
- * @param warned whether the warning about surrounding transactions was given
  * @param parts the operations of all annotations if the method has several, otherwise
  * empty
  */
 public record LockOperation(Method method, String location, String simpleClassName, String name,
 		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
 		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, AtomicBoolean warned,
+		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType,
 		List<LockOperation> parts) {
 
 	/**
@@ -68,7 +66,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
 				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts),
 				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
-				first.warned, List.copyOf(parts));
+				List.copyOf(parts));
 	}
 
 	boolean isConcernedBy(LockException failure) {
@@ -223,6 +221,14 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	public boolean keeps() {
 		return Boolean.TRUE.equals(this.settings.keep())
 				|| (!this.parts.isEmpty() && this.parts.stream().anyMatch(LockOperation::keeps));
+	}
+
+	/**
+	 * Returns the requests of a call whose key is kept.
+	 */
+	public List<LockRequest> kept(List<LockRequest> requests) {
+		return keeps() ? requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList()
+				: List.of();
 	}
 
 	private @Nullable Object evaluate(LockExpression expression, @Nullable Object[] arguments) {

@@ -70,6 +70,13 @@ public final class LockedCall {
 				: List.of();
 	}
 
+	/**
+	 * Returns the invocation, for its user attributes.
+	 */
+	public MethodInvocation invocation() {
+		return this.invocation;
+	}
+
 	public @Nullable Object[] arguments() {
 		return this.invocation.getArguments().clone();
 	}

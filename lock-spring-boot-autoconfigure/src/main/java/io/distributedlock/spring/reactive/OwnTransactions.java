@@ -24,6 +24,8 @@ final class OwnTransactions {
 
 	private final Queue<ReactiveTransactionGuard> joined = new ConcurrentLinkedQueue<>();
 
+	private volatile boolean committed;
+
 	OwnTransactions(ReactiveWork whole, ContextView caller) {
 		this.whole = whole;
 		this.callers = nameOfTransaction(caller);
@@ -37,7 +39,7 @@ final class OwnTransactions {
 			.anyMatch((entry) -> entry.getKey() instanceof Class<?> type && type.getName().equals(TRANSACTION));
 	}
 
-	private static @Nullable String nameOfTransaction(ContextView context) {
+	static @Nullable String nameOfTransaction(ContextView context) {
 		return isInTransaction(context) ? ReactiveTransactionGuard.nameOfTransaction(context) : null;
 	}
 
@@ -50,6 +52,14 @@ final class OwnTransactions {
 		if (name != null && !name.equals(this.callers)) {
 			this.joined.add(ReactiveTransactionGuard.join(this.whole, context));
 		}
+	}
+
+	/**
+	 * Returns whether a read-write transaction has committed, or may have.
+	 */
+	boolean hasCommitted() {
+		firstOpen();
+		return this.committed;
 	}
 
 	boolean areOver() {
@@ -70,6 +80,9 @@ final class OwnTransactions {
 		for (ReactiveTransactionGuard guard : this.joined) {
 			if (!guard.isOver()) {
 				return guard;
+			}
+			if (guard.mayHaveCommitted()) {
+				this.committed = true;
 			}
 			this.joined.remove(guard);
 		}

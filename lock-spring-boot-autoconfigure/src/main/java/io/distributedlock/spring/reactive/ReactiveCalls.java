@@ -12,6 +12,8 @@ import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.LockedCall;
 import io.distributedlock.spring.method.MethodStyle;
+import io.distributedlock.spring.method.SkippedCalls;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
@@ -36,7 +38,10 @@ public final class ReactiveCalls {
 
 	private final Supplier<LockTemplate> locks;
 
-	public ReactiveCalls(Supplier<LockTemplate> locks) {
+	private final TransactionRule transactions;
+
+	public ReactiveCalls(Supplier<LockTemplate> locks, TransactionRule transactions) {
+		this.transactions = transactions;
 		this.locks = locks;
 	}
 
@@ -81,6 +86,7 @@ public final class ReactiveCalls {
 	}
 
 	private ReactiveSection begin(LockOperation operation, List<LockRequest> requests, ContextView context) {
+		ReactiveSection.checkTransaction(this.transactions, operation.location(), requests, context);
 		Consumer<HeldLocks> keep = operation.keeps() ? HeldLocks::keepIfHeld : ReactiveSection.KEEPS_NOTHING;
 		return operation.locksSeveral()
 				? ReactiveSection.beginAll(this.locks.get(), requests, keep, context, operation.location())
@@ -89,6 +95,7 @@ public final class ReactiveCalls {
 
 	private static Publisher<Object> proceed(LockOperation operation, LockedCall call, ReactiveSection section,
 			ContextView context) {
+		section.onFailure((failure) -> SkippedCalls.failed(operation, call.invocation(), failure));
 		LockContext.Scope scope = LockContext.bind(section.owner());
 		try {
 			return isKotlin(operation) ? proceedInCoroutine(operation, call, section, context) : publisher(
@@ -150,7 +157,7 @@ public final class ReactiveCalls {
 				return publisher(call.answer(operation.fallback(), refusal));
 			}
 			if (operation.skips(failure)) {
-				logger.debug("Skipped {}: {}", operation.location(), failure.getMessage());
+				SkippedCalls.skip(operation, call.invocation(), failure, logger);
 				return Mono.empty();
 			}
 			return Mono.error(failure);

@@ -17,6 +17,7 @@ import io.distributedlock.spring.held.Acquisition;
 import io.distributedlock.spring.held.CallerScope;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.CorePublisher;
@@ -66,6 +67,8 @@ public final class ReactiveSection {
 
 	private volatile boolean ended;
 
+	private volatile @Nullable Consumer<Throwable> failureListener;
+
 	// Set when the work has ended normally.
 	private volatile @Nullable LockLostException loss;
 
@@ -98,6 +101,23 @@ public final class ReactiveSection {
 			ContextView context, String description) {
 		LockOwner owner = owner(requests.get(0), context, description);
 		return new ReactiveSection(owner, context, keep, Acquisition.all(locks, requests, owner));
+	}
+
+	/**
+	 * Applies the transaction rule to a subscription inside a reactive transaction, unless
+	 * an enclosing call holds the locks.
+	 */
+	public static void checkTransaction(TransactionRule rule, String location, List<LockRequest> requests,
+			ContextView context) {
+		if (OwnTransactions.nameOfTransaction(context) == null) {
+			return;
+		}
+		LockOwner enclosing = context.getOrDefault(OWNER, null);
+		if (enclosing == null || !requests.stream()
+			.allMatch((request) -> !enclosing.leases(request.key()).isEmpty()
+					|| !enclosing.enclosingLeases(request.key()).isEmpty())) {
+			rule.checkReactive(location, requests.get(0).key().name());
+		}
 	}
 
 	private static LockOwner owner(LockRequest request, ContextView context, String description) {
@@ -195,6 +215,10 @@ public final class ReactiveSection {
 		return this.loss != null && failure.getCause() == this.loss;
 	}
 
+	void onFailure(Consumer<Throwable> listener) {
+		this.failureListener = listener;
+	}
+
 	LockOwner owner() {
 		return this.owner;
 	}
@@ -285,7 +309,11 @@ public final class ReactiveSection {
 	 * lost.
 	 */
 	private Mono<Void> failed(Throwable failure) {
-		return ended(KEEPS_NOTHING).doOnNext((loss) -> Losses.suppress(loss, failure)).then();
+		Consumer<Throwable> listener = this.failureListener;
+		if (listener != null) {
+			listener.accept(failure);
+		}
+		return ended(this.work.hasCommitted() ? this.keep : KEEPS_NOTHING).doOnNext((loss) -> Losses.suppress(loss, failure)).then();
 	}
 
 	/**

@@ -42,6 +42,8 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 	// The synchronizations of which this is one. A resumed transaction has new ones.
 	private volatile @Nullable Set<TransactionSynchronization> registered;
 
+	private volatile boolean committing;
+
 	private ReactiveTransactionGuard(ReactiveWork work, TransactionContext transaction) {
 		this.work = work;
 		this.transaction = transaction;
@@ -76,6 +78,10 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 		return this.end.isDone() || own == null || own != this.transaction.getSynchronizations();
 	}
 
+	boolean mayHaveCommitted() {
+		return this.committing;
+	}
+
 	void whenOver(Runnable action) {
 		Disposable polling = Flux.interval(POLL_INTERVAL)
 			.filter((tick) -> isOver())
@@ -99,12 +105,20 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 
 	@Override
 	public Mono<Void> beforeCommit(boolean readOnly) {
-		return readOnly ? Mono.empty() : Mono.fromRunnable(this.work::requireHeld);
+		return readOnly ? Mono.empty() : Mono.fromRunnable(() -> {
+			this.work.requireHeld();
+			this.committing = true;
+		});
 	}
 
 	@Override
 	public Mono<Void> afterCompletion(int status) {
-		return Mono.fromRunnable(() -> this.end.complete(null));
+		return Mono.fromRunnable(() -> {
+			if (status == STATUS_ROLLED_BACK) {
+				this.committing = false;
+			}
+			this.end.complete(null);
+		});
 	}
 
 }

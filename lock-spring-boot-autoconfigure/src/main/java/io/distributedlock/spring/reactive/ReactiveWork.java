@@ -183,6 +183,10 @@ final class ReactiveWork {
 		return this.calls.get() > 0 || this.cutShort || this.monos.areCutShort() || !this.transactions.areOver();
 	}
 
+	boolean hasCommitted() {
+		return this.transactions.hasCommitted();
+	}
+
 	boolean isLost() {
 		HeldLocks locks = this.held;
 		return locks != null && locks.loss() != null;

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.HeldLocks;
@@ -28,10 +30,14 @@ public record BlockingCall(String location, @Nullable Method method, @Nullable C
 	}
 
 	/**
-	 * Returns whether the caller already holds all the locks.
+	 * Returns whether the caller already holds all the locks. The lock of an enclosing
+	 * call does not count, because a parallel call may have written under it.
 	 */
 	boolean isReentry() {
-		return this.requests.stream().allMatch((request) -> this.locks.current(request).isPresent());
+		return this.requests.stream().allMatch((request) -> {
+			LockOwner owner = (request.owner() != null) ? request.owner() : LockContext.owner();
+			return this.locks.current(request).filter((lease) -> lease.owner() == owner).isPresent();
+		});
 	}
 
 	/**

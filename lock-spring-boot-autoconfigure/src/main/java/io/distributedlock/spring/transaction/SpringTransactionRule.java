@@ -1,7 +1,9 @@
 package io.distributedlock.spring.transaction;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
@@ -95,6 +97,31 @@ final class SpringTransactionRule implements TransactionRule {
 		ThreadTransactions thread = this.rejectsActive ? ThreadTransactions.current() : null;
 		if (thread != null && !thread.open().stream().allMatch(ThreadTransaction::isFollowUp)) {
 			rejectIfConfigured(location, lockName);
+		}
+	}
+
+	@Override
+	public void checkReactive(String location, String lockName) {
+		rejectIfConfigured(location, lockName);
+		this.warnings.warn(lockName, "{} takes the lock '{}' within a reactive transaction that was begun before. The"
+				+ " lock is released before that transaction commits, so the next holder can read old data. "
+				+ MOVE_OUT, location);
+	}
+
+	@Override
+	public <T extends @Nullable Object, E extends Throwable> T observe(Method method, CallScope.Body<T, E> body,
+			Consumer<Boolean> committed) throws E {
+		InnerTransactions inner = new InnerTransactions(method.getName());
+		ThreadTransactions thread = ThreadTransactions.obtain();
+		thread.observe(inner);
+		try {
+			return body.run();
+		}
+		finally {
+			thread.stopObserving(inner);
+			if (inner.hasCommitted() || inner.hasUndone(false)) {
+				committed.accept(inner.hasCommitted());
+			}
 		}
 	}
 

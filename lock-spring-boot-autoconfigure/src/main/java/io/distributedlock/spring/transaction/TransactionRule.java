@@ -1,5 +1,8 @@
 package io.distributedlock.spring.transaction;
 
+import java.lang.reflect.Method;
+import java.util.function.Consumer;
+
 import io.distributedlock.LockListener;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,24 @@ public interface TransactionRule extends LockListener {
 	 * transactions of the calling thread.
 	 */
 	default void checkAsynchronous(String location, String lockName) {
+	}
+
+	/**
+	 * Checks a reactive call that is subscribed to inside a reactive transaction. Its lock
+	 * is released before that transaction commits.
+	 */
+	default void checkReactive(String location, String lockName) {
+	}
+
+	/**
+	 * Runs the part of an asynchronous call that executes on the calling thread, and
+	 * reports the outcome of the transactions that began and ended in it.
+	 * @param committed receives true if one committed, and false if the method's own
+	 * transaction was rolled back
+	 */
+	default <T extends @Nullable Object, E extends Throwable> T observe(Method method, CallScope.Body<T, E> body,
+			Consumer<Boolean> committed) throws E {
+		return body.run();
 	}
 
 	/**

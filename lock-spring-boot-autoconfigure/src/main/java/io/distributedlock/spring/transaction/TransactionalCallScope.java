@@ -161,6 +161,7 @@ final class TransactionalCallScope extends CallScope {
 			return this.thread.release(() -> super.end(held, returned));
 		}
 		this.deferred = held;
+		held.leases().forEach((lease) -> lease.owner().callReturned(lease));
 		return held.loss();
 	}
 

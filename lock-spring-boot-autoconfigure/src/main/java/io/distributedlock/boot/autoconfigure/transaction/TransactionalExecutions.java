@@ -42,7 +42,7 @@ public final class TransactionalExecutions implements LockEngine.Executions {
 		CallScope scope = this.rule
 			.enter(new BlockingCall("LockTemplate.executeAll", null, null, locks, requests, kept));
 		MultiLease leases = locks.acquireAll(requests);
-		return scope.run(new HeldLocks.Several(leases), () -> work.call(leases));
+		return scope.run(new HeldLocks.Several(leases, kept), () -> work.call(leases));
 	}
 
 }
