@@ -29,7 +29,8 @@ final class AsynchronousCalls {
 
 	private final Supplier<TransactionRule> transactions;
 
-	AsynchronousCalls(Supplier<LockTemplate> locks, Supplier<MethodThreads> threads, Supplier<TransactionRule> transactions) {
+	AsynchronousCalls(Supplier<LockTemplate> locks, Supplier<MethodThreads> threads,
+			Supplier<TransactionRule> transactions) {
 		this.transactions = transactions;
 		this.locks = locks;
 		this.threads = threads;
@@ -47,7 +48,8 @@ final class AsynchronousCalls {
 		if (operation.style() == MethodStyle.FUTURE) {
 			return future(operation, invocation, lock);
 		}
-		return new ReactiveCalls(this.locks, this.transactions.get()).invoke(operation, new LockedCall(invocation, lock));
+		return new ReactiveCalls(this.locks, this.transactions.get()).invoke(operation,
+				new LockedCall(invocation, lock));
 	}
 
 	private @Nullable Object future(LockOperation operation, MethodInvocation invocation, MethodInterceptor lock)
@@ -67,8 +69,8 @@ final class AsynchronousCalls {
 		if (requests == null) {
 			return invocation.proceed();
 		}
-		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get()).start(this.locks.get(),
-				requests);
+		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get())
+			.start(this.locks.get(), requests);
 	}
 
 }

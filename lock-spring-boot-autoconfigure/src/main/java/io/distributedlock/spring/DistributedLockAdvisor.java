@@ -77,7 +77,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 			Supplier<List<TaskDecorator>> decorators) {
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
 		this.source = new LockOperationSource(new LockOperationParser(settingsOnce, placeholders));
-		this.pointcut = new DistributedLockPointcut(this.source, (type) -> PrimaryAnnotations.preserveClassOfCurrentBean(type, this.beanFactory));
+		this.pointcut = new DistributedLockPointcut(this.source,
+				(type) -> PrimaryAnnotations.preserveClassOfCurrentBean(type, this.beanFactory));
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));

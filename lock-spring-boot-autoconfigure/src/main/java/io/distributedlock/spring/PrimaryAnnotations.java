@@ -44,14 +44,16 @@ final class PrimaryAnnotations {
 	}
 
 	/**
-	 * Keeps the bean that is being proxied injectable by its class if released versions do
-	 * not proxy it. An interface-based proxy would stop such an application from starting.
+	 * Keeps the bean that is being proxied injectable by its class if released versions
+	 * do not proxy it. An interface-based proxy would stop such an application from
+	 * starting.
 	 */
 	static void preserveClassOfCurrentBean(Class<?> type, @Nullable BeanFactory beanFactory) {
 		String name = ProxyCreationContext.getCurrentProxiedBeanName();
 		if (name != null && beanFactory instanceof ConfigurableListableBeanFactory beans
 				&& beans.containsBeanDefinition(name) && !Modifier.isFinal(type.getModifiers())
-				&& enforcedMethods(ClassUtils.getUserClass(type)).stream().noneMatch((each) -> find(each).isPresent())) {
+				&& enforcedMethods(ClassUtils.getUserClass(type)).stream()
+					.noneMatch((each) -> find(each).isPresent())) {
 			beans.getBeanDefinition(name).setAttribute(AutoProxyUtils.PRESERVE_TARGET_CLASS_ATTRIBUTE, true);
 		}
 	}

@@ -62,10 +62,10 @@ final class Bank implements AutoCloseable {
 		this.outsideConnection = new SingleConnectionDataSource(connect(), true);
 		this.outside = new JdbcTemplate(this.outsideConnection);
 		this.outside.execute("CREATE TABLE IF NOT EXISTS rule_account (id TEXT PRIMARY KEY, balance INT NOT NULL)");
-		List<String> arguments = new ArrayList<>(List.of("--bank.manager=" + manager, "--bank.pool=4",
-				"--spring.main.web-application-type=none", "--distributed-lock.store=memory",
-"--spring.main.banner-mode=off", "--logging.level.root=warn",
-				"--spring.data.jpa.repositories.enabled=false"));
+		List<String> arguments = new ArrayList<>(
+				List.of("--bank.manager=" + manager, "--bank.pool=4", "--spring.main.web-application-type=none",
+						"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
+						"--spring.data.jpa.repositories.enabled=false"));
 		for (String property : properties) {
 			arguments.removeIf((earlier) -> earlier.startsWith("--" + property.split("=")[0] + "="));
 			arguments.add("--" + property);
@@ -144,7 +144,8 @@ final class Bank implements AutoCloseable {
 	}
 
 	/**
-	 * The same lock with each transaction attribute. Tests configure the lock by its name.
+	 * The same lock with each transaction attribute. Tests configure the lock by its
+	 * name.
 	 */
 	static class Teller {
 

@@ -257,7 +257,8 @@ class TransactionMatrixTests {
 					this.bank.locks.execute(LockRequest.of("account", this.id), (lease) -> inOwnTransaction());
 				}
 				else {
-					callAnnotated(() -> work(() -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly()));
+					callAnnotated(
+							() -> work(() -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly()));
 				}
 			}
 			catch (Exception ex) {

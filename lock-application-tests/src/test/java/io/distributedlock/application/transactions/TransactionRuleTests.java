@@ -112,8 +112,8 @@ class TransactionRuleTests {
 		String id = jpa.openAccount();
 		jpa.transaction().executeWithoutResult((status) -> {
 			entities().find(Account.class, rolledBack).balance = 100;
-			afterCompletion(
-					(outcome) -> call(() -> jpa.teller.required(id, () -> entities().find(Account.class, id).balance++)));
+			afterCompletion((outcome) -> call(
+					() -> jpa.teller.required(id, () -> entities().find(Account.class, id).balance++)));
 			status.setRollbackOnly();
 		});
 		assertThat(List.of(jpa.committedBalance(rolledBack), jpa.committedBalance(id))).containsExactly(0, 1);
@@ -237,10 +237,10 @@ class TransactionRuleTests {
 			List<Callable<?>> joining = List.of(() -> bank.teller.plain(id, work), () -> bank.teller.required(id, work),
 					() -> bank.teller.named(id, work), () -> bank.teller.supports(id, work),
 					() -> bank.locks.execute(LockRequest.of("account", id), (lease) -> work.call()));
-			assertThat(joining).allSatisfy((call) -> assertThatExceptionOfType(IllegalTransactionStateException.class)
-				.isThrownBy(call::call)
-				.withMessageContainingAll("'account'", "READ_COMMITTED", "NOT_SUPPORTED")
-				.withMessageNotContaining("REQUIRES_NEW"));
+			assertThat(joining).allSatisfy(
+					(call) -> assertThatExceptionOfType(IllegalTransactionStateException.class).isThrownBy(call::call)
+						.withMessageContainingAll("'account'", "READ_COMMITTED", "NOT_SUPPORTED")
+						.withMessageNotContaining("REQUIRES_NEW"));
 			assertThat(call(() -> bank.teller.audited("1", work))).isEqualTo("ran");
 			assertThat(call(() -> bank.teller.notSupported("2", work))).isEqualTo("ran");
 			assertThat(call(() -> bank.teller.requiresNew("3", work))).isEqualTo("ran");

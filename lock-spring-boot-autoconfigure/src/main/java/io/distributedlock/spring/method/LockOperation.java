@@ -48,8 +48,7 @@ import org.springframework.util.ObjectUtils;
 public record LockOperation(Method method, String location, String simpleClassName, String name,
 		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
 		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType,
-		List<LockOperation> parts) {
+		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of

@@ -104,8 +104,8 @@ public final class ReactiveSection {
 	}
 
 	/**
-	 * Applies the transaction rule to a subscription inside a reactive transaction, unless
-	 * an enclosing call holds the locks.
+	 * Applies the transaction rule to a subscription inside a reactive transaction,
+	 * unless an enclosing call holds the locks.
 	 */
 	public static void checkTransaction(TransactionRule rule, String location, List<LockRequest> requests,
 			ContextView context) {
@@ -313,7 +313,9 @@ public final class ReactiveSection {
 		if (listener != null) {
 			listener.accept(failure);
 		}
-		return ended(this.work.hasCommitted() ? this.keep : KEEPS_NOTHING).doOnNext((loss) -> Losses.suppress(loss, failure)).then();
+		return ended(this.work.hasCommitted() ? this.keep : KEEPS_NOTHING)
+			.doOnNext((loss) -> Losses.suppress(loss, failure))
+			.then();
 	}
 
 	/**

@@ -27,8 +27,9 @@ sealed interface DatabaseResources {
 	boolean JDBC = ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder",
 			DatabaseResources.class.getClassLoader());
 
-	boolean JPA = JDBC && ClassUtils.isPresent("org.springframework.orm.jpa.EntityManagerHolder",
-			DatabaseResources.class.getClassLoader())
+	boolean JPA = JDBC
+			&& ClassUtils.isPresent("org.springframework.orm.jpa.EntityManagerHolder",
+					DatabaseResources.class.getClassLoader())
 			&& ClassUtils.isPresent("jakarta.persistence.EntityManager", DatabaseResources.class.getClassLoader());
 
 	/**

@@ -103,9 +103,11 @@ final class SpringTransactionRule implements TransactionRule {
 	@Override
 	public void checkReactive(String location, String lockName) {
 		rejectIfConfigured(location, lockName);
-		this.warnings.warn(lockName, "{} takes the lock '{}' within a reactive transaction that was begun before. The"
-				+ " lock is released before that transaction commits, so the next holder can read old data. "
-				+ MOVE_OUT, location);
+		this.warnings.warn(lockName,
+				"{} takes the lock '{}' within a reactive transaction that was begun before. The"
+						+ " lock is released before that transaction commits, so the next holder can read old data. "
+						+ MOVE_OUT,
+				location);
 	}
 
 	@Override

@@ -36,8 +36,8 @@ public interface TransactionRule extends LockListener {
 	}
 
 	/**
-	 * Checks a reactive call that is subscribed to inside a reactive transaction. Its lock
-	 * is released before that transaction commits.
+	 * Checks a reactive call that is subscribed to inside a reactive transaction. Its
+	 * lock is released before that transaction commits.
 	 */
 	default void checkReactive(String location, String lockName) {
 	}

@@ -55,7 +55,8 @@ final class TransactionalCallScope extends CallScope {
 	private <T extends @Nullable Object, E extends Throwable> T runInOpenTransactions(List<ThreadTransaction> finished,
 			Body<T, E> body) throws E {
 		if (!finished.isEmpty()) {
-			return finished.get(0).continueWith(() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
+			return finished.get(0)
+				.continueWith(() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
 		}
 		List<ThreadTransaction> open = this.thread.open();
 		this.awaited = open.size();
@@ -68,7 +69,8 @@ final class TransactionalCallScope extends CallScope {
 		Method method = this.call.method();
 		InnerTransactions inner = new InnerTransactions(
 				(method != null && this.declared != Kind.NONE) ? method.getName() : null);
-		// An instance without transactions may have been discarded during the acquisition.
+		// An instance without transactions may have been discarded during the
+		// acquisition.
 		ThreadTransactions observed = ThreadTransactions.obtain();
 		observed.observe(inner);
 		try {
@@ -122,7 +124,8 @@ final class TransactionalCallScope extends CallScope {
 	}
 
 	/**
-	 * Called when the caller rolls back, entirely or to a savepoint that precedes this call.
+	 * Called when the caller rolls back, entirely or to a savepoint that precedes this
+	 * call.
 	 */
 	void undone() {
 		if (this.keep != Keep.YES) {
