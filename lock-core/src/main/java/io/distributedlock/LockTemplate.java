@@ -79,6 +79,10 @@ public interface LockTemplate {
 	/**
 	 * Runs work under a lock. If the request says {@code keep} and the work ends
 	 * normally, the key {@linkplain Lease#keep() stays taken}.
+	 * <p>
+	 * The auto-configured template follows the transactions of the calling thread: it
+	 * holds the lock until they have completed, keeps the key if the changes were
+	 * committed, and rejects a call that the lock could not protect.
 	 * @param <T> what the work gives
 	 * @param <E> what the work may throw
 	 * @param request what to lock

@@ -135,14 +135,15 @@ public @interface DistributedLock {
 	/**
 	 * Whether the lock stays taken after the method, so that the same request is not
 	 * served twice: for {@link #keepFor}, or if that is not given for the ttl, from the
-	 * start. Only if the method returns normally: what failed may be tried again at once.
+	 * start. The key is kept if the method's changes were committed or, without a
+	 * transaction, if it returns normally. Otherwise the call can be retried immediately.
 	 * @return {@code true}, {@code false}, or empty to let the configuration decide; with
 	 * {@link #keepFor} the default is {@code true}
 	 */
 	String keep() default "";
 
 	/**
-	 * How long the lock stays taken after a method that has returned normally. Leave the
+	 * How long the lock stays taken after {@linkplain #keep successful work}. Leave the
 	 * {@link #ttl} short then: it is how long nobody can try again if this instance dies
 	 * before the work is done.
 	 * @return the duration, counted from acquisition
