@@ -78,7 +78,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
 		this.source = new LockOperationSource(new LockOperationParser(settingsOnce, placeholders));
 		this.pointcut = new DistributedLockPointcut(this.source,
-				(type) -> PrimaryAnnotations.preserveClassOfCurrentBean(type, this.beanFactory));
+				(name, type) -> PrimaryAnnotations.preserveClass(name, type, this.beanFactory));
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));

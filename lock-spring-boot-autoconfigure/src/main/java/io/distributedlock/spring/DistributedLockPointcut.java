@@ -1,11 +1,12 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 import io.distributedlock.spring.LockOperationSource.LockedClass;
 import io.distributedlock.spring.method.LockOperation;
 
+import org.springframework.aop.framework.autoproxy.ProxyCreationContext;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 
 /**
@@ -17,12 +18,14 @@ final class DistributedLockPointcut extends StaticMethodMatcherPointcut {
 
 	private volatile boolean deferErrors;
 
-	DistributedLockPointcut(LockOperationSource source, Consumer<Class<?>> onProxy) {
+	DistributedLockPointcut(LockOperationSource source, BiConsumer<String, Class<?>> onProxy) {
 		this.source = source;
 		setClassFilter((type) -> {
+			// Read first, because parsing can create other beans, which resets the name.
+			String beanName = ProxyCreationContext.getCurrentProxiedBeanName();
 			boolean matches = needsProxy(type);
-			if (matches) {
-				onProxy.accept(type);
+			if (matches && beanName != null) {
+				onProxy.accept(beanName, type);
 			}
 			return matches;
 		});

@@ -1,9 +1,9 @@
 package io.distributedlock.spring;
 
 /**
- * What happens when an annotated method or {@code LockTemplate.execute} is called within a transaction that was begun
- * outside of it. Releasing the lock when the method ends would let the next holder in
- * before this one's changes are committed.
+ * What happens when an annotated method or {@code LockTemplate.execute} is called within
+ * a transaction that was begun outside of it. Releasing the lock when the method ends
+ * would let the next holder in before this one's changes are committed.
  */
 public enum OnActiveTransaction {
 

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.aop.framework.autoproxy.ProxyCreationContext;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -44,18 +43,23 @@ final class PrimaryAnnotations {
 	}
 
 	/**
-	 * Keeps the bean that is being proxied injectable by its class if released versions
-	 * do not proxy it. An interface-based proxy would stop such an application from
-	 * starting.
+	 * Keeps a bean injectable by its class if released versions do not proxy it. An
+	 * interface-based proxy would stop such an application from starting.
 	 */
-	static void preserveClassOfCurrentBean(Class<?> type, @Nullable BeanFactory beanFactory) {
-		String name = ProxyCreationContext.getCurrentProxiedBeanName();
-		if (name != null && beanFactory instanceof ConfigurableListableBeanFactory beans
-				&& beans.containsBeanDefinition(name) && !Modifier.isFinal(type.getModifiers())
-				&& enforcedMethods(ClassUtils.getUserClass(type)).stream()
-					.noneMatch((each) -> find(each).isPresent())) {
+	static void preserveClass(String name, Class<?> type, @Nullable BeanFactory beanFactory) {
+		if (beanFactory instanceof ConfigurableListableBeanFactory beans && beans.containsBeanDefinition(name)
+				&& enforcedMethods(ClassUtils.getUserClass(type)).stream().noneMatch((each) -> find(each).isPresent())
+				&& canBeSubclassed(type)) {
 			beans.getBeanDefinition(name).setAttribute(AutoProxyUtils.PRESERVE_TARGET_CLASS_ATTRIBUTE, true);
 		}
+	}
+
+	// A final method would run on the proxy, whose fields are not initialized.
+	private static boolean canBeSubclassed(Class<?> type) {
+		return !Modifier.isFinal(type.getModifiers()) && Arrays
+			.stream(ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS))
+			.map(Method::getModifiers)
+			.noneMatch((flags) -> Modifier.isFinal(flags) && !Modifier.isStatic(flags) && !Modifier.isPrivate(flags));
 	}
 
 	/**

@@ -39,6 +39,9 @@ import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -46,6 +49,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -149,6 +153,48 @@ class TransactionRuleTests {
 		});
 		assertThat(jdbc.committedBalance(id)).isOne();
 		assertThat(jdbc.locks.tryAcquire(payment.withWaitTime(Duration.ZERO))).isEmpty();
+	}
+
+	@Test
+	void handledFailureOfAnInnerTransactionKeepsTheKey() {
+		LockRequest payment = payment(jdbc.openAccount());
+		jdbc.locks.execute(payment, (lease) -> catchThrowable(() -> jdbc.transaction()
+			.executeWithoutResult((outer) -> jdbc.transaction().executeWithoutResult((inner) -> {
+				throw new IllegalStateException("The audit log is full");
+			}))));
+		assertThat(jdbc.locks.tryAcquire(payment)).isEmpty();
+	}
+
+	@Test
+	void failedRollbackFreesTheKey() {
+		LockRequest payment = payment(jdbc.openAccount());
+		assertThatException().isThrownBy(() -> jdbc.locks.executeWithoutResult(payment, (lease) -> jdbc.transaction()
+			.executeWithoutResult((status) -> jdbc.sql.execute("SELECT pg_terminate_backend(pg_backend_pid())"))));
+		assertThat(jdbc.locks.acquire(payment).release()).isTrue();
+	}
+
+	@Test
+	void entityThatFailsValidationAtTheCommitFreesTheKey() {
+		String id = jpa.openAccount();
+		assertThatExceptionOfType(TransactionSystemException.class).isThrownBy(() -> jpa.locks.execute(payment(id),
+				(lease) -> jpa.transaction().execute((status) -> entities().find(Account.class, id).balance = 1001)));
+		assertThat(jpa.locks.acquire(payment(id)).release()).isTrue();
+	}
+
+	@Test
+	void callAfterACommitThrowsIfAHandledFailureRollsItBack() {
+		List<Throwable> failures = new ArrayList<>();
+		jdbc.transaction()
+			.executeWithoutResult((status) -> afterCompletion(
+					(outcome) -> failures.add(catchThrowable(() -> jdbc.teller.plain("handled", () -> {
+						jdbc.transaction().executeWithoutResult(TransactionStatus::setRollbackOnly);
+						return "done";
+					})))));
+		assertThat(failures).singleElement().isInstanceOf(UnexpectedRollbackException.class);
+	}
+
+	private static LockRequest payment(String id) {
+		return LockRequest.of("payment", id).withKeepFor(Duration.ofMinutes(1)).withWaitTime(Duration.ZERO);
 	}
 
 	@Test

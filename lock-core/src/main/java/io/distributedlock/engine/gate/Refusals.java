@@ -105,7 +105,8 @@ public final class Refusals {
 		return new HeldOtherwiseException(key, owner,
 				" reads under it and wants to write. It would wait for its own reading to end, and two"
 						+ " that do so for each other. Take the lock with mode = WRITE from the start; who has it"
-						+ " so may read as well.");
+						+ " so may read as well. Inside a transaction, the lock of an earlier call is held until that"
+						+ " transaction completes.");
 	}
 
 	static HeldOtherwiseException hasPermitAndWantsAll(LockKey key, LockOwner owner) {

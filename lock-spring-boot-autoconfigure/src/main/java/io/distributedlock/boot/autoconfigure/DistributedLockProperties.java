@@ -352,8 +352,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How locks and transactions go together.
 	 *
-	 * @param onActiveTransaction What happens when a locked method or LockTemplate.execute is called within a
-	 * transaction that was begun before.
+	 * @param onActiveTransaction What happens when a locked method or
+	 * LockTemplate.execute is called within a transaction that was begun before.
 	 * @param commitMargin How much time a lock must have left when a transaction under it
 	 * commits. Else the transaction rolls back.
 	 * @param forgetEarlierReads Whether what a thread has read before it got a lock, and

@@ -42,10 +42,9 @@ public final class SkippedCalls {
 		LockSettings settings = skipping.settings();
 		Duration minHold = (settings.minHold() != null) ? settings.minHold() : Duration.ZERO;
 		if (invocation instanceof ProxyMethodInvocation proxied) {
-			Duration window = (settings.keepFor() != null) ? minHold.plus(settings.keepFor()) : minHold;
 			// A scheduler subscribes to the same publisher for every run.
 			boolean repeats = operation.style() == MethodStyle.REACTIVE;
-			proxied.setUserAttribute(FAILURE, new Failure(failure, System.nanoTime(), repeats ? window : null));
+			proxied.setUserAttribute(FAILURE, new Failure(failure, System.nanoTime(), repeats ? minHold : null));
 		}
 		if (!minHold.isZero()) {
 			logger.warn(

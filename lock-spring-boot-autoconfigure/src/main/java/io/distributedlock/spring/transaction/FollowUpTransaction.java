@@ -62,18 +62,20 @@ final class FollowUpTransaction extends AbstractPlatformTransactionManager {
 		}
 		catch (Throwable ex) {
 			try {
-				end(status);
+				endAfterFailure(status);
 			}
 			catch (RuntimeException second) {
 				ex.addSuppressed(second);
 			}
 			throw ex;
 		}
-		end(status);
+		// Throws UnexpectedRollbackException if the call has handled a failure that rolls
+		// back.
+		commit(status);
 		return result;
 	}
 
-	private void end(TransactionStatus status) {
+	private void endAfterFailure(TransactionStatus status) {
 		if (status.isRollbackOnly()) {
 			rollback(status);
 		}

@@ -3,6 +3,7 @@ package io.distributedlock.spring.transaction;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.AbstractTransactionStatus;
 
 /**
  * What became of the read-write transactions and savepoints that began and ended during
@@ -13,6 +14,8 @@ final class InnerTransactions {
 	private final @Nullable String ownNameSuffix;
 
 	private boolean committed;
+
+	private boolean unknown;
 
 	private boolean rolledBack;
 
@@ -30,15 +33,32 @@ final class InnerTransactions {
 		this.ownNameSuffix = (methodName != null) ? "." + methodName : null;
 	}
 
-	/** Also called for an unknown outcome, because the commit may have succeeded. */
-	void committed() {
-		this.committed = true;
+	/**
+	 * Records an attempt to commit.
+	 * @param certain false if the outcome is unknown
+	 */
+	void committed(boolean certain) {
+		this.committed |= certain;
+		this.unknown |= !certain;
+	}
+
+	/**
+	 * Records the exception of the call. Spring reports an unknown outcome if JPA rolls
+	 * back during the commit, for example because an entity is invalid.
+	 */
+	void failed(Throwable failure) {
+		Throwable cause = failure.getCause();
+		if (this.unknown && cause != null
+				&& cause.getClass().getName().equals("jakarta.persistence.RollbackException")) {
+			this.unknown = false;
+			this.rolledBack = true;
+		}
 	}
 
 	void rolledBack(TransactionExecution status) {
 		if (this.ownNameSuffix == null || status.getTransactionName().endsWith(this.ownNameSuffix)) {
 			this.rolledBack = true;
-			this.rollbackRequested |= status.isRollbackOnly();
+			this.rollbackRequested |= status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
 		}
 	}
 
@@ -46,8 +66,9 @@ final class InnerTransactions {
 		this.withoutTransaction = true;
 	}
 
+	/** Also true after an unknown outcome, because the commit may have succeeded. */
 	boolean hasCommitted() {
-		return this.committed;
+		return this.committed || this.unknown;
 	}
 
 	/**

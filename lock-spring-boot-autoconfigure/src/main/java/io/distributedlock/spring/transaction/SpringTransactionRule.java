@@ -119,6 +119,10 @@ final class SpringTransactionRule implements TransactionRule {
 		try {
 			return body.run();
 		}
+		catch (Throwable ex) {
+			inner.failed(ex);
+			throw ex;
+		}
 		finally {
 			thread.stopObserving(inner);
 			if (inner.hasCommitted() || inner.hasUndone(false)) {

@@ -47,7 +47,8 @@ final class ThreadTransaction implements TransactionSynchronization, PriorityOrd
 
 	private @Nullable Integer outcome;
 
-	private boolean commitsAnyway;
+	/** The outcome if it is known better than Spring will report it. */
+	private @Nullable Integer correctedOutcome;
 
 	private boolean suspended;
 
@@ -144,11 +145,22 @@ final class ThreadTransaction implements TransactionSynchronization, PriorityOrd
 	 * rollback-only by then, Spring commits a JDBC connection and reports a rollback.
 	 */
 	void committing(TransactionExecution execution) {
-		this.commitsAnyway = execution.isRollbackOnly() && DatabaseResources.isAmong(this.resources.values())
-				&& DatabaseResources.of(this.resources.values()) instanceof DatabaseResources.Jdbc;
+		if (execution.isRollbackOnly() && DatabaseResources.isAmong(this.resources.values())
+				&& DatabaseResources.of(this.resources.values()) instanceof DatabaseResources.Jdbc) {
+			this.correctedOutcome = STATUS_UNKNOWN;
+		}
 	}
 
-	void complete(int result) {
+	/**
+	 * Called directly before the rollback. If the rollback fails, Spring reports an
+	 * unknown outcome, although no commit was attempted.
+	 */
+	void rollingBack() {
+		this.correctedOutcome = STATUS_ROLLED_BACK;
+	}
+
+	void complete(int reported) {
+		int result = Objects.requireNonNullElse(this.correctedOutcome, reported);
 		this.thread.remove(this, result);
 		releaseLocks(result);
 	}
@@ -210,7 +222,7 @@ final class ThreadTransaction implements TransactionSynchronization, PriorityOrd
 
 	@Override
 	public void afterCompletion(int reported) {
-		int result = this.commitsAnyway ? STATUS_UNKNOWN : reported;
+		int result = Objects.requireNonNullElse(this.correctedOutcome, reported);
 		this.outcome = result;
 		if (result == STATUS_ROLLED_BACK && writes()) {
 			// A callback of the application may retry.
@@ -232,7 +244,7 @@ final class ThreadTransaction implements TransactionSynchronization, PriorityOrd
 		@Override
 		public void afterCompletion(int result) {
 			if (ThreadTransaction.this.release == this) {
-				complete(Objects.requireNonNullElse(ThreadTransaction.this.outcome, result));
+				complete(result);
 			}
 		}
 

@@ -76,6 +76,10 @@ public final class ThreadTransactions {
 	 * Records that a transaction or a savepoint is about to be rolled back.
 	 */
 	public static void rollingBack(TransactionExecution status) {
+		ThreadTransaction transaction = find(status);
+		if (transaction != null) {
+			transaction.rollingBack();
+		}
 		ThreadTransactions thread = CURRENT.get();
 		if (thread != null && !status.isReadOnly()) {
 			thread.observers.forEach((observer) -> observer.rolledBack(status));
@@ -171,7 +175,7 @@ public final class ThreadTransactions {
 	void remove(ThreadTransaction transaction, int outcome) {
 		this.transactions.remove(transaction);
 		if (outcome != ThreadTransaction.STATUS_ROLLED_BACK && transaction.writes() && !transaction.isFollowUp()) {
-			this.observers.forEach(InnerTransactions::committed);
+			this.observers.forEach((observer) -> observer.committed(outcome == ThreadTransaction.STATUS_COMMITTED));
 		}
 		removeIfUnused();
 	}

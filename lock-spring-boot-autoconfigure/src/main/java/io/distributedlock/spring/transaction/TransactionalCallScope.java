@@ -2,6 +2,7 @@ package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Objects;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
@@ -28,7 +29,10 @@ final class TransactionalCallScope extends CallScope {
 
 	private final WarningsOnce warnings;
 
-	private final ThreadTransactions thread = ThreadTransactions.obtain();
+	/**
+	 * Obtained after the acquisition, so that a failed one leaves nothing on the thread.
+	 */
+	private @Nullable ThreadTransactions thread;
 
 	private List<Lease> kept = List.of();
 
@@ -48,8 +52,9 @@ final class TransactionalCallScope extends CallScope {
 
 	@Override
 	<T extends @Nullable Object, E extends Throwable> T proceed(HeldLocks held, Body<T, E> body) throws E {
+		this.thread = ThreadTransactions.obtain();
 		this.kept = this.call.keptLeases(held);
-		return runInOpenTransactions(this.declared == Kind.SEPARATE ? List.of() : this.thread.finished(), body);
+		return runInOpenTransactions(this.declared == Kind.SEPARATE ? List.of() : thread().finished(), body);
 	}
 
 	private <T extends @Nullable Object, E extends Throwable> T runInOpenTransactions(List<ThreadTransaction> finished,
@@ -58,7 +63,7 @@ final class TransactionalCallScope extends CallScope {
 			return finished.get(0)
 				.continueWith(() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
 		}
-		List<ThreadTransaction> open = this.thread.open();
+		List<ThreadTransaction> open = thread().open();
 		this.awaited = open.size();
 		open.forEach((transaction) -> transaction.add(this));
 		return this.kept.isEmpty() ? body.run()
@@ -69,21 +74,19 @@ final class TransactionalCallScope extends CallScope {
 		Method method = this.call.method();
 		InnerTransactions inner = new InnerTransactions(
 				(method != null && this.declared != Kind.NONE) ? method.getName() : null);
-		// An instance without transactions may have been discarded during the
-		// acquisition.
-		ThreadTransactions observed = ThreadTransactions.obtain();
-		observed.observe(inner);
+		thread().observe(inner);
 		try {
 			T result = body.run();
 			moveTo(decide(inner, joined, null));
 			return result;
 		}
 		catch (Throwable ex) {
+			inner.failed(ex);
 			moveTo(decide(inner, joined, ex));
 			throw ex;
 		}
 		finally {
-			observed.stopObserving(inner);
+			thread().stopObserving(inner);
 		}
 	}
 
@@ -99,9 +102,9 @@ final class TransactionalCallScope extends CallScope {
 			return Keep.NO;
 		}
 		if (failure == null) {
-			boolean pending = joined && !inner.hasRunWithoutTransaction()
-					&& !(this.declared == Kind.NONE && this.thread.usesAutoCommit());
-			return pending ? Keep.IF_COMMITTED : Keep.YES;
+			boolean autoCommitted = this.declared == Kind.NONE
+					&& (inner.hasRunWithoutTransaction() || thread().usesAutoCommit());
+			return (joined && !autoCommitted) ? Keep.IF_COMMITTED : Keep.YES;
 		}
 		if (!joined) {
 			return Keep.NO;
@@ -110,7 +113,7 @@ final class TransactionalCallScope extends CallScope {
 		// annotation, Spring's default applies: only a checked exception commits.
 		boolean unchecked = failure instanceof RuntimeException || failure instanceof Error;
 		boolean decided = this.declared != Kind.NONE
-				|| this.thread.open().stream().anyMatch(ThreadTransaction::isRollbackOnly);
+				|| thread().open().stream().anyMatch(ThreadTransaction::isRollbackOnly);
 		return (unchecked && !decided) ? Keep.NO_BUT_NOT_ROLLED_BACK : Keep.IF_COMMITTED;
 	}
 
@@ -120,7 +123,7 @@ final class TransactionalCallScope extends CallScope {
 			keep(this.kept);
 		}
 		boolean blocksRepetition = this.awaited > 0 && (next == Keep.YES || next == Keep.IF_COMMITTED);
-		this.kept.forEach((lease) -> this.thread.setToBeKept(lease, this, blocksRepetition));
+		this.kept.forEach((lease) -> thread().setToBeKept(lease, this, blocksRepetition));
 	}
 
 	/**
@@ -143,15 +146,15 @@ final class TransactionalCallScope extends CallScope {
 		if (committed && this.keep == Keep.NO_BUT_NOT_ROLLED_BACK) {
 			this.warnings.warn(this.call.lockName(), "{} failed under the lock '{}', but the caller's transaction"
 					+ " committed. The key is not kept, so a retry repeats any changes that the failed call made."
-					+ " Run the call with @Transactional(propagation = Propagation.NESTED) or let the exception roll"
-					+ " back the caller's transaction.", this.call.location());
+					+ " Let the exception roll back the caller's transaction, or call the method outside of that"
+					+ " transaction and annotate it with @Transactional.", this.call.location());
 		}
 		HeldLocks held = (this.awaited == 0) ? this.deferred : null;
 		try {
 			moveTo((committed && this.keep == Keep.IF_COMMITTED) ? Keep.YES : this.keep);
 		}
 		finally {
-			if (held != null && !this.thread.release(held::release)
+			if (held != null && !thread().release(held::release)
 					&& outcome == TransactionSynchronization.STATUS_COMMITTED) {
 				logLoss(held);
 			}
@@ -161,11 +164,15 @@ final class TransactionalCallScope extends CallScope {
 	@Override
 	@Nullable LockLostException end(HeldLocks held, boolean returned) {
 		if (this.awaited == 0) {
-			return this.thread.release(() -> super.end(held, returned));
+			return thread().release(() -> super.end(held, returned));
 		}
 		this.deferred = held;
 		held.leases().forEach((lease) -> lease.owner().callReturned(lease));
 		return held.loss();
+	}
+
+	private ThreadTransactions thread() {
+		return Objects.requireNonNull(this.thread, "The call has not begun");
 	}
 
 	private static void logLoss(HeldLocks held) {

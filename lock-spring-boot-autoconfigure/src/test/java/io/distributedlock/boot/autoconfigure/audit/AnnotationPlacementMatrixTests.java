@@ -172,7 +172,10 @@ class AnnotationPlacementMatrixTests {
 		private String type(String type, String header, String method, boolean alwaysDeclared) {
 			String annotations = annotations(type);
 			boolean declared = alwaysDeclared || (!this.onType && !annotations.isEmpty());
-			return "%s public %s { %s }".formatted(this.onType ? annotations : "", header,
+			// Without a final method, some beans would get a class-based proxy in both
+			// runs.
+			String finalMethod = type.equals("Top") ? "final void notProxied() {}" : "";
+			return "%s public %s { %s %s }".formatted(this.onType ? annotations : "", header, finalMethod,
 					declared ? (this.onType ? "" : annotations) + " public " + method : "");
 		}
 
