@@ -1,6 +1,7 @@
 package io.distributedlock.spi;
 
 import java.nio.ByteBuffer;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.concurrent.locks.ReentrantLock;
@@ -68,11 +69,26 @@ public record AttemptId(long high, long low) {
 
 		private final SecureRandom random = new SecureRandom();
 
+		/**
+		 * Expands a seed into a buffer faster than the default generator. It is seeded
+		 * again for each buffer, so JVMs that are restored from one snapshot diverge.
+		 */
+		private final SecureRandom expander = drbgOrDefault();
+
 		private final ReentrantLock mutex = new ReentrantLock();
 
 		private final byte[] bytes = new byte[4096];
 
 		private ByteBuffer buffer = ByteBuffer.allocate(0);
+
+		private static SecureRandom drbgOrDefault() {
+			try {
+				return SecureRandom.getInstance("DRBG");
+			}
+			catch (NoSuchAlgorithmException ex) {
+				return new SecureRandom();
+			}
+		}
 
 		void discard() {
 			this.mutex.lock();
@@ -88,7 +104,10 @@ public record AttemptId(long high, long low) {
 			this.mutex.lock();
 			try {
 				if (this.buffer.remaining() < 16) {
-					this.random.nextBytes(this.bytes);
+					byte[] seed = new byte[32];
+					this.random.nextBytes(seed);
+					this.expander.setSeed(seed);
+					this.expander.nextBytes(this.bytes);
 					this.buffer = ByteBuffer.wrap(this.bytes);
 				}
 				return new AttemptId(this.buffer.getLong(), this.buffer.getLong());

@@ -56,9 +56,9 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
 		Object target = invocation.getThis();
 		Method method = invocation.getMethod();
-		LockOperation operation = (target != null)
-				? this.source.find(method, AopUtils.getTargetClass(target), target.getClass())
-				: this.source.find(method, method.getDeclaringClass());
+		Class<?> targetClass = (target != null) ? AopUtils.getTargetClass(target) : method.getDeclaringClass();
+		LockOperation operation = this.source.find(method, targetClass,
+				(target != null) ? target.getClass() : targetClass);
 		AspectSettings aspect = this.settings.get();
 		if (operation == null || !aspect.enabled() || isForSpy(target, operation, invocation)) {
 			return invocation.proceed();
@@ -75,9 +75,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		HeldLocks held;
 		try {
 			scope = this.transactions.get()
-				.enter(new BlockingCall(operation.location(), operation.method(),
-						(target != null) ? AopUtils.getTargetClass(target) : null, this.locks.get(), requests,
-						operation.kept(requests)));
+				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, this.locks.get(),
+						requests, operation.kept(requests)));
 			held = operation.locksSeveral() ? new HeldLocks.Several(this.locks.get().acquireAll(requests), requests)
 					: new HeldLocks.One(this.locks.get().acquire(requests.get(0)));
 		}

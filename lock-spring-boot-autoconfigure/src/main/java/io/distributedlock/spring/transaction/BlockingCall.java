@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param location the method or API that makes the call, for messages
  * @param method the annotated method, or {@code null} for {@code LockTemplate}
- * @param targetClass the class of the method's bean, or {@code null} if there is none
+ * @param targetClass the class of the method's bean, or {@code null} for
+ * {@code LockTemplate}
  * @param locks the template that acquires the locks
  * @param requests the locks, at least one
  * @param kept the requests whose key is kept after successful work
