@@ -47,7 +47,7 @@ public class LockNotAcquiredException extends LockException {
 			case BUSY -> "is taken, and this caller does not wait";
 			case TIMED_OUT -> "was taken for the whole wait time of " + waited.toMillis() + "ms";
 			case INTERRUPTED -> "was not acquired: the thread was interrupted after " + waited.toMillis() + "ms";
-			case PREDICTED_TIMEOUT -> "was not waited for: it would take longer than this caller waits";
+			case PREDICTED_TIMEOUT -> "was not acquired: too many callers are waiting";
 			case SHUTTING_DOWN -> "was not acquired: this instance is shutting down";
 		};
 		return "Lock '" + key + "' " + what + (detail.isEmpty() ? "" : " (" + detail + ")");
@@ -82,7 +82,8 @@ public class LockNotAcquiredException extends LockException {
 
 		/**
 		 * With {@code shed = true}: too many wait already, so that this caller could
-		 * probably not be served within its wait time. It was refused at once.
+		 * probably not be served within its wait time. It was refused at once. Also used
+		 * when this instance has more waiting callers than it can serve.
 		 */
 		PREDICTED_TIMEOUT,
 

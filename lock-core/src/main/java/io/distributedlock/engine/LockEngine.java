@@ -120,7 +120,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	private LockEngine(Builder builder) {
 		String name = "lock-engine-" + INSTANCES.incrementAndGet();
 		EngineOptions options = new EngineOptions(builder.recheck.toNanos(), builder.commandTimeout.toNanos(),
-				builder.deadlockDetection ? builder.deadlockThreshold.toNanos() : Clock.NEVER);
+				builder.deadlockDetection ? builder.deadlockThreshold.toNanos() : Clock.NEVER, builder.maxWaiters);
 		Clock clock = new Clock(builder.ticker);
 		this.hotKeys = new HotKeys(clock);
 		LockSettings defaults = builder.defaults.orElse(LockSettings.DEFAULTS);
@@ -673,6 +673,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 		private Duration commandTimeout = Duration.ofSeconds(1);
 
+		private int maxWaiters = 200_000;
+
 		private boolean deadlockDetection = true;
 
 		private Duration deadlockThreshold = Duration.ofMillis(50);
@@ -833,6 +835,21 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder commandTimeout(Duration timeout) {
 			this.commandTimeout = positive("command timeout", timeout);
+			return this;
+		}
+
+		/**
+		 * Sets how many callers may wait for the locks of one store. Further callers still
+		 * acquire a free lock, but are rejected instead of waiting.
+		 * @param limit 1 or more; the default is 200,000
+		 * @return this builder
+		 */
+		public Builder maxWaiters(int limit) {
+			if (limit < 1) {
+				throw new IllegalArgumentException(
+						"The limit of waiting callers is " + limit + ". Use 1 or more; the default is 200000.");
+			}
+			this.maxWaiters = limit;
 			return this;
 		}
 

@@ -199,6 +199,29 @@ class InMemoryLockServerTests {
 	}
 
 	@Test
+	void expiredWaiterBehindAServedOneIsNotSignalled() {
+		Signals expired = new Signals();
+		Signals served = new Signals();
+		InMemoryLockStore third = this.server.connect("jvm-3");
+		this.second.subscribe(served);
+		third.subscribe(expired);
+		acquire(this.first, this.one);
+		queue(this.second, this.two);
+		queue(third, AttemptId.random());
+		this.ticker.advance(Duration.ofSeconds(1));
+		queue(this.second, this.two);
+		// The entry expires between two periodic clean-ups.
+		this.ticker.advance(Duration.ofMillis(100));
+		queue(third, AttemptId.random());
+		this.ticker.advance(Duration.ofMillis(1000));
+		queue(this.second, this.two);
+		this.ticker.advance(Duration.ofMillis(300));
+		release(this.first, this.one);
+		assertThat(served.reserved).containsExactly(this.two);
+		assertThat(expired.reserved).isEmpty();
+	}
+
+	@Test
 	void aTickerDoesNotGoBack() {
 		assertThatThrownBy(() -> this.ticker.advance(Duration.ofNanos(-1)))
 			.isInstanceOf(IllegalArgumentException.class);

@@ -105,6 +105,7 @@ public final class AsyncAcquire {
 		KeyGate gate = this.gates.enter(this.request.key(), this.waiter);
 		if (this.waiter.isWaiting()) {
 			this.waiting = true;
+			this.gates.waitBegan();
 			this.context.listeners().notify((listener) -> listener.onWaiting(this.request.key(), this.gates.name()));
 			// The gate itself refuses a caller that does not wait; this is for its
 			// silence.
@@ -172,6 +173,7 @@ public final class AsyncAcquire {
 		}
 		trustAgain();
 		if (this.waiting) {
+			this.gates.waitEnded();
 			if (this.waiter.isBusy()) {
 				this.context.hasWaited(this.request.key(), this.gates, this.waiter.enteredAt());
 			}

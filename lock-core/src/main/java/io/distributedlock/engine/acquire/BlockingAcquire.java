@@ -145,6 +145,7 @@ public final class BlockingAcquire {
 		LongWait suspected = null;
 		StoreBatch.flush();
 		this.gates.answerWait().yieldUntil(this::isDecided);
+		this.gates.waitBegan();
 		try {
 			while (!this.waiter.settled()) {
 				if (this.waiter.isBusy() && !told) {
@@ -172,6 +173,7 @@ public final class BlockingAcquire {
 			}
 		}
 		finally {
+			this.gates.waitEnded();
 			if (suspected != null) {
 				this.context.deadlocks().ended(suspected);
 			}

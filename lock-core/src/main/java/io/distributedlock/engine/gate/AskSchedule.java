@@ -58,9 +58,9 @@ final class AskSchedule {
 		}
 	}
 
-	/** Makes those due whose moment has come. */
-	void wake(long now) {
-		while (!this.resting.isEmpty() && this.resting.first().dueAt <= now) {
+	/** Makes those due whose moment has come, up to a number. */
+	void wake(long now, int most) {
+		for (int i = 0; i < most && next() <= now; i++) {
 			due(this.resting.first());
 		}
 	}
@@ -70,33 +70,29 @@ final class AskSchedule {
 		return this.resting.isEmpty() ? Long.MAX_VALUE : this.resting.first().dueAt;
 	}
 
-	/** Takes all that are ready, in the order in which they came. */
-	List<Seat> takeAll() {
-		if (this.readyOnce.isEmpty()) {
-			return takePatient();
-		}
-		List<Seat> taken = takeImpatient();
-		taken.addAll(takePatient());
-		taken.sort(IN_ORDER);
-		return taken;
+	/** Returns whether a seat that waits is ready. */
+	boolean hasPatient() {
+		return !this.ready.isEmpty();
 	}
 
-	/** Takes the ready ones that wait, in the order in which they came. */
-	List<Seat> takePatient() {
-		return take(this.ready);
+	/** Takes the first of the ready ones that wait, in the order in which they came. */
+	List<Seat> takePatient(int most) {
+		return take(this.ready, most);
 	}
 
 	/** Takes the ready ones that do not wait. */
 	List<Seat> takeImpatient() {
-		return take(this.readyOnce);
+		return take(this.readyOnce, Integer.MAX_VALUE);
 	}
 
-	private static List<Seat> take(TreeSet<Seat> from) {
-		List<Seat> taken = new ArrayList<>(from);
-		from.clear();
-		for (Seat seat : taken) {
+	private static List<Seat> take(TreeSet<Seat> from, int most) {
+		List<Seat> taken = new ArrayList<>();
+		while (taken.size() < most && !from.isEmpty()) {
+			Seat seat = from.first();
+			from.remove(seat);
 			seat.asked = true;
 			seat.due = false;
+			taken.add(seat);
 		}
 		return taken;
 	}

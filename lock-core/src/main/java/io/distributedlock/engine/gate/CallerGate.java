@@ -2,17 +2,18 @@ package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -54,12 +55,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallerGate extends KeyGate {
 
+	/** Seats in one command for a fair lock, which bounds its time in the store. */
+	private static final int MOST_IN_ORDER = 1024;
+
 	private final GateId id;
 
 	/** Those that wait, in the order in which they came. */
-	private final Map<AttemptId, Seat> waiting = new LinkedHashMap<>();
+	private final Seats waiting = new Seats();
 
-	private final Map<AttemptId, Seat> holding = new LinkedHashMap<>();
+	private final Seats holding = new Seats();
 
 	/** When those that wait are asked for. */
 	private final AskSchedule schedule = new AskSchedule();
@@ -99,9 +103,9 @@ final class CallerGate extends KeyGate {
 			return false;
 		}
 		long now = now();
-		for (Seat seat : this.holding.values()) {
+		for (Seat seat : this.holding.of(waiter.owner)) {
 			Hold hold = seat.hold();
-			if (hold.owner == waiter.owner && hold.isHeld(now) && hold.conflict(waiter, now) == null) {
+			if (hold.isHeld(now) && hold.conflict(waiter, now) == null) {
 				nest(hold, waiter, effects);
 				return true;
 			}
@@ -127,18 +131,22 @@ final class CallerGate extends KeyGate {
 
 	/** What this JVM holds and waits for is enough to refuse a caller at once. */
 	private boolean isKnownBusy(Waiter waiter) {
-		long now = now();
-		long alive = this.holding.values().stream().filter((seat) -> seat.hold().isHeld(now)).count();
 		return switch (this.id.kind()) {
-			case STRICT_ORDER -> alive > 0 || !this.waiting.isEmpty();
-			case PERMITS -> alive >= waiter.profile.permits();
+			case STRICT_ORDER -> !this.waiting.isEmpty() || areHeld(1);
+			case PERMITS -> areHeld(waiter.profile.permits());
 			default -> false;
 		};
 	}
 
+	private boolean areHeld(int count) {
+		long now = now();
+		return this.holding.size() >= count
+				&& this.holding.all().stream().filter((seat) -> seat.hold().isHeld(now)).count() >= count;
+	}
+
 	private void sit(Seat seat) {
 		this.schedule.add(seat);
-		this.waiting.put(seat.attempt.id, seat);
+		this.waiting.add(seat);
 		this.gates.register(seat.attempt.id, this);
 	}
 
@@ -163,9 +171,15 @@ final class CallerGate extends KeyGate {
 	}
 
 	@Override
+	protected boolean isDeferred(Waiter waiter) {
+		Seat seat = waiter.seat;
+		return seat != null && !seat.asked && (isDeferred() || (this.backlogged && seat.due));
+	}
+
+	@Override
 	public void shutDown() {
 		transition((effects) -> {
-			for (Seat seat : List.copyOf(this.waiting.values())) {
+			for (Seat seat : List.copyOf(this.waiting.all())) {
 				refuse(seat.waiter, effects, refusal(Reason.SHUTTING_DOWN, seat.waiter));
 				if (!seat.asked) {
 					drop(seat, effects);
@@ -212,7 +226,8 @@ final class CallerGate extends KeyGate {
 		stopHolding(seat, effects);
 		long until = ended.minHoldEnd();
 		boolean keep = until > now();
-		long nextTtl = (isInStrictOrder() && !keep) ? longestTtl() : 0;
+		// Whoever of this JVM is next gets its own ttl at least.
+		long nextTtl = (isInStrictOrder() && !keep) ? this.waiting.longestTtl() : 0;
 		this.closing++;
 		effects.then(() -> {
 			long sentAt = now();
@@ -224,15 +239,6 @@ final class CallerGate extends KeyGate {
 						(answer, thrown) -> released(last, keep ? until : 0, nextTtl, sentAt, reply, answer, thrown));
 		});
 		return new Closing(true, true, reply);
-	}
-
-	/** Whoever of this JVM is next gets its own ttl at least. */
-	private long longestTtl() {
-		long longest = 0;
-		for (Seat seat : this.waiting.values()) {
-			longest = Math.max(longest, seat.waiter.profile.storeTtl());
-		}
-		return longest;
 	}
 
 	// ---- What the store answers
@@ -297,8 +303,8 @@ final class CallerGate extends KeyGate {
 			return;
 		}
 		this.schedule.remove(seat);
-		this.waiting.remove(seat.attempt.id);
-		this.holding.put(seat.attempt.id, seat);
+		this.waiting.remove(seat);
+		this.holding.add(seat);
 		seat.hold = begun;
 		grant.hold = begun;
 		if (grant.startWatch()) {
@@ -312,8 +318,8 @@ final class CallerGate extends KeyGate {
 	 * Others who wait on behalf of the same owner need no place of their own (rule E11).
 	 */
 	private void nestWaiting(Hold begun, Effects effects) {
-		for (Seat other : List.copyOf(this.waiting.values())) {
-			if (other.waiter.owner == begun.owner && other.waiter.isWaiting()) {
+		for (Seat other : this.waiting.of(begun.owner)) {
+			if (other.waiter.isWaiting()) {
 				nest(begun, other.waiter, effects);
 				if (!other.asked) {
 					drop(other, effects);
@@ -339,7 +345,7 @@ final class CallerGate extends KeyGate {
 				effects.deliver(waiter);
 			}
 			long pause = no.queued() ? Clock.jitter(this.gates.recheck()) : attempt.pauseToPoll(this.gates.recheck());
-			if (isFirst(seat)) {
+			if (this.waiting.first() == seat) {
 				// When what is there expires, the queue has to be moved on.
 				pause = Math.min(pause, no.freeIn().toNanos() + MIN_PAUSE);
 			}
@@ -414,7 +420,7 @@ final class CallerGate extends KeyGate {
 	void signalled(@Nullable AttemptId signalled) {
 		transition((effects) -> {
 			if (signalled == null) {
-				this.waiting.values().forEach(this.schedule::due);
+				this.waiting.all().forEach(this.schedule::due);
 			}
 			else {
 				Seat seat = this.waiting.get(signalled);
@@ -446,24 +452,40 @@ final class CallerGate extends KeyGate {
 		});
 	}
 
-	private void timeToAsk(Effects effects) {
-		this.schedule.wake(now());
-		askDue(effects);
-		setTimer();
+	private void askInBackground(Effects effects) {
+		Waiter first = firstWaiter();
+		if (first != null) {
+			// Fair callers go first, because they lose their order with their places.
+			defer(isInStrictOrder() ? now() : first.deadline, effects, (lane, after) -> {
+				this.schedule.wake(now(), isInStrictOrder() ? Integer.MAX_VALUE : lane.freeSlots());
+				askDue(lane, after);
+				setTimer();
+			});
+		}
 	}
 
 	// ---- Under the mutex
 
 	private void askDue(Effects effects) {
-		if (!isInStrictOrder()) {
-			this.schedule.takeAll().forEach((seat) -> askForShare(seat, effects));
+		askDue(budget().immediate(), effects);
+	}
+
+	private void askDue(Lane lane, Effects effects) {
+		this.schedule.takeImpatient().forEach((seat) -> askAlone(seat, budget().immediate(), effects));
+		if (this.asking || !this.schedule.hasPatient()) {
 			return;
 		}
-		this.schedule.takeImpatient().forEach((seat) -> askOnce(seat, effects));
-		if (!this.asking) {
-			List<Seat> inOrder = this.schedule.takePatient();
-			if (!inOrder.isEmpty()) {
-				askInStrictOrder(inOrder, effects);
+		int slots = lane.freeSlots();
+		if (!isInStrictOrder()) {
+			this.schedule.takePatient(slots).forEach((seat) -> askAlone(seat, lane, effects));
+		}
+		else if (slots > 0) {
+			askInStrictOrder(this.schedule.takePatient(MOST_IN_ORDER), lane, effects);
+		}
+		if (this.schedule.hasPatient()) {
+			this.backlogged = true;
+			if (!this.asking) {
+				askInBackground(effects);
 			}
 		}
 	}
@@ -481,27 +503,27 @@ final class CallerGate extends KeyGate {
 		return new AcquireCommand(this.key, seat.attempt.id, Duration.ofNanos(ttl), 1, repeated, timeout(ttl));
 	}
 
-	/** For a caller that does not wait, and so wants no place in the queue. */
-	private void askOnce(Seat seat, Effects effects) {
-		long ttl = prepare(seat, false);
-		Attempt asked = seat.attempt;
-		AcquireCommand command = command(seat, ttl);
-		effects.then(() -> {
-			long sentAt = now();
-			calls().acquire(command).whenComplete((reply, thrown) -> answered(seat, asked, ttl, sentAt, reply, thrown));
-		});
-	}
-
-	private void askForShare(Seat seat, Effects effects) {
+	/** Requests a share, or a fair lock for a caller that does not wait. */
+	private void askAlone(Seat seat, Lane lane, Effects effects) {
 		boolean queues = seat.waiter.waits();
 		long ttl = prepare(seat, queues);
 		Attempt asked = seat.attempt;
-		SharedAcquireCommand command = new SharedAcquireCommand(this.key, seat.attempt.id,
-				this.id.share(seat.waiter.profile), Duration.ofNanos(ttl), queues, timeout(ttl));
+		Supplier<CompletionStage<AcquireReply>> request;
+		if (isInStrictOrder()) {
+			AcquireCommand command = command(seat, ttl);
+			request = () -> calls().acquire(command);
+		}
+		else {
+			SharedAcquireCommand command = new SharedAcquireCommand(this.key, seat.attempt.id,
+					this.id.share(seat.waiter.profile), Duration.ofNanos(ttl), queues, timeout(ttl));
+			request = () -> calls().acquireShared(command);
+		}
 		effects.then(() -> {
-			long sentAt = now();
-			calls().acquireShared(command)
-				.whenComplete((reply, thrown) -> answered(seat, asked, ttl, sentAt, reply, thrown));
+			long sentAt = lane.begin();
+			request.get().whenComplete((reply, thrown) -> {
+				lane.end(sentAt);
+				answered(seat, asked, ttl, sentAt, reply, thrown);
+			});
 		});
 	}
 
@@ -514,7 +536,7 @@ final class CallerGate extends KeyGate {
 		});
 	}
 
-	private void askInStrictOrder(List<Seat> seats, Effects effects) {
+	private void askInStrictOrder(List<Seat> seats, Lane lane, Effects effects) {
 		this.asking = true;
 		List<AcquireCommand> commands = new ArrayList<>(seats.size());
 		List<Attempt> asked = new ArrayList<>(seats.size());
@@ -528,8 +550,9 @@ final class CallerGate extends KeyGate {
 		// They are executed together, as long as any of them may be.
 		long executable = longest;
 		effects.then(() -> {
-			long sentAt = now();
+			long sentAt = lane.begin();
 			calls().acquireInOrder(commands).whenComplete((replies, thrown) -> {
+				lane.end(sentAt);
 				boolean complete = replies != null && replies.size() == seats.size();
 				transition((after) -> {
 					this.asking = false;
@@ -545,24 +568,20 @@ final class CallerGate extends KeyGate {
 		});
 	}
 
-	private boolean isFirst(Seat seat) {
-		return this.waiting.values().iterator().next() == seat;
-	}
-
 	private void dueIn(Seat seat, long pause) {
 		this.schedule.dueAt(seat, Clock.plus(now(), pause));
 		setTimer();
 	}
 
-	/** Fires when the first seat is due. */
+	/** Fires when the first seat is due. A deferred task calls this again. */
 	private void setTimer() {
 		long first = this.schedule.next();
 		if (first == Long.MAX_VALUE) {
 			cancelTimer();
 		}
-		else if (!hasTimer() || this.timerAt > first) {
+		else if (!isDeferred() && (!hasTimer() || this.timerAt > first)) {
 			this.timerAt = first;
-			later(first - now(), this::timeToAsk);
+			later(first - now(), this::askInBackground);
 		}
 	}
 
@@ -578,7 +597,7 @@ final class CallerGate extends KeyGate {
 	private void giveUp(Seat seat, Effects effects) {
 		Attempt ended = seat.attempt;
 		this.schedule.remove(seat);
-		this.waiting.remove(ended.id);
+		this.waiting.remove(seat);
 		this.gates.unregister(ended.id);
 		sweepGhosts(ended, ended.ttl, effects);
 		if (ended.mayHaveTraces) {
@@ -591,7 +610,7 @@ final class CallerGate extends KeyGate {
 	}
 
 	private void stopHolding(Seat seat, Effects effects) {
-		this.holding.remove(seat.attempt.id);
+		this.holding.remove(seat);
 		this.gates.unregister(seat.attempt.id);
 		unwatch(seat.hold().grant);
 		sweepGhosts(seat.attempt, seat.attempt.ttl, effects);
@@ -606,7 +625,8 @@ final class CallerGate extends KeyGate {
 		dieIfIdle();
 	}
 
-	private void dieIfIdle() {
+	@Override
+	protected void dieIfIdle() {
 		if (!isDead() && this.waiting.isEmpty() && this.holding.isEmpty() && this.closing == 0) {
 			die();
 		}
@@ -623,8 +643,8 @@ final class CallerGate extends KeyGate {
 	}
 
 	private Obstacle holder(@Nullable Seat refused) {
-		if (!this.holding.isEmpty()) {
-			Seat first = this.holding.values().iterator().next();
+		Seat first = this.holding.first();
+		if (first != null) {
 			return Refusals.heldHere(first.hold().owner(), this.holding.size() - 1);
 		}
 		return (refused != null) ? refused.attempt.holder : Obstacle.UNKNOWN;
@@ -634,7 +654,7 @@ final class CallerGate extends KeyGate {
 
 	@Override
 	protected List<Hold> holds() {
-		return this.holding.values().stream().map(Seat::hold).toList();
+		return this.holding.all().stream().map(Seat::hold).toList();
 	}
 
 	@Override
@@ -644,7 +664,8 @@ final class CallerGate extends KeyGate {
 
 	@Override
 	protected @Nullable Waiter firstWaiter() {
-		return this.waiting.isEmpty() ? null : this.waiting.values().iterator().next().waiter;
+		Seat first = this.waiting.first();
+		return (first != null) ? first.waiter : null;
 	}
 
 	@Override

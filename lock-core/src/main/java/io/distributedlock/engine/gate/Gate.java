@@ -14,6 +14,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.stats.ServiceRate;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.store.LocalFallback;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.time.Clock;
@@ -64,7 +65,7 @@ import org.jspecify.annotations.Nullable;
  * <li>RELEASING: the grant or the attempt is being given back. Callers queue for what
  * comes after.</li>
  * <li>COOLING: given back, but the store keeps the key taken until the min-hold is
- * over.</li>
+ * over. The gate may leave this state earlier ({@link KeptKeys}).</li>
  * <li>DOWNGRADING: the holder has closed its last lease to write and still reads, and the
  * store is asked to let other readers in. For callers of this JVM it is like HELD, but
  * that the holder cannot write again.</li>
@@ -175,7 +176,11 @@ public final class Gate extends LineGate {
 					refuse(waiter, effects, busy(waiter));
 				}
 			}
-			case RELEASING -> queueUp(waiter, false);
+			case RELEASING -> {
+				queueUp(waiter, false);
+				this.backlogged |= isDeferred();
+				expedite(waiter, effects);
+			}
 		}
 	}
 
@@ -475,6 +480,7 @@ public final class Gate extends LineGate {
 		}
 		Grant fresh = new Grant(this, asked, ttl, deadline, firstToken, tokens, now);
 		this.grant = fresh;
+		this.backlogged = false;
 		becameGrant(now);
 		this.state = State.HANDING_OFF;
 		handOn(effects, true, false);
@@ -562,6 +568,7 @@ public final class Gate extends LineGate {
 			}
 			else {
 				later(until - now(), this::coolingEnded);
+				effects.then(() -> this.gates.keptKeys().add(this));
 			}
 		});
 	}
@@ -644,8 +651,10 @@ public final class Gate extends LineGate {
 		});
 	}
 
-	private void coolingEnded(Effects effects) {
+	/** The period has ended, or only the store has to remember it from now on. */
+	void coolingEnded(Effects effects) {
 		if (this.state == State.COOLING && this.flight == null) {
+			effects.then(() -> this.gates.keptKeys().remove(this));
 			next(effects);
 		}
 	}
@@ -719,6 +728,13 @@ public final class Gate extends LineGate {
 	}
 
 	@Override
+	protected void dieIfIdle() {
+		if (this.state == State.FREE) {
+			rest();
+		}
+	}
+
+	@Override
 	protected void leaveRegistry() {
 		if (this.pace != null) {
 			this.gates.keepPace(this.key, this.pace);
@@ -770,7 +786,7 @@ public final class Gate extends LineGate {
 	}
 
 	@Override
-	protected void send(Attempt current, Waiter first, Effects effects) {
+	protected void send(Attempt current, Waiter first, Lane lane, Effects effects) {
 		AttemptId asked = current.id;
 		long ttl = first.profile.storeTtl();
 		current.ttl = Math.max(ttl, current.ttl);
@@ -783,14 +799,17 @@ public final class Gate extends LineGate {
 		boolean degrades = !current.refusedByStore && context().policies().degrades(this.key);
 		Object token = fly();
 		effects.then(() -> {
-			long sentAt = now();
+			long sentAt = lane.begin();
 			AcquireCommand command = new AcquireCommand(this.key, asked, Duration.ofNanos(ttl), tokens, repeated,
 					timeout(ttl));
 			Supplier<CompletionStage<AcquireReply>> store = () -> queues ? calls().acquireOrEnqueue(command)
 					: StoreBatch.acquire(calls(), command);
 			CompletionStage<AcquireReply> stage = degrades ? this.gates.fallback().acquire(command, store)
 					: store.get();
-			stage.whenComplete((reply, thrown) -> acquired(token, asked, ttl, sentAt, reply, thrown));
+			stage.whenComplete((reply, thrown) -> {
+				lane.end(sentAt);
+				acquired(token, asked, ttl, sentAt, reply, thrown);
+			});
 		});
 	}
 
@@ -806,7 +825,7 @@ public final class Gate extends LineGate {
 		this.state = State.RELEASING;
 		Object token = fly();
 		endAttempt(effects, ended.ttl);
-		abandon(ended, effects, (after) -> {
+		this.deferred = abandon(ended, effects, (after) -> {
 			if (this.flight == token) {
 				this.flight = null;
 				next(after);

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 import io.distributedlock.LockException;
@@ -17,6 +18,9 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.store.CommandBudget;
+import io.distributedlock.engine.store.CommandBudget.Deferred;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AbandonCommand;
@@ -44,6 +48,9 @@ public abstract class KeyGate {
 	/** Shortest pause before asking again after a refusal. */
 	static final long MIN_PAUSE = 2_000_000;
 
+	/** How long a command may yield to those of callers with less time left. */
+	private static final long MOST_SLACK = 10_000_000_000L;
+
 	final LockKey key;
 
 	/** The gates of its store. */
@@ -54,6 +61,12 @@ public abstract class KeyGate {
 
 	/** What the gate wants to do later, null if nothing. */
 	private @Nullable Future<?> timer;
+
+	/** The latest command that the callers had to wait for a slot for (rule E20). */
+	protected @Nullable Deferred deferred;
+
+	/** The budget has delayed a command other than a re-check for this gate. */
+	protected boolean backlogged;
 
 	KeyGate(StoreGates gates, LockKey key) {
 		this.gates = gates;
@@ -74,7 +87,12 @@ public abstract class KeyGate {
 			// An expired lease without waiters may be the end of this gate.
 			expireIfDue(effects);
 			taken = !this.dead;
-			if (taken) {
+			if (taken && waiter.overLimit && budget().immediate().freeSlots() == 0) {
+				// Single tries are never deferred, so a flood of them would overload the store.
+				refuse(waiter, effects, busy(waiter));
+				dieIfIdle();
+			}
+			else if (taken) {
 				takeIn(waiter, effects);
 			}
 		}
@@ -114,16 +132,24 @@ public abstract class KeyGate {
 		LockException failure;
 		mutex().lock();
 		try {
+			boolean answered = isAnswered(waiter);
+			boolean deferred = waiter.waits() && (answered || this.backlogged) && isDeferred(waiter);
 			StoreException outage = outage(waiter);
-			boolean answered = outage != null || isAnswered(waiter);
-			if ((!answered && now() < waiter.limit) || !waiter.cancel()) {
+			if (outage == null && (deferred || (this.backlogged && !answered))) {
+				// The caller's own last reply may be older than an outage.
+				outage = calls().answers().outage();
+			}
+			if ((outage == null && !answered && !deferred && now() < waiter.limit) || !waiter.cancel()) {
 				return null;
 			}
 			if (outage != null) {
 				failure = storeFailed(outage);
 			}
 			else if (answered) {
-				failure = refusal(waiter.waits() ? Reason.TIMED_OUT : Reason.BUSY, waiter);
+				failure = waiter.waits() ? refusal(Reason.TIMED_OUT, waiter) : busy(waiter);
+			}
+			else if (this.backlogged) {
+				failure = Refusals.backlogged(calls(), this.key, waiter.profile.waitTime());
 			}
 			else {
 				failure = Refusals.neverAnswered(calls(), this.key);
@@ -158,7 +184,7 @@ public abstract class KeyGate {
 	}
 
 	protected LockNotAcquiredException busy(Waiter waiter) {
-		return refusal(Reason.BUSY, waiter);
+		return waiter.overLimit ? this.gates.tooManyWaiters(this.key) : refusal(Reason.BUSY, waiter);
 	}
 
 	/**
@@ -377,6 +403,9 @@ public abstract class KeyGate {
 		leaveRegistry();
 	}
 
+	/** Leaves the registry if the gate has nothing to do. Under the mutex. */
+	protected abstract void dieIfIdle();
+
 	protected abstract void leaveRegistry();
 
 	public LockKey key() {
@@ -454,16 +483,23 @@ public abstract class KeyGate {
 	 * again and again until its ttl is over (rule E13). What its commands without an
 	 * answer may still do has to be {@linkplain #sweepGhosts swept} besides.
 	 * @param after what follows under the mutex when the store has answered or failed
+	 * @return the command, which may have to wait for a slot
 	 */
-	protected void abandon(Attempt ended, Effects effects, Consumer<Effects> after) {
+	protected Deferred abandon(Attempt ended, Effects effects, Consumer<Effects> after) {
 		long until = Clock.plus(now(), ended.ttl);
 		AbandonCommand command = new AbandonCommand(this.key, ended.id, timeout(ended.ttl));
-		effects.then(() -> calls().abandon(isShared(), command).whenComplete((done, thrown) -> {
-			if (thrown != null) {
-				abandonLater(ended.id, now(), until);
-			}
-			transition(after);
-		}));
+		Deferred abandon = new Deferred(now(), (lane) -> {
+			long sentAt = lane.begin();
+			calls().abandon(isShared(), command).whenComplete((done, thrown) -> {
+				lane.end(sentAt);
+				if (thrown != null) {
+					abandonLater(ended.id, now(), until);
+				}
+				transition(after);
+			});
+		});
+		effects.then(() -> budget().submit(abandon));
+		return abandon;
 	}
 
 	/**
@@ -512,6 +548,36 @@ public abstract class KeyGate {
 
 	protected boolean hasTimer() {
 		return this.timer != null;
+	}
+
+	// ---- The budget for commands, under the mutex
+
+	protected CommandBudget budget() {
+		return this.gates.budget();
+	}
+
+	/**
+	 * Runs a task that sends commands when the budget has a slot for them. Does nothing
+	 * if a task is deferred already. The task must check that it is still needed.
+	 * @param deadline when the wait time of the first caller ends
+	 */
+	protected void defer(long deadline, Effects effects, BiConsumer<Lane, Effects> task) {
+		if (!isDeferred()) {
+			long now = now();
+			Deferred command = new Deferred(now + Math.min(MOST_SLACK, (deadline - now) / 2),
+					(lane) -> transition((after) -> task.accept(lane, after)));
+			this.deferred = command;
+			effects.then(() -> budget().defer(command));
+		}
+	}
+
+	protected boolean isDeferred() {
+		return this.deferred != null && this.deferred.isPending();
+	}
+
+	/** Returns whether the next command for a caller waits for a slot. */
+	protected boolean isDeferred(Waiter waiter) {
+		return isDeferred();
 	}
 
 	// ---- Small things

@@ -4,6 +4,8 @@ import java.util.Objects;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.engine.store.CommandBudget.Deferred;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
@@ -46,7 +48,7 @@ abstract class LineGate extends KeyGate {
 	 * Sends the attempt to the store.
 	 * @param first on whose behalf
 	 */
-	protected abstract void send(Attempt asking, Waiter first, Effects effects);
+	protected abstract void send(Attempt asking, Waiter first, Lane lane, Effects effects);
 
 	/**
 	 * Nobody wants the lock any more: the attempt must not leave anything in the store.
@@ -74,6 +76,16 @@ abstract class LineGate extends KeyGate {
 		else {
 			refuse(waiter, effects, (current.outage != null) ? storeFailed(current.outage) : busy(waiter));
 		}
+		expedite(waiter, effects);
+	}
+
+	/** A new caller does not wait for the background lane if it can be avoided. */
+	protected void expedite(Waiter waiter, Effects effects) {
+		Deferred command = this.deferred;
+		Lane lane = budget().immediate();
+		if (command != null && command.isPending() && (!waiter.waits() || lane.freeSlots() > 0)) {
+			effects.then(() -> command.start(lane));
+		}
 	}
 
 	@Override
@@ -94,6 +106,7 @@ abstract class LineGate extends KeyGate {
 
 	protected void giveUpIfNobodyWaits(Effects effects) {
 		if (isContending() && this.flight == null && this.line.head() == null) {
+			cancelDeferred();
 			giveUp(effects);
 		}
 	}
@@ -105,24 +118,54 @@ abstract class LineGate extends KeyGate {
 
 	// ---- When the store is asked
 
-	/** Asks the store now, if anybody still waits. */
+	/**
+	 * Asks the store now, if anybody still waits. If the immediate lane is full, the
+	 * command is deferred unless a caller does not wait.
+	 */
 	protected final void ask(Effects effects) {
+		Lane lane = budget().immediate();
+		if (lane.freeSlots() == 0 && this.line.onlyPatient()) {
+			this.backlogged = true;
+			cancelTimer();
+			askInBackground(effects);
+		}
+		else {
+			ask(lane, effects);
+		}
+	}
+
+	private void ask(Lane lane, Effects effects) {
 		Waiter first = this.line.head();
+		cancelDeferred();
 		if (first == null) {
 			giveUp(effects);
 			return;
 		}
 		cancelTimer();
 		this.askAgain = false;
-		send(attempt(), first, effects);
+		send(attempt(), first, lane, effects);
 	}
 
 	protected final void askLater(long nanos) {
-		later(nanos, (effects) -> {
-			if (isContending() && this.flight == null) {
-				ask(effects);
-			}
-		});
+		later(nanos, this::askInBackground);
+	}
+
+	private void askInBackground(Effects effects) {
+		if (isContending() && this.flight == null) {
+			Waiter first = this.line.head();
+			defer((first != null) ? first.deadline : now(), effects, (lane, after) -> {
+				if (isContending() && this.flight == null) {
+					ask(lane, after);
+				}
+			});
+		}
+	}
+
+	private void cancelDeferred() {
+		if (this.deferred != null) {
+			this.deferred.cancel();
+			this.deferred = null;
+		}
 	}
 
 	/** Asks now, or when the answer is there that is on its way. */
@@ -154,6 +197,7 @@ abstract class LineGate extends KeyGate {
 	protected final void refused(AcquireReply.Refused no, Effects effects) {
 		Attempt current = attempt();
 		current.refused(no);
+		this.backlogged = false;
 		this.line.refuseImpatient(effects, this::busy);
 		this.line.announce(effects);
 		if (this.line.head() == null) {

@@ -88,7 +88,8 @@ final class NestedGate extends KeyGate {
 		return false;
 	}
 
-	private void dieIfIdle() {
+	@Override
+	protected void dieIfIdle() {
 		if (this.line.isEmpty()) {
 			die();
 		}

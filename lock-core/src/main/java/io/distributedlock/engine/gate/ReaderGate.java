@@ -12,6 +12,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
@@ -419,7 +420,7 @@ final class ReaderGate extends LineGate {
 	}
 
 	@Override
-	protected void send(Attempt current, Waiter first, Effects effects) {
+	protected void send(Attempt current, Waiter first, Lane lane, Effects effects) {
 		boolean queues = this.line.hasPatient();
 		current.mayHaveTraces |= queues;
 		current.ttl = this.id.ttl();
@@ -427,9 +428,11 @@ final class ReaderGate extends LineGate {
 		SharedAcquireCommand command = new SharedAcquireCommand(this.key, current.id, Share.READERS,
 				Duration.ofNanos(current.ttl), queues, timeout(current.ttl));
 		effects.then(() -> {
-			long sentAt = now();
-			calls().acquireShared(command)
-				.whenComplete((reply, thrown) -> answered(current, token, sentAt, reply, thrown));
+			long sentAt = lane.begin();
+			calls().acquireShared(command).whenComplete((reply, thrown) -> {
+				lane.end(sentAt);
+				answered(current, token, sentAt, reply, thrown);
+			});
 		});
 	}
 
@@ -590,7 +593,8 @@ final class ReaderGate extends LineGate {
 		dieIfIdle();
 	}
 
-	private void dieIfIdle() {
+	@Override
+	protected void dieIfIdle() {
 		if (!isDead() && this.open == null && this.closed.isEmpty() && this.attempt == null && this.closing == 0
 				&& this.line.head() == null) {
 			die();

@@ -54,6 +54,20 @@ public final class Refusals {
 						+ millis(waitTime) + "ms");
 	}
 
+	/** Rejects a caller that would exceed the limit of waiting callers. */
+	static LockNotAcquiredException tooManyWaiters(StoreCalls store, LockKey key, int limit) {
+		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
+				"this instance has reached its limit of " + limit + " waiting callers for the store '" + store.name()
+						+ "'. Retry later, lower waitTime, or raise distributed-lock.max-waiters");
+	}
+
+	/** Rejects a caller whose request was delayed by those of other waiting callers. */
+	static LockNotAcquiredException backlogged(StoreCalls store, LockKey key, long waitTime) {
+		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ofNanos(waitTime),
+				"the store '" + store.name() + "' was busy with the requests of other callers of this instance for the"
+						+ " whole wait time of " + millis(waitTime) + "ms. Retry later, or raise waitTime");
+	}
+
 	/** Who is in the way: somebody that the store has named, null for nobody. */
 	static Obstacle heldBy(@Nullable String holder) {
 		return (holder != null) ? new Obstacle("held by " + holder, holder) : Obstacle.UNKNOWN;

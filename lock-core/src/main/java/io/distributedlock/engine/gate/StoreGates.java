@@ -3,6 +3,7 @@ package io.distributedlock.engine.gate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -10,8 +11,10 @@ import java.util.stream.Stream;
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
+import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.store.AnswerWait;
+import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.engine.store.LocalFallback;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.store.StoreCleanup;
@@ -36,7 +39,14 @@ public final class StoreGates implements SignalReceiver {
 
 	private final StoreCalls calls;
 
+	private final CommandBudget budget;
+
 	private final StoreCleanup cleanup;
+
+	private final KeptKeys keptKeys = new KeptKeys();
+
+	/** Callers that have entered a gate and have no result yet. */
+	private final AtomicInteger waiters = new AtomicInteger();
 
 	private final LocalFallback fallback;
 
@@ -63,7 +73,8 @@ public final class StoreGates implements SignalReceiver {
 	public StoreGates(EngineContext context, LockStore store) {
 		this.context = context;
 		this.calls = new StoreCalls(store, context.clock());
-		this.cleanup = new StoreCleanup(this.calls, context.clock(), context.timers(),
+		this.budget = new CommandBudget(context.clock(), context.timers());
+		this.cleanup = new StoreCleanup(this.calls, this.budget, context.clock(), context.timers(),
 				context.options().commandTimeout());
 		this.fallback = new LocalFallback(this.calls, this.cleanup, context.clock());
 		this.paces = new AtomicReferenceArray<>(this.calls.hasQueue() ? 0 : MUTEXES);
@@ -87,6 +98,14 @@ public final class StoreGates implements SignalReceiver {
 
 	public StoreCalls calls() {
 		return this.calls;
+	}
+
+	CommandBudget budget() {
+		return this.budget;
+	}
+
+	KeptKeys keptKeys() {
+		return this.keptKeys;
 	}
 
 	StoreCleanup cleanup() {
@@ -158,6 +177,7 @@ public final class StoreGates implements SignalReceiver {
 		}
 		KeyGate gate = (open != null) ? reenter(key, waiter) : null;
 		if (gate == null) {
+			waiter.overLimit = waiter.profile.waits() && this.waiters.get() >= this.context.options().maxWaiters();
 			gate = waiter.profile.isAlone() ? enterAlone(key, waiter) : enterSideGate(key, waiter);
 		}
 		if (open != null && waiter.isWaiting() && open.isOpenAfterLoss()) {
@@ -165,6 +185,19 @@ public final class StoreGates implements SignalReceiver {
 			gate.turnAway(waiter, open.stillOpen());
 		}
 		return gate;
+	}
+
+	/** Counts a caller towards the limit of waiters until {@link #waitEnded}. */
+	public void waitBegan() {
+		this.waiters.incrementAndGet();
+	}
+
+	public void waitEnded() {
+		this.waiters.decrementAndGet();
+	}
+
+	LockNotAcquiredException tooManyWaiters(LockKey key) {
+		return Refusals.tooManyWaiters(this.calls, key, this.context.options().maxWaiters());
 	}
 
 	/**

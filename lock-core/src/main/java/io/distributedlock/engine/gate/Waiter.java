@@ -75,6 +75,15 @@ public final class Waiter {
 	/** Set before the caller is refused, under the gate's mutex. */
 	boolean mustRetry;
 
+	/**
+	 * Too many callers were waiting when this one arrived, so it gets a single try. Set
+	 * before it enters a gate.
+	 */
+	boolean overLimit;
+
+	/** The owner is counted by the line. Guarded by the gate's mutex. */
+	boolean indexed;
+
 	/** What the granting thread does for a caller that sleeps, null if nothing. */
 	private final @Nullable Runnable ahead;
 
@@ -177,7 +186,7 @@ public final class Waiter {
 	}
 
 	boolean waits() {
-		return this.profile.waits();
+		return this.profile.waits() && !this.overLimit;
 	}
 
 	/**

@@ -1,10 +1,13 @@
 package io.distributedlock.engine.gate;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.function.Function;
 
 import io.distributedlock.LockException;
+import io.distributedlock.LockOwner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,9 @@ final class WaiterLine {
 
 	/** Those whose owner may have other callers in the line. */
 	private int sharing;
+
+	/** The number of callers for each owner. Created when it is first needed. */
+	private @Nullable Map<LockOwner, Integer> owners;
 
 	/** The caller that was granted the lock and may not have noticed yet. */
 	private @Nullable Waiter starting;
@@ -71,6 +77,32 @@ final class WaiterLine {
 		if (waiter.sharesOwner) {
 			this.sharing += change;
 		}
+		if (this.owners != null) {
+			index(this.owners, waiter, change > 0);
+		}
+	}
+
+	private static void index(Map<LockOwner, Integer> owners, Waiter waiter, boolean present) {
+		if (waiter.indexed != present) {
+			waiter.indexed = present;
+			owners.merge(waiter.owner, present ? 1 : -1, (count, change) -> (count + change > 0) ? count + change : null);
+		}
+	}
+
+	/** Returns whether a caller of an owner may be in the line, without a scan. */
+	private boolean mayContain(LockOwner owner) {
+		Map<LockOwner, Integer> known = this.owners;
+		if (known == null) {
+			if (this.size <= SLACK) {
+				return true;
+			}
+			known = new HashMap<>();
+			for (Waiter waiter : this.waiters) {
+				index(known, waiter, waiter.isWaiting());
+			}
+			this.owners = known;
+		}
+		return known.containsKey(owner);
 	}
 
 	/** Returns the first caller that still waits. */
@@ -123,8 +155,9 @@ final class WaiterLine {
 	}
 
 	private void refuse(Effects effects, boolean onlyImpatient, Function<Waiter, LockException> exception) {
-		Iterator<Waiter> all = this.waiters.iterator();
-		while (all.hasNext()) {
+		// Callers that do not wait have arrived last.
+		Iterator<Waiter> all = onlyImpatient ? this.waiters.descendingIterator() : this.waiters.iterator();
+		while (all.hasNext() && (!onlyImpatient || this.size > this.patient)) {
 			Waiter waiter = all.next();
 			if ((!onlyImpatient || !waiter.waits()) && waiter.isWaiting()) {
 				all.remove();
@@ -141,7 +174,9 @@ final class WaiterLine {
 		if (this.unannounced == 0) {
 			return;
 		}
-		for (Waiter waiter : this.waiters) {
+		Iterator<Waiter> latestFirst = this.waiters.descendingIterator();
+		while (this.unannounced > 0 && latestFirst.hasNext()) {
+			Waiter waiter = latestFirst.next();
 			if (!waiter.busy && waiter.isWaiting()) {
 				waiter.busy = true;
 				this.unannounced--;
@@ -156,7 +191,7 @@ final class WaiterLine {
 	 * does not know of the other, so it is enough if one of them shares.
 	 */
 	void grantSameOwner(Hold begun, Waiter opener, long now, Effects effects) {
-		if (this.sharing == 0 && !opener.sharesOwner) {
+		if ((this.sharing == 0 && !opener.sharesOwner) || !mayContain(begun.owner)) {
 			return;
 		}
 		Iterator<Waiter> all = this.waiters.iterator();

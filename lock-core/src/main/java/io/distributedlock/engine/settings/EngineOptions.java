@@ -9,8 +9,9 @@ import io.distributedlock.engine.time.Clock;
  * @param commandTimeout longest time for a store command
  * @param deadlockThreshold after which wait a deadlock is looked for, {@link Clock#NEVER}
  * for none
+ * @param maxWaiters how many callers may wait for the locks of one store
  */
-public record EngineOptions(long recheck, long commandTimeout, long deadlockThreshold) {
+public record EngineOptions(long recheck, long commandTimeout, long deadlockThreshold, int maxWaiters) {
 
 	private static final long GRACE = 50_000_000;
 

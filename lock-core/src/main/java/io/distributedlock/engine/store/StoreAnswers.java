@@ -13,6 +13,7 @@ import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts a store's answers, and knows whether it is out: the latest word wins. A failure
@@ -42,6 +43,8 @@ public final class StoreAnswers {
 	private final AtomicLong answeredFrom = new AtomicLong(Long.MIN_VALUE);
 
 	private volatile boolean probeFailed;
+
+	private volatile @Nullable StoreException lastFailure;
 
 	StoreAnswers(Clock clock) {
 		this.clock = clock;
@@ -82,6 +85,7 @@ public final class StoreAnswers {
 		this.doubted.set(true);
 		// The timeout of an old command is no news once a later one was answered.
 		if (failure.isRetryable() && sentAt >= this.answeredFrom.get()) {
+			this.lastFailure = failure;
 			this.outSince.compareAndSet(NOT_OUT, sentAt);
 		}
 	}
@@ -90,6 +94,7 @@ public final class StoreAnswers {
 		this.answeredFrom.lazySet(sentAt);
 		if (this.outSince.get() != NOT_OUT) {
 			this.probeFailed = false;
+			this.lastFailure = null;
 			this.outSince.set(NOT_OUT);
 		}
 	}
@@ -101,6 +106,11 @@ public final class StoreAnswers {
 
 	boolean needsProbe() {
 		return this.doubted.getAndSet(false) || this.outSince.get() != NOT_OUT;
+	}
+
+	/** Returns the latest transient failure while the store is unavailable, else null. */
+	public @Nullable StoreException outage() {
+		return (this.outSince.get() != NOT_OUT) ? this.lastFailure : null;
 	}
 
 	public StoreActivity snapshot(String store) {

@@ -7,6 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.engine.store.CommandBudget.Deferred;
+import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.Timers;
@@ -31,6 +33,8 @@ public final class StoreCleanup {
 
 	private final StoreCalls store;
 
+	private final CommandBudget budget;
+
 	private final Clock clock;
 
 	private final Timers timers;
@@ -44,8 +48,9 @@ public final class StoreCleanup {
 
 	private final AtomicLong nextWarning = new AtomicLong();
 
-	public StoreCleanup(StoreCalls store, Clock clock, Timers timers, long commandTimeout) {
+	public StoreCleanup(StoreCalls store, CommandBudget budget, Clock clock, Timers timers, long commandTimeout) {
 		this.store = store;
+		this.budget = budget;
 		this.clock = clock;
 		this.timers = timers;
 		this.commandTimeout = Duration.ofNanos(commandTimeout);
@@ -83,13 +88,21 @@ public final class StoreCleanup {
 
 	private void abandon(LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share, long until,
 			long retry) {
+		this.budget
+			.submit(new Deferred(this.clock.now(), (lane) -> abandon(lane, key, shared, attempt, share, until, retry)));
+	}
+
+	private void abandon(Lane lane, LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share,
+			long until, long retry) {
 		CompletableFuture<Boolean> release = this.releases.get(attempt);
 		if (release != null && !release.isDone()) {
 			release.whenComplete((held, thrown) -> abandon(key, shared, attempt, share, until, retry));
 			return;
 		}
 		AbandonCommand command = new AbandonCommand(key, attempt, this.commandTimeout);
+		long sentAt = lane.begin();
 		this.store.abandon(shared, command).whenComplete((done, thrown) -> {
+			lane.end(sentAt);
 			if (thrown == null && share != null) {
 				abandon(key, true, share, null, until, FIRST_RETRY);
 			}
@@ -118,7 +131,7 @@ public final class StoreCleanup {
 			}
 			ReleaseCommand command = new ReleaseCommand(key, attempt, Duration.ofNanos(left), this.commandTimeout);
 			this.store.release(shared, command).whenComplete((done, thrown) -> {
-				if (thrown != null) {
+				if (thrown != null && this.clock.now() < end) {
 					keepLater(key, shared, attempt, until, end, Math.min(2 * retry, LAST_RETRY));
 				}
 			});

@@ -18,6 +18,7 @@ import io.distributedlock.spring.OnActiveTransaction;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -54,6 +55,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param transaction How locks and transactions go together.
  * @param redis Settings of the Redis store.
  * @param memory Settings of the store within this JVM.
+ * @param maxWaiters Maximum number of callers of this instance that wait for the locks of
+ * one store. Further callers are rejected instead of waiting.
  */
 @ConfigurationProperties("distributed-lock")
 public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @Nullable String store,
@@ -63,13 +66,15 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		@DefaultValue Handoff handoff, @DefaultValue("400ms") Duration recheck,
 		@DefaultValue("1s") Duration reservation, @DefaultValue("1s") Duration commandTimeout,
 		@Nullable String instanceId, @DefaultValue DeadlockDetection deadlockDetection, @DefaultValue Shutdown shutdown,
-		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory) {
+		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory,
+		@DefaultValue("200000") int maxWaiters) {
 
 	/**
 	 * Checks the properties, each and together.
 	 * @throws IllegalArgumentException if one is out of range; the message says what to
 	 * type
 	 */
+	@ConstructorBinding
 	public DistributedLockProperties {
 		locks = Map.copyOf(locks);
 		checkLeakThreshold("distributed-lock", leakDetectionThreshold);
@@ -78,6 +83,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		above("distributed-lock.recheck", recheck);
 		above("distributed-lock.reservation", reservation);
 		above("distributed-lock.command-timeout", commandTimeout);
+		if (maxWaiters < 1) {
+			throw new IllegalArgumentException(
+					"distributed-lock.max-waiters is " + maxWaiters + ". Use 1 or more; the default is 200000.");
+		}
 		if (recheck.multipliedBy(2).compareTo(reservation) > 0) {
 			throw new IllegalArgumentException("distributed-lock.recheck is " + recheck.toMillis()
 					+ "ms, more than half of distributed-lock.reservation (" + reservation.toMillis()
@@ -86,6 +95,19 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
 		locks
 			.forEach((name, lock) -> settings("distributed-lock.locks." + name, () -> lock.checked().orElse(defaults)));
+	}
+
+	/**
+	 * Creates the properties with the default limit of waiting callers.
+	 */
+	public DistributedLockProperties(boolean enabled, @Nullable String store, Duration ttl, Duration waitTime,
+			boolean renew, Duration minHold, Duration maxHold, Duration leakDetectionThreshold, Map<String, Lock> locks,
+			Handoff handoff, Duration recheck, Duration reservation, Duration commandTimeout,
+			@Nullable String instanceId, DeadlockDetection deadlockDetection, Shutdown shutdown,
+			Transaction transaction, Redis redis, Memory memory) {
+		this(enabled, store, ttl, waitTime, renew, minHold, maxHold, leakDetectionThreshold, locks, handoff, recheck,
+				reservation, commandTimeout, instanceId, deadlockDetection, shutdown, transaction, redis, memory,
+				200_000);
 	}
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {

@@ -39,6 +39,7 @@ final class LockEngineFactory {
 			.locks(this.properties.toLockSettings())
 			.handoff(this.properties.handoff().leases(), this.properties.handoff().time())
 			.recheck(this.properties.recheck())
+			.maxWaiters(this.properties.maxWaiters())
 			.probeInterval(PROBE_INTERVAL)
 			.commandTimeout(this.properties.commandTimeout())
 			.deadlockDetection(this.properties.deadlockDetection().enabled())

@@ -49,6 +49,7 @@ class DistributedLockPropertiesTests {
 		assertThat(properties.handoff().leases()).isEqualTo(64);
 		assertThat(properties.handoff().time()).isEqualTo(Duration.ofMillis(50));
 		assertThat(properties.recheck()).isEqualTo(Duration.ofMillis(400));
+		assertThat(properties.maxWaiters()).isEqualTo(200_000);
 		assertThat(properties.reservation()).isEqualTo(Duration.ofSeconds(1));
 		assertThat(properties.commandTimeout()).isEqualTo(Duration.ofSeconds(1));
 		assertThat(properties.deadlockDetection().enabled()).isTrue();
@@ -134,6 +135,7 @@ class DistributedLockPropertiesTests {
 				"distributed-lock.locks.stock: ttl is 100ms, at least 500ms are needed");
 		assertRefused("distributed-lock.locks.stock.min-hold", "2h", "minHold (PT2H) is longer than maxHold (PT1H)");
 		assertRefused("distributed-lock.recheck", "600ms", "Lower recheck or raise reservation");
+		assertRefused("distributed-lock.max-waiters", "0", "distributed-lock.max-waiters is 0. Use 1 or more");
 		assertRefused("distributed-lock.recheck", "0", "distributed-lock.recheck is 0ms, it must be above 0");
 		assertRefused("distributed-lock.command-timeout", "0", "it must be above 0");
 		assertRefused("distributed-lock.handoff.leases", "0", "at least 1 is needed");

@@ -414,8 +414,9 @@ public final class LockRecord {
 			Place next = places.next();
 			if (!next.isAlive(this.now)) {
 				places.remove();
+				continue;
 			}
-			else if (next.share != null && this.state == State.FREE && this.shares.hasRoom(next.share)) {
+			if (next.share != null && this.state == State.FREE && this.shares.hasRoom(next.share)) {
 				places.remove();
 				reserve(next.client, next.attempt, next.share);
 				served = true;
@@ -431,7 +432,7 @@ public final class LockRecord {
 			else {
 				break;
 			}
-			if (served && !answered.test(next)) {
+			if (!answered.test(next)) {
 				tell(next.client, Client::reserved, next.attempt);
 			}
 		}
