@@ -452,12 +452,14 @@ final class CallerGate extends KeyGate {
 		});
 	}
 
-	private void askInBackground(Effects effects) {
+	private void askWithinBudget(boolean recheck, Effects effects) {
 		Waiter first = firstWaiter();
 		if (first != null) {
 			// Fair callers go first, because they lose their order with their places.
-			defer(isInStrictOrder() ? now() : first.deadline, effects, (lane, after) -> {
-				this.schedule.wake(now(), isInStrictOrder() ? Integer.MAX_VALUE : lane.freeSlots());
+			defer(recheck, isInStrictOrder() ? now() : first.deadline, effects, (lane, after) -> {
+				if (recheck) {
+					this.schedule.wake(now(), isInStrictOrder() ? Integer.MAX_VALUE : lane.freeSlots());
+				}
 				askDue(lane, after);
 				setTimer();
 			});
@@ -485,7 +487,7 @@ final class CallerGate extends KeyGate {
 		if (this.schedule.hasPatient()) {
 			this.backlogged = true;
 			if (!this.asking) {
-				askInBackground(effects);
+				askWithinBudget(false, effects);
 			}
 		}
 	}
@@ -581,7 +583,7 @@ final class CallerGate extends KeyGate {
 		}
 		else if (!isDeferred() && (!hasTimer() || this.timerAt > first)) {
 			this.timerAt = first;
-			later(first - now(), this::askInBackground);
+			later(first - now(), (effects) -> askWithinBudget(true, effects));
 		}
 	}
 

@@ -48,9 +48,6 @@ public abstract class KeyGate {
 	/** Shortest pause before asking again after a refusal. */
 	static final long MIN_PAUSE = 2_000_000;
 
-	/** How long a command may yield to those of callers with less time left. */
-	private static final long MOST_SLACK = 10_000_000_000L;
-
 	final LockKey key;
 
 	/** The gates of its store. */
@@ -488,7 +485,7 @@ public abstract class KeyGate {
 	protected Deferred abandon(Attempt ended, Effects effects, Consumer<Effects> after) {
 		long until = Clock.plus(now(), ended.ttl);
 		AbandonCommand command = new AbandonCommand(this.key, ended.id, timeout(ended.ttl));
-		Deferred abandon = new Deferred(now(), (lane) -> {
+		Deferred abandon = budget().command(Clock.NEVER, (lane) -> {
 			long sentAt = lane.begin();
 			calls().abandon(isShared(), command).whenComplete((done, thrown) -> {
 				lane.end(sentAt);
@@ -559,15 +556,15 @@ public abstract class KeyGate {
 	/**
 	 * Runs a task that sends commands when the budget has a slot for them. Does nothing
 	 * if a task is deferred already. The task must check that it is still needed.
+	 * @param recheck whether the task only repeats a request
 	 * @param deadline when the wait time of the first caller ends
 	 */
-	protected void defer(long deadline, Effects effects, BiConsumer<Lane, Effects> task) {
+	protected void defer(boolean recheck, long deadline, Effects effects, BiConsumer<Lane, Effects> task) {
+		this.backlogged |= !recheck;
 		if (!isDeferred()) {
-			long now = now();
-			Deferred command = new Deferred(now + Math.min(MOST_SLACK, (deadline - now) / 2),
-					(lane) -> transition((after) -> task.accept(lane, after)));
+			Deferred command = budget().command(deadline, (lane) -> transition((after) -> task.accept(lane, after)));
 			this.deferred = command;
-			effects.then(() -> budget().defer(command));
+			effects.then(recheck ? () -> budget().recheck(command) : () -> budget().submit(command));
 		}
 	}
 

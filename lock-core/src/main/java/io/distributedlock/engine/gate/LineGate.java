@@ -125,9 +125,9 @@ abstract class LineGate extends KeyGate {
 	protected final void ask(Effects effects) {
 		Lane lane = budget().immediate();
 		if (lane.freeSlots() == 0 && this.line.onlyPatient()) {
-			this.backlogged = true;
 			cancelTimer();
-			askInBackground(effects);
+			cancelDeferred();
+			askWithinBudget(false, effects);
 		}
 		else {
 			ask(lane, effects);
@@ -147,13 +147,13 @@ abstract class LineGate extends KeyGate {
 	}
 
 	protected final void askLater(long nanos) {
-		later(nanos, this::askInBackground);
+		later(nanos, (effects) -> askWithinBudget(true, effects));
 	}
 
-	private void askInBackground(Effects effects) {
+	private void askWithinBudget(boolean recheck, Effects effects) {
 		if (isContending() && this.flight == null) {
 			Waiter first = this.line.head();
-			defer((first != null) ? first.deadline : now(), effects, (lane, after) -> {
+			defer(recheck, (first != null) ? first.deadline : now(), effects, (lane, after) -> {
 				if (isContending() && this.flight == null) {
 					ask(lane, after);
 				}

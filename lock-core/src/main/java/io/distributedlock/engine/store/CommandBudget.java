@@ -9,34 +9,44 @@ import java.util.function.Consumer;
 
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the commands that waiting callers send to one store (rule E20), so that they
  * cannot delay other commands until those time out. Releases, renewals and callers that
  * do not wait are never delayed.
- * <p>
- * There are two lanes. A command that a caller has just caused uses the
- * {@linkplain #immediate() immediate lane} if that has a free slot. Periodic re-checks,
- * and commands that found the immediate lane full, wait as {@link Deferred} for a slot of
- * the background lane. After each reply, a background slot stays unused for as long as
- * the command took. The rate of re-checks therefore follows the speed of the store.
- * <p>
- * No deferred command is forgotten. A dispatch is scheduled whenever the queue is not
- * empty and a slot is free or resting. Otherwise all slots are in flight, every command
- * ends within its timeout, and its end schedules the dispatch. The mutex guards the queue
- * and the resting slots, and is never held while a command is started. Callers check for
- * a free slot before they take it, so each thread may exceed a lane's limit once.
+ * <ul>
+ * <li>A new caller uses the {@linkplain #immediate() immediate lane} if that has a free
+ * slot.</li>
+ * <li>If it has none, the caller's command joins the {@linkplain #submit backlog}, as do
+ * the commands of callers that give up. The backlog uses only half of the immediate lane,
+ * and also the background lane.</li>
+ * <li>{@linkplain #recheck Re-checks} use only the background lane. After each reply, a
+ * slot of that lane stays unused for as long as the command took. The rate of re-checks
+ * therefore follows the speed of the store.</li>
+ * </ul>
+ * No deferred command is forgotten. A dispatch is scheduled whenever a command is queued
+ * and a background slot is free or resting. Otherwise all those slots are in flight, every
+ * command ends within its timeout, and its end schedules the dispatch. The mutex guards
+ * the queues and the resting slots, and is never held while a command is started. Callers
+ * check for a free slot before they take it, so each thread may exceed a limit once.
  */
 public final class CommandBudget {
 
 	/** Commands in flight in the immediate lane. */
 	public static final int IMMEDIATE_SLOTS = 512;
 
+	/** Slots of the immediate lane that the backlog leaves to new callers. */
+	public static final int RESERVED_SLOTS = 256;
+
 	/** Commands in flight in the background lane. */
 	public static final int BACKGROUND_SLOTS = 64;
 
 	private static final long LONGEST_REST = 50_000_000;
+
+	/** How long a command may yield to those of callers with less time left. */
+	private static final long MOST_SLACK = 10_000_000_000L;
+
+	private static final Comparator<Deferred> BY_RANK = Comparator.comparingLong((deferred) -> deferred.rank);
 
 	private final Clock clock;
 
@@ -48,11 +58,15 @@ public final class CommandBudget {
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
-	private final PriorityQueue<Deferred> queue = new PriorityQueue<>(
-			Comparator.comparingLong((deferred) -> deferred.rank));
+	private final PriorityQueue<Deferred> backlog = new PriorityQueue<>(BY_RANK);
+
+	private final PriorityQueue<Deferred> rechecks = new PriorityQueue<>(BY_RANK);
 
 	/** When each resting slot is free again, by the time that the timers use. */
 	private final PriorityQueue<Long> resting = new PriorityQueue<>((one, other) -> Long.signum(one - other));
+
+	/** Lets replies skip the mutex while the backlog is empty. */
+	private volatile boolean hasBacklog;
 
 	private boolean scheduled;
 
@@ -65,78 +79,73 @@ public final class CommandBudget {
 		return this.immediate;
 	}
 
-	/** Starts a command in the immediate lane, or defers it if that lane is full. */
+	/**
+	 * Creates a command that can wait for a slot. Queued commands are ordered by the moment
+	 * at which half of the remaining wait time has elapsed, at most ten seconds from now.
+	 * @param deadline when the caller's wait time ends, {@link Clock#NEVER} if there is no
+	 * caller
+	 * @param action sends the command in the given lane, unless it is obsolete
+	 */
+	public Deferred command(long deadline, Consumer<Lane> action) {
+		long now = this.clock.now();
+		return new Deferred(now + Math.min(MOST_SLACK, (deadline - now) / 2), action);
+	}
+
+	/** Starts a command now if there is room, and otherwise adds it to the backlog. */
 	public void submit(Deferred command) {
-		if (this.immediate.freeSlots() > 0) {
+		if (hasRoomForBacklog()) {
 			command.start(this.immediate);
 		}
 		else {
-			defer(command);
+			change(() -> this.backlog.add(command));
 		}
 	}
 
 	/** Starts a command on the timer thread when a background slot is free. */
-	public void defer(Deferred command) {
+	public void recheck(Deferred command) {
+		change(() -> this.rechecks.add(command));
+	}
+
+	private boolean hasRoomForBacklog() {
+		return this.immediate.freeSlots() > RESERVED_SLOTS;
+	}
+
+	/** Changes the state under the mutex, and schedules a dispatch if one is due. */
+	private void change(Runnable change) {
 		this.mutex.lock();
 		try {
-			this.queue.add(command);
-			scheduleDispatch();
+			change.run();
+			this.hasBacklog = !this.backlog.isEmpty();
+			if (this.scheduled || (!this.hasBacklog && this.rechecks.isEmpty())) {
+				return;
+			}
+			boolean hasSlot = this.background.freeSlots() > 0 || (this.hasBacklog && hasRoomForBacklog());
+			if (hasSlot || !this.resting.isEmpty()) {
+				this.timers.schedule(this::dispatch, hasSlot ? 0 : this.resting.element() - System.nanoTime());
+				this.scheduled = true;
+			}
 		}
 		finally {
 			this.mutex.unlock();
-		}
-	}
-
-	private void rest(long nanos) {
-		this.mutex.lock();
-		try {
-			this.resting.add(System.nanoTime() + Math.min(nanos, LONGEST_REST));
-			scheduleDispatch();
-		}
-		finally {
-			this.mutex.unlock();
-		}
-	}
-
-	private void scheduleDispatch() {
-		if (this.scheduled || this.queue.isEmpty()) {
-			return;
-		}
-		Long restEnd = this.resting.peek();
-		if (this.background.freeSlots() > 0) {
-			this.timers.schedule(this::dispatch, 0);
-			this.scheduled = true;
-		}
-		else if (restEnd != null) {
-			this.timers.schedule(this::dispatch, restEnd - System.nanoTime());
-			this.scheduled = true;
 		}
 	}
 
 	/** Starts a limited number of commands, because other timers share the thread. */
 	private void dispatch() {
 		try {
-			for (int started = 0; started < BACKGROUND_SLOTS; started++) {
-				Deferred next = next();
-				if (next == null) {
-					return;
-				}
-				next.start(this.background);
+			int started = 0;
+			while (started < RESERVED_SLOTS && startNext()) {
+				started++;
 			}
 		}
 		finally {
-			this.mutex.lock();
-			try {
-				this.scheduled = false;
-				scheduleDispatch();
-			}
-			finally {
-				this.mutex.unlock();
-			}
+			change(() -> this.scheduled = false);
 		}
 	}
 
-	private @Nullable Deferred next() {
+	private boolean startNext() {
+		Lane lane;
+		Deferred next;
 		this.mutex.lock();
 		try {
 			long now = System.nanoTime();
@@ -144,10 +153,41 @@ public final class CommandBudget {
 				this.resting.remove();
 				this.background.used.decrementAndGet();
 			}
-			return (this.background.freeSlots() > 0) ? this.queue.poll() : null;
+			if (this.background.freeSlots() > 0 && !(this.backlog.isEmpty() && this.rechecks.isEmpty())) {
+				lane = this.background;
+				next = firstQueue().remove();
+			}
+			else if (hasRoomForBacklog() && !this.backlog.isEmpty()) {
+				lane = this.immediate;
+				next = this.backlog.remove();
+			}
+			else {
+				return false;
+			}
 		}
 		finally {
 			this.mutex.unlock();
+		}
+		next.start(lane);
+		return true;
+	}
+
+	private PriorityQueue<Deferred> firstQueue() {
+		boolean backlogFirst = this.rechecks.isEmpty()
+				|| (!this.backlog.isEmpty() && this.backlog.element().rank <= this.rechecks.element().rank);
+		return backlogFirst ? this.backlog : this.rechecks;
+	}
+
+	private void end(Lane lane, long sentAt) {
+		if (lane == this.background) {
+			long rest = Math.min(this.clock.now() - sentAt, LONGEST_REST);
+			change(() -> this.resting.add(System.nanoTime() + rest));
+			return;
+		}
+		lane.used.decrementAndGet();
+		if (this.hasBacklog && hasRoomForBacklog()) {
+			change(() -> {
+			});
 		}
 	}
 
@@ -179,12 +219,7 @@ public final class CommandBudget {
 
 		/** Returns the slot of a command that has received a reply or has failed. */
 		public void end(long sentAt) {
-			if (this == CommandBudget.this.immediate) {
-				this.used.decrementAndGet();
-			}
-			else {
-				rest(CommandBudget.this.clock.now() - sentAt);
-			}
+			CommandBudget.this.end(this, sentAt);
 		}
 
 	}
@@ -200,12 +235,7 @@ public final class CommandBudget {
 
 		private final AtomicBoolean pending = new AtomicBoolean(true);
 
-		/**
-		 * Creates a deferred command.
-		 * @param rank when the command should be sent at the latest, which orders the queue
-		 * @param action sends the command in the given lane, unless it is obsolete
-		 */
-		public Deferred(long rank, Consumer<Lane> action) {
+		private Deferred(long rank, Consumer<Lane> action) {
 			this.rank = rank;
 			this.action = action;
 		}

@@ -7,7 +7,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.engine.store.CommandBudget.Deferred;
 import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
@@ -89,7 +88,7 @@ public final class StoreCleanup {
 	private void abandon(LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share, long until,
 			long retry) {
 		this.budget
-			.submit(new Deferred(this.clock.now(), (lane) -> abandon(lane, key, shared, attempt, share, until, retry)));
+			.submit(this.budget.command(Clock.NEVER, (lane) -> abandon(lane, key, shared, attempt, share, until, retry)));
 	}
 
 	private void abandon(Lane lane, LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share,

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import static io.distributedlock.engine.store.CommandBudget.BACKGROUND_SLOTS;
 import static io.distributedlock.engine.store.CommandBudget.IMMEDIATE_SLOTS;
+import static io.distributedlock.engine.store.CommandBudget.RESERVED_SLOTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -77,6 +78,16 @@ class ManyWaitersTests extends EngineFixture {
 		held.forEach(Lease::release);
 		deliverAll();
 		callers.forEach((caller) -> assertThat(lease(caller).release()).isTrue());
+	}
+
+	@Test
+	void backlogUsesHalfOfTheImmediateLane() {
+		holdBack(OF_WAITERS);
+		start(Kind.EXCLUSIVE, ALL_SLOTS + 400);
+		assertInFlight(ALL_SLOTS);
+		List.copyOf(this.slow.heldBack()).subList(0, IMMEDIATE_SLOTS).forEach(HeldRequest::deliver);
+		eventually().during(Duration.ofMillis(100))
+			.until(() -> this.slow.heldBack().size() == ALL_SLOTS + IMMEDIATE_SLOTS - RESERVED_SLOTS);
 	}
 
 	@Test
@@ -137,7 +148,8 @@ class ManyWaitersTests extends EngineFixture {
 		List<CompletableFuture<Lease>> callers = start(kind, ALL_SLOTS + 100);
 		holdBack(Set.of(CommandKind.ABANDON, CommandKind.ABANDON_SHARED));
 		callers.forEach((caller) -> caller.cancel(false));
-		assertInFlight(ALL_SLOTS);
+		assertInFlight(ALL_SLOTS - RESERVED_SLOTS);
+		assertThat(this.locks.acquire(stock()).release()).isTrue();
 		deliverAll();
 		eventually().until(() -> gateCount(this.locks) == 0);
 		held.forEach(Lease::release);

@@ -54,7 +54,7 @@ class CommandBudgetTests {
 		for (int i = 0; i < COMMANDS; i++) {
 			int number = i;
 			int micros = random.nextBoolean() ? 0 : random.nextInt(3000);
-			Deferred command = new Deferred(random.nextInt(1000), (lane) -> {
+			Deferred command = this.budget.command(random.nextInt(1_000_000_000), (lane) -> {
 				starts.incrementAndGet(number);
 				send(lane, micros);
 			});
@@ -63,11 +63,11 @@ class CommandBudgetTests {
 			if (action == 0) {
 				command.cancel();
 			}
-			if (action == 1) {
+			if (random.nextBoolean()) {
 				this.budget.submit(command);
 			}
 			else {
-				this.budget.defer(command);
+				this.budget.recheck(command);
 			}
 			if (action == 2) {
 				command.start(this.budget.immediate());
