@@ -11,7 +11,10 @@ import java.util.TreeSet;
  * <ul>
  * <li>ready, if it is {@linkplain Seat#due due} and nothing is under way for it,</li>
  * <li>or asked for, until the answer comes,</li>
- * <li>or it rests until {@link Seat#dueAt}.</li>
+ * <li>or it rests until {@link Seat#dueAt},</li>
+ * <li>or it waits without a place in the store, behind {@value #PLACES} others. Each place
+ * must be refreshed, so without this limit the work would grow with the square of the
+ * number of callers.</li>
  * </ul>
  * Each step costs the logarithm of the number of seats, however many wait: each of them
  * is asked for again and again.
@@ -19,6 +22,12 @@ import java.util.TreeSet;
  * Guarded by the gate's mutex.
  */
 final class AskSchedule {
+
+	/** How many of the first callers always have a place in the store's queue. */
+	static final int PLACES = 1000;
+
+	/** Further callers receive their places in groups, which share a command. */
+	private static final int GROUP = 64;
 
 	private static final Comparator<Seat> IN_ORDER = Comparator.comparingLong((seat) -> seat.number);
 
@@ -31,17 +40,35 @@ final class AskSchedule {
 	private final TreeSet<Seat> resting = new TreeSet<>(
 			Comparator.comparingLong((Seat seat) -> seat.dueAt).thenComparing(IN_ORDER));
 
+	private final TreeSet<Seat> unplaced = new TreeSet<>(IN_ORDER);
+
+	private int placed;
+
 	private long numbers;
 
-	/** A seat is new, or has a new attempt: it is the last one now, and due. */
+	/** A seat is new, or has a new attempt: it is the last one now. */
 	void add(Seat seat) {
 		remove(seat);
 		seat.number = this.numbers++;
+		if (seat.waiter.waits() && (this.placed >= PLACES + GROUP || !this.unplaced.isEmpty())) {
+			this.unplaced.add(seat);
+		}
+		else {
+			place(seat);
+		}
+	}
+
+	private void place(Seat seat) {
+		seat.placed = true;
+		this.placed += seat.waiter.waits() ? 1 : 0;
 		due(seat);
 	}
 
 	/** A seat is to be asked for as soon as nothing is under way for it. */
 	void due(Seat seat) {
+		if (!seat.placed) {
+			return;
+		}
 		seat.due = true;
 		this.resting.remove(seat);
 		if (!seat.asked) {
@@ -105,11 +132,24 @@ final class AskSchedule {
 		}
 	}
 
-	/** A seat waits no longer. What is under way for it stays so. */
+	/**
+	 * A seat waits no longer. What is under way for it stays so. Other seats may become
+	 * due.
+	 */
 	void remove(Seat seat) {
 		this.resting.remove(seat);
 		readyLike(seat).remove(seat);
+		this.unplaced.remove(seat);
+		this.placed -= (seat.placed && seat.waiter.waits()) ? 1 : 0;
+		seat.placed = false;
 		seat.due = false;
+		if (this.placed < PLACES) {
+			while (this.placed < PLACES + GROUP && !this.unplaced.isEmpty()) {
+				Seat next = this.unplaced.first();
+				this.unplaced.remove(next);
+				place(next);
+			}
+		}
 	}
 
 	private TreeSet<Seat> readyLike(Seat seat) {

@@ -55,9 +55,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallerGate extends KeyGate {
 
-	/** Seats in one command for a fair lock, which bounds its time in the store. */
-	private static final int MOST_IN_ORDER = 1024;
-
 	private final GateId id;
 
 	/** Those that wait, in the order in which they came. */
@@ -126,6 +123,12 @@ final class CallerGate extends KeyGate {
 		Seat seat = new Seat(waiter);
 		waiter.seat = seat;
 		sit(seat);
+		if (!seat.placed) {
+			waiter.busy = true;
+			if (isInStrictOrder()) {
+				effects.then(() -> this.gates.warnOfLongFairQueue(this.key));
+			}
+		}
 		askDue(effects);
 	}
 
@@ -156,6 +159,7 @@ final class CallerGate extends KeyGate {
 			Seat seat = waiter.seat;
 			if (seat != null && !seat.asked) {
 				drop(seat, effects);
+				askDue(effects);
 			}
 		});
 	}
@@ -167,13 +171,13 @@ final class CallerGate extends KeyGate {
 
 	@Override
 	protected boolean isAnswered(Waiter waiter) {
-		return waiter.seat != null && waiter.seat.attempt.refused;
+		return waiter.busy || (waiter.seat != null && waiter.seat.attempt.refused);
 	}
 
 	@Override
 	protected boolean isDeferred(Waiter waiter) {
 		Seat seat = waiter.seat;
-		return seat != null && !seat.asked && (isDeferred() || (this.backlogged && seat.due));
+		return seat != null && !seat.asked && (isDeferred() || !seat.placed);
 	}
 
 	@Override
@@ -482,13 +486,10 @@ final class CallerGate extends KeyGate {
 			this.schedule.takePatient(slots).forEach((seat) -> askAlone(seat, lane, effects));
 		}
 		else if (slots > 0) {
-			askInStrictOrder(this.schedule.takePatient(MOST_IN_ORDER), lane, effects);
+			askInStrictOrder(this.schedule.takePatient(Integer.MAX_VALUE), lane, effects);
 		}
 		if (this.schedule.hasPatient()) {
-			this.backlogged = true;
-			if (!this.asking) {
-				askWithinBudget(false, effects);
-			}
+			askWithinBudget(false, effects);
 		}
 	}
 

@@ -20,6 +20,9 @@ final class Seat {
 	/** Smaller than that of any seat that came later; of no other seat. */
 	long number = -1;
 
+	/** The store is asked for it, because it is among the first seats. */
+	boolean placed;
+
 	/** A command is under way for it. */
 	boolean asked;
 

@@ -3,6 +3,7 @@ package io.distributedlock.engine.gate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
@@ -18,6 +19,7 @@ import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.engine.store.LocalFallback;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.store.StoreCleanup;
+import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.PollPace;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.LockStore;
@@ -47,6 +49,8 @@ public final class StoreGates implements SignalReceiver {
 
 	/** Callers that have entered a gate and have no result yet. */
 	private final AtomicInteger waiters = new AtomicInteger();
+
+	private final AtomicBoolean warnedOfFairQueue = new AtomicBoolean();
 
 	private final LocalFallback fallback;
 
@@ -194,6 +198,18 @@ public final class StoreGates implements SignalReceiver {
 
 	public void waitEnded() {
 		this.waiters.decrementAndGet();
+	}
+
+	/** Warns once for each store that the order across instances is not guaranteed. */
+	void warnOfLongFairQueue(LockKey key) {
+		if (!this.warnedOfFairQueue.getAndSet(true)) {
+			EngineLog.logger.atWarn()
+				.addKeyValue("lock.key", key.id())
+				.log("More than {} callers of this instance wait for the fair lock '{}'. They are served in order, but"
+						+ " later callers of other instances can overtake those beyond that number. If that order"
+						+ " matters, limit the number of concurrent calls. This warning is logged once.",
+						AskSchedule.PLACES, key);
+		}
 	}
 
 	LockNotAcquiredException tooManyWaiters(LockKey key) {

@@ -191,7 +191,7 @@ class ManyWaitersTests extends EngineFixture {
 	}
 
 	@Test
-	void fairCallersKeepTheirOrderAcrossSeveralCommands() {
+	void fairCallersKeepTheirOrderBeyondThePlacesInTheStore() {
 		InMemoryLockServer patient = InMemoryLockServer.builder().queueEntryTtl(LONG).build();
 		FaultyLockStore store = FaultyLockStore.around(patient.connect("fair"));
 		LockEngine fair = engine((builder) -> builder.store(store.store()).commandTimeout(LONG));
@@ -205,6 +205,29 @@ class ManyWaitersTests extends EngineFixture {
 		store.heldBack().get(0).deliver();
 		eventually().atMost(Duration.ofMinutes(1)).until(() -> served.size() == arrivals.size());
 		assertThat(served).containsExactlyElementsOf(arrivals);
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "FAIR", "PERMIT" })
+	void callersWithoutAPlaceReceiveOneWhenTheFirstLeave(Kind kind) {
+		Lease held = holdInAnotherInstance(1).get(0);
+		List<CompletableFuture<Lease>> callers = IntStream.range(0, 1500)
+			.mapToObj((id) -> this.locks.acquireAsync(kind.of(order(0))))
+			.toList();
+		eventually().untilAsserted(() -> assertThat(places()).isBetween(AskSchedule.PLACES, 1100));
+		assertThat(waiters(this.locks)).isEqualTo(1500);
+		assertThatExceptionOfType(LockNotAcquiredException.class)
+			.isThrownBy(() -> this.locks.acquire(kind.of(order(0)).withWaitTime(Duration.ofMillis(20))))
+			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(Reason.TIMED_OUT));
+		callers.subList(0, 1499).forEach((caller) -> caller.cancel(false));
+		eventually().until(() -> places() == 1);
+		held.release();
+		assertThat(lease(callers.get(1499)).release()).isTrue();
+		eventually().until(() -> gateCount(this.locks) == 0 && storeIsEmpty());
+	}
+
+	private int places() {
+		return this.engine.find(order(0).key(), null).orElseThrow().queue().size();
 	}
 
 	@ParameterizedTest
