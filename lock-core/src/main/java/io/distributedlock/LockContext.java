@@ -3,6 +3,7 @@ package io.distributedlock;
 import java.util.List;
 import java.util.Optional;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,9 +129,9 @@ public final class LockContext {
 		List<Lease> innermost = innermost(name);
 		if (innermost.size() > 1) {
 			throw new IllegalStateException(
-					"This code holds several locks of the name '" + name + "', which were taken together: "
+					"This code holds several locks of the name '" + Printable.of(name) + "', which were taken together: "
 							+ innermost.stream().map((lease) -> "'" + lease.key() + "'").toList()
-							+ ". Say which is meant: LockContext.current(LockKey.of(\"" + name + "\", ...)).");
+							+ ". Say which is meant: LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
 		}
 		return innermost.stream().findFirst();
 	}
@@ -178,7 +179,7 @@ public final class LockContext {
 	}
 
 	private static IllegalStateException missing(String lock, String held) {
-		return new IllegalStateException("This code must run under the lock '" + lock + "', but " + owner() + " holds "
+		return new IllegalStateException("This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds "
 				+ held + ". Was the annotated method called from within its own class, past the proxy?");
 	}
 

@@ -1,5 +1,6 @@
 package io.distributedlock;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ public abstract class LockException extends RuntimeException {
 	 */
 	protected LockException(@Nullable LockKey key, String message, @Nullable Throwable cause,
 			boolean writableStackTrace) {
-		super(message, cause, true, writableStackTrace);
+		super(Printable.ofNullable(message), cause, true, writableStackTrace);
 		this.key = key;
 	}
 

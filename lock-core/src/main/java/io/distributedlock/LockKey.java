@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,7 +73,7 @@ public final class LockKey {
 					"The lock name is blank. Give what the lock protects, such as \"stock\".");
 		}
 		if (name.length() > MAX_NAME_LENGTH) {
-			throw new IllegalArgumentException("The lock name '" + name.substring(0, 32) + "...' has " + name.length()
+			throw new IllegalArgumentException("The lock name '" + Printable.of(name.substring(0, 32)) + "...' has " + name.length()
 					+ " characters, at most " + MAX_NAME_LENGTH + " are allowed. Put what varies into the key.");
 		}
 		if (parts.length == 1) {
@@ -124,7 +125,7 @@ public final class LockKey {
 	}
 
 	private static String at(String name, int index) {
-		return "Part " + (index + 1) + " of the key of lock '" + name + "'";
+		return "Part " + (index + 1) + " of the key of lock '" + Printable.of(name) + "'";
 	}
 
 	private static String id(String name, List<String> parts) {

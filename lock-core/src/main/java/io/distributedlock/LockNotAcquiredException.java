@@ -2,6 +2,7 @@ package io.distributedlock;
 
 import java.time.Duration;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public class LockNotAcquiredException extends LockException {
 	public LockNotAcquiredException(LockKey key, Reason reason, Duration waited, String detail,
 			@Nullable String holder) {
 		super(key, message(key, reason, waited, detail), null, false);
-		this.holder = holder;
+		this.holder = Printable.ofNullable(holder);
 		this.reason = reason;
 	}
 

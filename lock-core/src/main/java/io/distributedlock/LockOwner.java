@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -390,11 +391,11 @@ public final class LockOwner {
 	}
 
 	/**
-	 * Returns a text for logs.
+	 * Returns a text for logs, with control characters escaped.
 	 */
 	@Override
 	public String toString() {
-		return this.description;
+		return Printable.of(this.description);
 	}
 
 }

@@ -6,6 +6,8 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.concurrent.locks.ReentrantLock;
 
+import io.distributedlock.text.Printable;
+
 /**
  * Random 128 bits that name one attempt to get a lock, and the grant that comes of it.
  * New for every grant, and what release and renewal compare; never a thread or a JVM.
@@ -47,7 +49,7 @@ public record AttemptId(long high, long low) {
 	public static AttemptId parse(String text) {
 		byte[] bytes = (text.length() == TEXT_LENGTH) ? Base64.getUrlDecoder().decode(text) : new byte[0];
 		if (bytes.length != 16) {
-			throw new IllegalArgumentException("'" + text + "' is not an attempt id");
+			throw new IllegalArgumentException("'" + Printable.of(text) + "' is not an attempt id");
 		}
 		ByteBuffer buffer = ByteBuffer.wrap(bytes);
 		return new AttemptId(buffer.getLong(), buffer.getLong());

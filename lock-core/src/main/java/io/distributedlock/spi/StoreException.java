@@ -1,5 +1,6 @@
 package io.distributedlock.spi;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ public class StoreException extends RuntimeException {
 	 * @param cause what the store's client said, or null
 	 */
 	public StoreException(String message, boolean mayHaveExecuted, boolean retryable, @Nullable Throwable cause) {
-		super(message, cause);
+		super(Printable.ofNullable(message), cause);
 		this.executed = mayHaveExecuted;
 		this.retryable = retryable;
 	}

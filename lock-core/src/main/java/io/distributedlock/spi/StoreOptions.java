@@ -3,6 +3,8 @@ package io.distributedlock.spi;
 import java.time.Duration;
 import java.util.regex.Pattern;
 
+import io.distributedlock.text.Printable;
+
 /**
  * The options that all stores have, checked: how a JVM is called in a store, how long a
  * lock and a place in the queue are kept for somebody who is silent, and how long an
@@ -137,7 +139,7 @@ public final class StoreOptions {
 	 */
 	public static String checkInstanceId(String instanceId) {
 		if (!INSTANCE_ID.matcher(instanceId).matches()) {
-			throw new IllegalArgumentException("The instance id '" + instanceId
+			throw new IllegalArgumentException("The instance id '" + Printable.of(instanceId)
 					+ "' is not usable. Use 1 to 128 letters, digits, dots, hyphens and underscores.");
 		}
 		return instanceId;

@@ -28,6 +28,7 @@ import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
 import io.distributedlock.spring.method.SpringCalls;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,7 +97,7 @@ final class LockOperationParser {
 		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
 		if (other != null && other != namingClass) {
 			throw new InvalidDistributedLockException(method, targetClass,
-					"the lock would be named '" + name + "', but so is one of " + other.getName()
+					"the lock would be named '" + Printable.of(name) + "', but so is one of " + other.getName()
 							+ ", and the two would exclude each other.",
 					"Set name = \"...\" on both, to what each lock protects.");
 		}

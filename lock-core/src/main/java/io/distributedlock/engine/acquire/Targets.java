@@ -21,6 +21,7 @@ import io.distributedlock.engine.stats.SettingsInForce;
 import io.distributedlock.spi.FairLockStore;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SharedLockStore;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +76,7 @@ public final class Targets {
 				resolved.put(name, settings.orElse(defaults));
 			}
 			catch (IllegalArgumentException ex) {
-				throw new IllegalArgumentException("Settings of lock '" + name + "': " + ex.getMessage(), ex);
+				throw new IllegalArgumentException("Settings of lock '" + Printable.of(name) + "': " + ex.getMessage(), ex);
 			}
 		});
 		return resolved;
@@ -196,7 +197,7 @@ public final class Targets {
 		}
 		StoreGates gates = this.stores.get(store);
 		if (gates == null) {
-			throw new IllegalArgumentException("There is no lock store '" + store + "'. There is "
+			throw new IllegalArgumentException("There is no lock store '" + Printable.of(store) + "'. There is "
 					+ String.join(", ", this.stores.keySet()) + ".");
 		}
 		return gates;

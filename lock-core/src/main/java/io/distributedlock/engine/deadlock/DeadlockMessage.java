@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,7 +158,7 @@ record DeadlockMessage(int at, int left, List<WaitStep> steps) {
 			return null;
 		}
 		try {
-			return URLDecoder.decode(encoded, StandardCharsets.UTF_8).replaceAll("\\p{Cntrl}", "?");
+			return Printable.of(URLDecoder.decode(encoded, StandardCharsets.UTF_8));
 		}
 		catch (IllegalArgumentException ex) {
 			return null;

@@ -206,7 +206,8 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	private String expired() {
 		String ttl = Duration.ofNanos(this.hold.terms().ttl()).toMillis() + "ms";
 		if (this.hold.terms().renew()) {
-			return "Check the store's latency and this JVM's pauses against the ttl of " + ttl + ".";
+			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl
+					+ ". With Spring Boot, a breach report in the log gives the cause.";
 		}
 		// Not everybody who takes locks can have them renewed.
 		return "Renewal is off, so it ends after " + ttl

@@ -18,6 +18,7 @@ import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.LockedBeans;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,8 +111,26 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				logger.warn(
 						"distributed-lock.locks.{} matches the name of no @DistributedLock.{} (If only code uses that"
 								+ " name, with LockTemplate, all is well; there it must be written exactly so.)",
-						entry, hint(entry, locks, names));
+						Printable.of(entry), Printable.of(hint(entry, locks, names)));
 			}
+			else {
+				warnOfSimilarNames(entry, names.stream().filter((name) -> LockNames.matches(name, entry)).toList());
+			}
+		}
+	}
+
+	private void warnOfSimilarNames(String entry, List<String> names) {
+		List<String> users = names.stream()
+			.filter((name) -> this.properties.entryFor(name).orElseThrow().equals(this.properties.locks().get(entry)))
+			.toList();
+		if (users.isEmpty()) {
+			logger.warn("Lock '{}' does not use all settings in {}, because another entry also names it. Write all of them as {}.",
+					Printable.of(names.get(0)), LockNames.property(entry, "*"), LockNames.property(names.get(0), "*"));
+		}
+		else if (users.size() > 1) {
+			logger.warn("The settings in {} apply to the locks {}, whose names differ only in case or punctuation. To"
+					+ " configure them separately, write each name in brackets.", LockNames.property(entry, "*"),
+					Printable.of(users.toString()));
 		}
 	}
 
@@ -137,7 +156,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	private void requireConfiguredStores(List<String> stores) {
 		this.properties.locks().forEach((name, lock) -> {
 			if (isMissing(lock.store(), stores)) {
-				throw new LockStoreSetupException("distributed-lock.locks." + name + ".store is '" + lock.store()
+				throw new LockStoreSetupException(LockNames.property(name, "store") + " is '" + lock.store()
 						+ "', but there is no such lock store.", useOneOf(stores, lock.store()));
 			}
 		});
@@ -183,7 +202,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		for (DeclaredLock lock : locks) {
 			Duration ttl = lock.settings().ttl();
 			if (ttl != null && !ttl.equals(this.properties.ttl()) && ttl.compareTo(least) < 0) {
-				warnOfShortTtl("The ttl of lock '" + lock.name() + "' on " + lock.method(), ttl, least);
+				warnOfShortTtl("The ttl of lock '" + Printable.of(lock.name()) + "' on " + lock.method(), ttl, least);
 			}
 		}
 	}
@@ -198,7 +217,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 						"Lock '{}' on {} is kept for its ttl of {}s. If an instance dies in the middle of the work, nobody"
 								+ " can try again for as long. Say keepFor = \"{}s\" (or distributed-lock.locks.<name>"
 								+ ".keep-for) and leave out the ttl.",
-						lock.name(), lock.method(), ttl.toSeconds(), ttl.toSeconds());
+						Printable.of(lock.name()), lock.method(), ttl.toSeconds(), ttl.toSeconds());
 			}
 		}
 	}

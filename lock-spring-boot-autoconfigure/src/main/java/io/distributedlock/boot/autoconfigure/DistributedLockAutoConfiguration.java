@@ -8,6 +8,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineLifecycle;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineShutdown;
 import io.distributedlock.boot.autoconfigure.engine.MovableClients;
+import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesBinding;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesCheck;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
@@ -15,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,6 +26,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.task.TaskDecorator;
 
@@ -41,6 +44,13 @@ public final class DistributedLockAutoConfiguration {
 	@Bean
 	static LockPropertiesCheck lockPropertiesCheck() {
 		return new LockPropertiesCheck(DistributedLockProperties.class);
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static LockPropertiesBinding lockPropertiesBinding(Environment environment) {
+		return new LockPropertiesBinding(environment, DistributedLockProperties.Lock.class,
+				DistributedLockProperties.Lock::checked);
 	}
 
 	@Bean

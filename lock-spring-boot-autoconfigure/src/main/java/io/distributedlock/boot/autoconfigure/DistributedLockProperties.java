@@ -15,6 +15,7 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.OnOutage;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -74,7 +75,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		locks = Map.copyOf(locks);
 		checkLeakThreshold("distributed-lock", leakDetectionThreshold);
 		locks.forEach(
-				(name, lock) -> checkLeakThreshold("distributed-lock.locks." + name, lock.leakDetectionThreshold()));
+				(name, lock) -> checkLeakThreshold("distributed-lock.locks." + Printable.of(name), lock.leakDetectionThreshold()));
 		above("distributed-lock.recheck", recheck);
 		above("distributed-lock.reservation", reservation);
 		above("distributed-lock.command-timeout", commandTimeout);
@@ -85,7 +86,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		}
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
 		locks
-			.forEach((name, lock) -> settings("distributed-lock.locks." + name, () -> lock.checked().orElse(defaults)));
+			.forEach((name, lock) -> settings("distributed-lock.locks." + Printable.of(name), () -> lock.checked().orElse(defaults)));
 	}
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {
@@ -205,7 +206,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			@Nullable AdaptiveTtlProperties adaptiveTtl, @DefaultValue("fail") OnOutage onOutage,
 			@Nullable Duration leakDetectionThreshold, @DefaultValue Needs needs) {
 
-		private LockSettings checked() {
+		LockSettings checked() {
 			if (toPolicy().adaptiveTtl() != null) {
 				if (Boolean.TRUE.equals(this.renew)) {
 					throw new IllegalArgumentException("adaptive-ttl is for locks that are not renewed, but renew is"

@@ -57,6 +57,9 @@ final class LockEngineFactory {
 				this.properties.transaction().onActiveTransaction() == OnActiveTransaction.REJECT,
 				this.properties.transaction().forgetEarlierReads(), null);
 		builder.executions(new TransactionalExecutions(rule)).listener(rule);
+		if (!this.properties.locks().isEmpty()) {
+			builder.listener(new InexactEntryWarning(this.properties.toLockSettings()));
+		}
 		stores.forEach(builder::store);
 		listeners.forEach(builder::listener);
 		return builder.build();

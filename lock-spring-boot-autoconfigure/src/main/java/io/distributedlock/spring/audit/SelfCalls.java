@@ -20,6 +20,7 @@ import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.SpringCalls;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.asm.Opcodes;
@@ -231,7 +232,7 @@ final class SelfCalls {
 			SelfCalls.this.findings.add(Finding
 				.warning(operation.location() + " called from " + describe(this.entry), "the call through 'this'"
 						+ ((call.line() > 0) ? " in line " + call.line() : "")
-						+ " bypasses the proxy and does not acquire the lock '" + operation.name() + "'."
+						+ " bypasses the proxy and does not acquire the lock '" + Printable.of(operation.name()) + "'."
 						+ (sameName
 								? " The caller holds a lock of that name, but its key, mode or condition may differ."
 								: ""),

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 import io.distributedlock.spring.expression.UnstableText;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.cache.interceptor.SimpleKey;
@@ -77,7 +78,7 @@ final class CacheKeyText {
 		String text = key.toString();
 		Object unstable = hasTextOfItsOwn(key.getClass()) ? UnstableText.findIdentity(key, text) : key;
 		if (unstable != null) {
-			throw new IllegalArgumentException("Cache '" + cache + "': a key of type " + unstable.getClass().getName()
+			throw new IllegalArgumentException("Cache '" + Printable.of(cache) + "': a key of type " + unstable.getClass().getName()
 					+ " has no text that is the same in all instances, so there can be no lock for it. Override its"
 					+ " toString(), or give a simpler key, as in @Cacheable(key = \"#order.id\").");
 		}

@@ -14,6 +14,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.OptionalLock;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -199,7 +200,7 @@ final class LockingCache implements Cache {
 		long now = System.nanoTime();
 		if (now - last >= WARNING_PAUSE && this.lastWarning.compareAndSet(last, now)) {
 			logger.warn("Cache '{}': a value is loaded without the lock that keeps other instances from doing the same."
-					+ " {} (Said at most once per minute for each cache.)", getName(), failure.getMessage());
+					+ " {} (Said at most once per minute for each cache.)", Printable.of(getName()), failure.getMessage());
 		}
 		return true;
 	}

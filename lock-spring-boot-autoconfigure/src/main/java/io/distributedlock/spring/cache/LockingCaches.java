@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 
 import io.distributedlock.LockTemplate;
+import io.distributedlock.text.Printable;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -101,14 +102,14 @@ public final class LockingCaches {
 			return true;
 		}
 		if (this.names.contains(cache.getName())) {
-			throw new IllegalStateException("Cache '" + cache.getName() + "' is a " + cache.getClass().getSimpleName()
+			throw new IllegalStateException("Cache '" + Printable.of(cache.getName()) + "' is a " + cache.getClass().getSimpleName()
 					+ ", which other instances do not see, so that its values cannot be loaded once for all of them."
 					+ " Use a cache that they share, such as Redis, or take it out of distributed-lock.cache.names;"
 					+ " in a test, set distributed-lock.cache.enabled=false.");
 		}
 		if (this.told.add(cache.getName())) {
 			logger.warn("Cache '{}' is a {}, which other instances do not see: its values are loaded by each of them,"
-					+ " without a lock.", cache.getName(), cache.getClass().getSimpleName());
+					+ " without a lock.", Printable.of(cache.getName()), cache.getClass().getSimpleName());
 		}
 		return false;
 	}

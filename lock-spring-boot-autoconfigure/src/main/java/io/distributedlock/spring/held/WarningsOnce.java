@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
+import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +32,8 @@ public final class WarningsOnce {
 	public void warn(String lockName, String format, String caller) {
 		if (this.logged.size() < MAX_WARNINGS && this.logged.add(List.of(format, caller, lockName))) {
 			this.logger.atWarn()
-				.addKeyValue("lock.name", lockName)
-				.log(format + " (This warning is logged once.)", caller, lockName);
+				.addKeyValue("lock.name", Printable.of(lockName))
+				.log(format + " (This warning is logged once.)", caller, Printable.of(lockName));
 		}
 	}
 

@@ -17,6 +17,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.expression.LockExpression;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.expression.EvaluationException;
@@ -236,7 +237,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 		}
 		catch (EvaluationException ex) {
 			throw new IllegalArgumentException("The expression \"" + expression + "\" of @DistributedLock on "
-					+ this.location + " cannot be computed with these arguments: " + ex.getMessage(), ex);
+					+ this.location + " cannot be computed with these arguments: " + Printable.ofNullable(ex.getMessage()), ex);
 		}
 	}
 

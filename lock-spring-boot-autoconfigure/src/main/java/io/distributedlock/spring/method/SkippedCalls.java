@@ -5,6 +5,7 @@ import java.time.Duration;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
+import io.distributedlock.text.Printable;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +51,7 @@ public final class SkippedCalls {
 			logger.warn(
 					"{} failed with {}. The lock '{}' stays taken for its minHold of {}ms, so a retry within that time"
 							+ " does not run. To allow retries, replace minHold with keepFor.",
-					operation.location(), failure.getClass().getName(), skipping.name(), minHold.toMillis());
+					operation.location(), failure.getClass().getName(), Printable.of(skipping.name()), minHold.toMillis());
 		}
 	}
 

@@ -12,6 +12,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.spring.held.OptionalLock;
 import io.distributedlock.spring.held.WarningsOnce;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -140,7 +141,7 @@ final class SpringTransactionRule implements TransactionRule {
 
 	private static IllegalTransactionStateException rejection(String location, String lockName, String rest) {
 		return new IllegalTransactionStateException(
-				location + " takes the lock '" + lockName + "' within a transaction" + rest);
+				location + " takes the lock '" + Printable.of(lockName) + "' within a transaction" + rest);
 	}
 
 	@Override

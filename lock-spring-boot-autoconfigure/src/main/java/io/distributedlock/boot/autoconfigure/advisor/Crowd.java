@@ -8,6 +8,8 @@ import java.util.concurrent.atomic.LongAdder;
  */
 final class Crowd {
 
+	private final String store;
+
 	private final long since;
 
 	private final LongAdder served = new LongAdder();
@@ -20,10 +22,23 @@ final class Crowd {
 
 	private volatile Figures figures;
 
-	Crowd(long since) {
+	Crowd(String store, long since, long unservedSince) {
+		this.store = store;
 		this.since = since;
-		this.servedAt = since;
+		this.servedAt = unservedSince;
 		this.figures = new Figures(since, since, 0, 0, Duration.ZERO);
+	}
+
+	String store() {
+		return this.store;
+	}
+
+	/**
+	 * Returns since when callers have not been served, for the crowd that follows this
+	 * one. Callers of a rarely used lock each begin a new crowd.
+	 */
+	long unservedSince(long now) {
+		return unserved().isNegative() ? now : this.servedAt;
 	}
 
 	void served(long held) {

@@ -11,13 +11,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.LockStatistics;
+import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 
 /**
@@ -33,6 +37,13 @@ final class LoadRules {
 	/** Where no threshold is set. */
 	private static final Duration LONG_HOLD = Duration.ofSeconds(30);
 
+	/** Where no hold has ended yet. The alert LockHolderHangs uses the same value. */
+	private static final Duration LONG_FIRST_HOLD = Duration.ofMinutes(5);
+
+	private static final int MAX_QUERIES = 20;
+
+	private final Set<String> unanswered = new HashSet<>();
+
 	private final DistributedLockProperties properties;
 
 	private final Usage usage;
@@ -45,7 +56,7 @@ final class LoadRules {
 		this.findings = findings;
 	}
 
-	void checkLoad(String name, LockSettings settings) {
+	void checkLoad(String name, LockSettings settings, Remedies.OfLock remedies) {
 		Optional<Map.Entry<LockKey, Crowd.Figures>> worst = this.usage.crowds()
 			.entrySet()
 			.stream()
@@ -54,8 +65,8 @@ final class LoadRules {
 			.filter((crowd) -> isOverloaded(crowd.getValue(), settings))
 			.max(Comparator.comparingDouble((crowd) -> crowd.getValue().demand()));
 		// Advice to wait longer would contradict the other.
-		worst.ifPresentOrElse((crowd) -> overloaded(crowd.getKey(), crowd.getValue(), settings),
-				() -> checkWaitTime(name, Objects.requireNonNull(settings.waitTime())));
+		worst.ifPresentOrElse((crowd) -> overloaded(crowd.getKey(), crowd.getValue(), settings, remedies),
+				() -> checkWaitTime(name, Objects.requireNonNull(settings.waitTime()), remedies));
 	}
 
 	/**
@@ -75,7 +86,7 @@ final class LoadRules {
 		return crowd.demand() / Objects.requireNonNull(settings.permits());
 	}
 
-	private void overloaded(LockKey key, Crowd.Figures crowd, LockSettings settings) {
+	private void overloaded(LockKey key, Crowd.Figures crowd, LockSettings settings, Remedies.OfLock remedies) {
 		double demand = demand(crowd, settings);
 		boolean mayShed = !Boolean.TRUE.equals(settings.shed()) && !Boolean.TRUE.equals(settings.fair())
 				&& Objects.equals(settings.permits(), 1);
@@ -84,43 +95,40 @@ final class LoadRules {
 				crowd.served() + crowd.refused(), Times.text(crowd.length()), Times.text(crowd.meanHold()), demand,
 				(demand > 1) ? "" : ", and others keep the key for the rest of the time", crowd.refused()),
 				"Shorten the work under the lock, or split the key." + (mayShed
-						? " Until then " + LockNames.property(key.name(), "shed=true") + " refuses the excess at once."
+						? " Until then, load shedding rejects the excess immediately. " + remedies.shed()
 						: ""));
 	}
 
-	private void checkWaitTime(String name, Duration wait) {
+	private void checkWaitTime(String name, Duration wait, Remedies.OfLock remedies) {
 		NameUsage used = this.usage.of(name);
 		if (!wait.isZero() && used.timeouts() > 0 && used.holds() >= ENOUGH && wait.compareTo(used.meanHold()) < 0) {
 			this.findings.add(Rule.WAIT_BELOW_HOLD, name,
 					"Callers wait for " + Times.text(wait) + ", a hold takes " + Times.text(used.meanHold())
 							+ " on average, and " + used.timeouts() + " waited in vain.",
-					"Set " + LockNames.property(name, "wait-time=" + Times.text(used.meanHold().multipliedBy(3)))
-							+ ".");
+					remedies.waitTime(used.meanHold().multipliedBy(3)));
 		}
 	}
 
-	void checkTtl(String name, LockSettings settings, Duration pause) {
+	void checkTtl(String name, LockSettings settings, Remedies.OfLock remedies, Duration pause) {
 		Duration ttl = Objects.requireNonNull(settings.ttl());
 		Duration timeout = this.properties.commandTimeout();
 		if (!Boolean.TRUE.equals(settings.renew())) {
 			this.usage.of(name)
 				.holdNearItsTtl()
 				.ifPresent((hold) -> this.findings.add(Rule.TTL_BELOW_HOLD, name,
-						"It is not renewed, and a hold of " + Times.text(hold) + " used up most or all of its ttl.",
-						"Set " + LockNames.property(name, "renew=true")
-								+ ", or a ttl (with ShedLock: lockAtMostFor) well above the longest work."));
+						"It is not renewed, and work that ran for at least " + Times.text(hold) + " used up most or all of its ttl.",
+						remedies.ttl(hold.multipliedBy(2)) + " Renewal protects work of any length. " + remedies.renew()));
 			return;
 		}
 		if (pause.multipliedBy(3).compareTo(ttl) > 0) {
 			this.findings.add(Rule.TTL_NEAR_PAUSE, name,
 					"This JVM paused for " + Times.text(pause) + ", and the ttl is " + Times.text(ttl) + ".",
-					"Set " + LockNames.property(name, "ttl=" + Times.text(pause.multipliedBy(6)))
-							+ ", and look at garbage collection and CPU limits.");
+					remedies.ttl(pause.multipliedBy(6)) + " Also check garbage collection and CPU limits.");
 		}
 		if (timeout.multipliedBy(3).compareTo(ttl) > 0) {
 			this.findings.add(Rule.TTL_NEAR_COMMAND_TIMEOUT, name,
 					"The ttl is " + Times.text(ttl) + ", and the command timeout " + Times.text(timeout) + ".",
-					"Set " + LockNames.property(name, "ttl=" + Times.text(timeout.multipliedBy(6))) + ".");
+					remedies.ttl(timeout.multipliedBy(6)));
 		}
 	}
 
@@ -140,20 +148,42 @@ final class LoadRules {
 		}
 	}
 
-	/** Looks for keys that are still waited for, and that no caller has had for long. */
-	void checkWaiters(List<WaitedLock> waiting, List<HeldLock> held) {
+	/** Looks for keys that are still taken, and that no caller has acquired for long. */
+	void checkWaiters(LockInspector inspector, List<HeldLock> held) {
 		Set<LockKey> heldHere = held.stream().map(HeldLock::key).collect(Collectors.toSet());
-		for (WaitedLock lock : waiting) {
-			Crowd crowd = this.usage.crowds().get(lock.key());
-			Duration threshold = this.properties.leakDetectionThresholdOf(lock.key().name());
-			if (crowd != null && !heldHere.contains(lock.key())
-					&& crowd.unserved().compareTo(threshold.isZero() ? LONG_HOLD : threshold) > 0) {
-				this.findings.add(Rule.NOBODY_SERVED, lock.key(),
-						"For " + Times.text(crowd.unserved()) + " all its callers here have waited in vain.",
-						"'waiting' in /actuator/locks names the holder. If that is overdue, wait for the rest of its ttl"
-								+ " or release it by force; else look at that instance. For a leader, raise "
-								+ LockNames.property(lock.key().name(), "leak-detection-threshold") + ".");
+		Set<LockKey> awaited = inspector.waiting().stream().map(WaitedLock::key).collect(Collectors.toSet());
+		int queries = 0;
+		for (Map.Entry<LockKey, Crowd> entry : this.usage.crowds().entrySet()) {
+			LockKey key = entry.getKey();
+			Duration unserved = entry.getValue().unserved();
+			Duration threshold = this.properties.leakDetectionThresholdOf(key.name());
+			if (heldHere.contains(key) || unserved.compareTo(threshold.isZero() ? LONG_HOLD : threshold) <= 0) {
+				continue;
 			}
+			// A rarely used lock usually has no waiting caller at this moment.
+			if (awaited.contains(key) || (queries++ < MAX_QUERIES && isHeld(inspector, key, entry.getValue().store()))) {
+				this.findings.add(Rule.NOBODY_SERVED, key,
+						"For " + Times.text(unserved) + " all its callers here have waited in vain.",
+						"/actuator/locks?id=<subject> names the holder. If that instance is down, wait for the rest of the ttl"
+								+ " or release the lock by force. Otherwise, check that instance. For a leader, raise "
+								+ LockNames.property(key.name(), "leak-detection-threshold") + ".");
+			}
+		}
+	}
+
+	private boolean isHeld(LockInspector inspector, LockKey key, String store) {
+		if (this.unanswered.contains(store)) {
+			return false;
+		}
+		try {
+			return inspector.find(key, store)
+				.filter((lock) -> lock.state() == StoredLock.State.HELD || lock.state() == StoredLock.State.SHARED)
+				.isPresent();
+		}
+		catch (LockStoreException | IllegalArgumentException ex) {
+			this.unanswered.add(store);
+			this.findings.couldNotCheck("Whether the locks that callers timed out on are still held in store '" + store + "'.");
+			return false;
 		}
 	}
 
@@ -163,8 +193,10 @@ final class LoadRules {
 			return lock.held().compareTo(threshold) > 0;
 		}
 		NameUsage used = this.usage.of(lock.key().name());
-		return used.holds() >= ENOUGH && lock.held().compareTo(LONG_HOLD) > 0
-				&& lock.held().compareTo(used.meanHold().multipliedBy(10)) > 0;
+		if (used.holds() == 0) {
+			return lock.held().compareTo(LONG_FIRST_HOLD) > 0;
+		}
+		return lock.held().compareTo(LONG_HOLD) > 0 && lock.held().compareTo(used.meanHold().multipliedBy(10)) > 0;
 	}
 
 	void checkNames(List<LockStatistics> names, int mostNames) {

@@ -13,6 +13,7 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.common.Background;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 
 	private void sample() {
 		this.pauses.tick();
+		this.usage.overruns().sample();
 		Pools known = this.pools;
 		if (known != null) {
 			known.sample(this.usage.waiters());
@@ -89,11 +91,13 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		Map<String, List<StoreServer>> servers = checkStores(inspector, findings);
 		Map<String, LockSettings> names = inspector.settingsInForce();
 		LoadRules load = new LoadRules(this.properties, this.usage, findings);
+		Remedies remedies = new Remedies(this.properties, this.beans);
 		names.forEach((name, settings) -> {
-			load.checkLoad(name, settings);
-			load.checkTtl(name, settings, this.pauses.longest());
+			Remedies.OfLock lock = remedies.of(name, settings);
+			load.checkLoad(name, settings, lock);
+			load.checkTtl(name, settings, lock, this.pauses.longest());
 			this.properties.entryFor(name)
-				.ifPresent((entry) -> new NeedRules(name, entry, settings, findings)
+				.ifPresent((entry) -> new NeedRules(name, entry, settings, lock, findings)
 					.check(servers.getOrDefault(settings.store(), List.of())));
 		});
 		this.properties.locks()
@@ -104,7 +108,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been asked for yet."));
 		List<HeldLock> held = inspector.held();
 		load.checkHolders(held);
-		load.checkWaiters(inspector.waiting(), held);
+		load.checkWaiters(inspector, held);
 		load.checkNames(inspector.statistics(), this.mostNames);
 		ScheduleRule.check(this.beans, findings);
 		Pools known = this.pools;

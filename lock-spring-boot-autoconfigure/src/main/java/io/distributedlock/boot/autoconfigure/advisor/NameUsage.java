@@ -15,6 +15,10 @@ final class NameUsage {
 
 	private volatile Period previous = new Period();
 
+	private final LongAdder timeouts = new LongAdder();
+
+	private volatile long previousTimeouts;
+
 	private volatile boolean contended;
 
 	private final LongAccumulator longestTtl = new LongAccumulator(Math::max, 0);
@@ -24,7 +28,7 @@ final class NameUsage {
 	}
 
 	void expired(long after) {
-		this.current.expiredAfter = after;
+		this.current.expiredAfter.accumulate(after);
 	}
 
 	void held(long nanos) {
@@ -35,7 +39,7 @@ final class NameUsage {
 	}
 
 	void timedOut() {
-		this.current.timeouts.increment();
+		this.timeouts.increment();
 	}
 
 	void contended() {
@@ -45,13 +49,12 @@ final class NameUsage {
 	}
 
 	void nextPeriod() {
+		this.previousTimeouts = this.timeouts.sumThenReset();
 		Period ended = this.current;
-		if (ended.holds.sum() + ended.timeouts.sum() > 0) {
+		// While a holder hangs there are only timeouts, which must not evict the holds.
+		if (ended.holds.sum() > 0) {
 			this.previous = ended;
 			this.current = new Period();
-		}
-		else {
-			this.previous.timeouts.reset();
 		}
 	}
 
@@ -64,7 +67,7 @@ final class NameUsage {
 	}
 
 	long timeouts() {
-		return this.current.timeouts.sum() + this.previous.timeouts.sum();
+		return this.timeouts.sum() + this.previousTimeouts;
 	}
 
 	Duration meanHold() {
@@ -77,9 +80,9 @@ final class NameUsage {
 	 * compare with.
 	 */
 	Optional<Duration> holdNearItsTtl() {
-		long expired = Math.max(this.current.expiredAfter, this.previous.expiredAfter);
+		long expired = Math.max(this.current.expiredAfter.get(), this.previous.expiredAfter.get());
 		long longest = Math.max(this.current.longestHold.get(), this.previous.longestHold.get());
-		long near = (longest > this.longestTtl.get() / 5 * 4) ? longest : expired;
+		long near = (longest > this.longestTtl.get() / 5 * 4) ? Math.max(longest, expired) : expired;
 		return (near > 0) ? Optional.of(Duration.ofNanos(near)) : Optional.empty();
 	}
 
@@ -91,9 +94,8 @@ final class NameUsage {
 
 		private final LongAccumulator longestHold = new LongAccumulator(Math::max, 0);
 
-		private final LongAdder timeouts = new LongAdder();
-
-		private volatile long expiredAfter;
+		/** The longest known duration of work whose lease expired. */
+		private final LongAccumulator expiredAfter = new LongAccumulator(Math::max, 0);
 
 	}
 

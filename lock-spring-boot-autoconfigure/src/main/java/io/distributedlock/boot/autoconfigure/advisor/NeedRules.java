@@ -10,6 +10,7 @@ import io.distributedlock.OnOutage;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties.StoreFailure;
 import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 
 /**
@@ -23,12 +24,15 @@ final class NeedRules {
 
 	private final LockSettings settings;
 
+	private final Remedies.OfLock remedies;
+
 	private final Findings findings;
 
-	NeedRules(String name, DistributedLockProperties.Lock entry, LockSettings settings, Findings findings) {
+	NeedRules(String name, DistributedLockProperties.Lock entry, LockSettings settings, Remedies.OfLock remedies, Findings findings) {
 		this.name = name;
 		this.entry = entry;
 		this.settings = settings;
+		this.remedies = remedies;
 		this.findings = findings;
 	}
 
@@ -50,23 +54,24 @@ final class NeedRules {
 			notMet("It is critical, but each instance grants it alone while the store is out.", set("on-outage=fail"));
 		}
 		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
-			notMet("It is to survive an outage, but callers fail while the store is out.", set("on-outage=local"));
+			notMet("It is to survive an outage, but callers fail while the store is out.", needsStore() ? "keep, keepFor, minHold, fair and permits require the store. Remove them before you set "
+							+ LockNames.property(this.name, "on-outage=local") + "." : set("on-outage=local"));
 		}
 		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
-			notMet("It is critical, but ends after its ttl whatever its work does.", set("renew=true"));
+			notMet("It is critical, but ends after its ttl whatever its work does.", this.remedies.renew());
 		}
 		Duration most = this.entry.needs().maxWait();
 		Duration wait = Objects.requireNonNull(this.settings.waitTime());
 		if (most != null && wait.compareTo(most) > 0) {
 			notMet("Callers may be kept for " + Times.text(most) + ", but wait for up to " + Times.text(wait) + ".",
-					set("wait-time=" + Times.text(most)));
+					this.remedies.waitTime(most));
 		}
 	}
 
 	private void checkServers(List<StoreServer> servers) {
 		if ("memory".equals(this.settings.store())) {
 			notMet("It is kept in this JVM only.",
-					"Name another store in " + LockNames.property(this.name, "store") + ".");
+					"Name another store in " + LockNames.property(this.name, "store") + ", or in withStore if the request in the code specifies one.");
 		}
 		else if (servers.isEmpty()) {
 			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' keeps lock '" + this.name
@@ -88,6 +93,11 @@ final class NeedRules {
 						"A grant waits for " + server.awaitedReplicas() + " of " + server.replicas() + " replicas.",
 						"Set distributed-lock.redis.wait-replicas=all."));
 		}
+	}
+
+	private boolean needsStore() {
+		return Boolean.TRUE.equals(this.settings.keep()) || Boolean.TRUE.equals(this.settings.fair())
+				|| !Objects.equals(this.settings.permits(), 1) || !Duration.ZERO.equals(this.settings.minHold());
 	}
 
 	private boolean mustSurvive(StoreFailure failure) {

@@ -36,6 +36,8 @@ public final class Usage implements LockListener {
 
 	private final LongAdder waiters = new LongAdder();
 
+	private final Overruns overruns = new Overruns();
+
 	@Override
 	public void onWaiting(LockKey key, String store) {
 		this.waiters.increment();
@@ -68,7 +70,7 @@ public final class Usage implements LockListener {
 		long now = System.nanoTime();
 		Crowd crowd = this.crowds.get(key);
 		if ((crowd != null) ? now - crowd.figures().until() > CALM : this.crowds.size() < MOST) {
-			crowd = new Crowd(now);
+			crowd = new Crowd(store, now, (crowd != null) ? crowd.unservedSince(now) : now);
 			this.crowds.put(key, crowd);
 		}
 		if (crowd != null) {
@@ -92,7 +94,7 @@ public final class Usage implements LockListener {
 	public void onLost(Lease lease, LockLostException exception, Duration held) {
 		onReleased(lease, held);
 		if (exception.reason() == LossReason.EXPIRED) {
-			of(lease.key().name()).expired(held.toNanos());
+			this.overruns.expired(lease, held, of(lease.key().name()));
 		}
 	}
 
@@ -106,6 +108,10 @@ public final class Usage implements LockListener {
 
 	Map<LockKey, Crowd> crowds() {
 		return this.crowds;
+	}
+
+	Overruns overruns() {
+		return this.overruns;
 	}
 
 	long waiters() {

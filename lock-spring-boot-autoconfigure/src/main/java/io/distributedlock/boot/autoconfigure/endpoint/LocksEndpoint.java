@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
@@ -18,10 +17,13 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.advisor.Findings;
 import io.distributedlock.boot.autoconfigure.advisor.LockAdvisor;
+import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor.Result;
+import io.distributedlock.boot.autoconfigure.endpoint.LockSearch.Found;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
 import io.distributedlock.boot.autoconfigure.incident.Breaches;
 import io.distributedlock.spring.event.LockBreachEvent;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -173,7 +175,7 @@ public final class LocksEndpoint {
 
 	/**
 	 * Shows one lock.
-	 * @param name what the lock protects
+	 * @param name what the lock protects, or the id of the lock
 	 * @param parts the parts of its key
 	 * @param store name of the store, or null for the one that has the lock
 	 * @param key instead of {@code parts}: what follows the name in the lock's id
@@ -181,8 +183,8 @@ public final class LocksEndpoint {
 	 */
 	public LockDescriptor lock(String name, String[] parts, @Nullable String store, @Nullable String key) {
 		LockInspector inspector = inspector();
-		LockKey found = key(inspector, name, parts, key);
-		return describe(inspector, found, store(inspector, store, found));
+		Found found = find(inspector, name, parts, key, store, null);
+		return describe(inspector, found.key(), found.store());
 	}
 
 	/**
@@ -202,7 +204,7 @@ public final class LocksEndpoint {
 
 	/**
 	 * Takes a lock away from its holder and passes it to the next waiter.
-	 * @param name what the lock protects
+	 * @param name what the lock protects, or the id of the lock
 	 * @param parts the parts of its key
 	 * @param token a fencing token of the grant that is to end
 	 * @param store name of the store, or null for the one that has the lock
@@ -217,18 +219,18 @@ public final class LocksEndpoint {
 	ForceReleaseDescriptor forceRelease(String name, String[] parts, long token, @Nullable String store,
 			@Nullable String key, String principal) {
 		LockInspector inspector = inspector();
-		LockKey found = key(inspector, name, parts, key);
-		return forceRelease(inspector, found, store(inspector, store, found), token, principal);
+		return forceRelease(inspector, find(inspector, name, parts, key, store, token), token, principal);
 	}
 
-	private ForceReleaseDescriptor forceRelease(LockInspector inspector, LockKey key, String store, long token,
-			String principal) {
+	private ForceReleaseDescriptor forceRelease(LockInspector inspector, Found found, long token, String principal) {
+		LockKey key = found.key();
+		String store = found.store();
 		Result result = Result.UNKNOWN;
 		LockDescriptor lock = null;
 		try {
 			boolean released = inspector.forceRelease(key, store, token);
 			lock = describe(inspector, key, store);
-			result = released ? Result.RELEASED : refusal(lock);
+			result = released ? Result.RELEASED : refusal(lock, found.certain());
 		}
 		catch (LockStoreException ex) {
 			lock = describe(inspector, key, store, null, message(ex));
@@ -237,40 +239,55 @@ public final class LocksEndpoint {
 			throw invalid(ex.getMessage());
 		}
 		audit(key, store, token, principal, result);
-		return new ForceReleaseDescriptor(result, message(result), lock);
+		return new ForceReleaseDescriptor(result, message(result, lock), lock);
 	}
 
-	private static Result refusal(LockDescriptor lock) {
+	private static Result refusal(LockDescriptor lock, boolean certain) {
 		if (lock.error() != null) {
 			return Result.UNKNOWN;
 		}
-		boolean held = lock.stored() != null
-				&& (lock.stored().state() == StoredLock.State.HELD || lock.stored().state() == StoredLock.State.SHARED);
-		return held ? Result.TOKEN_MISMATCH : Result.NOT_HELD;
+		if (isHeldInStore(lock) || lock.local().stream().anyMatch((lease) -> !lease.remaining().isZero())) {
+			return Result.TOKEN_MISMATCH;
+		}
+		return certain ? Result.NOT_HELD : Result.UNKNOWN;
 	}
 
-	private static String message(Result result) {
+	private static boolean isHeldInStore(LockDescriptor lock) {
+		return lock.stored() != null
+				&& (lock.stored().state() == StoredLock.State.HELD || lock.stored().state() == StoredLock.State.SHARED);
+	}
+
+	private static String message(Result result, LockDescriptor lock) {
+		if (result == Result.TOKEN_MISMATCH && !isHeldInStore(lock)) {
+			return "The store has no holder on record, but this instance still holds a lease: it was acquired while"
+					+ " the store was unavailable, or its loss has not been detected yet. Nothing was changed.";
+		}
+		if (result == Result.NOT_HELD && lock.stored() != null && lock.stored().state() != StoredLock.State.FREE) {
+			return "The lock has no holder, but it is " + lock.stored().state() + " for another "
+					+ Times.text(lock.stored().remaining()) + " and cannot be released by force. Nothing was changed.";
+		}
 		return switch (result) {
 			case RELEASED -> "The lock was taken away from its holder. The holder's code may still run: only a resource"
 					+ " that checks the fencing token refuses its writes.";
 			case TOKEN_MISMATCH -> "The lock is held with another token, so another holder has it than the one you"
 					+ " meant. Nothing was changed. Look at it again and use the token that is shown there.";
-			case NOT_HELD -> "Nobody holds the lock. Nothing was changed.";
+			case NOT_HELD -> "Nobody holds the lock '" + lock.id() + "' in store '" + lock.store() + "'. Nothing was changed.";
 			case UNKNOWN -> "The store gave no usable answer. The lock may or may not have been released; look at it"
 					+ " again when the store is back.";
 		};
 	}
 
 	private void audit(LockKey key, String store, long token, String principal, Result result) {
-		String id = this.descriptors.id(key);
+		String id = Printable.of(this.descriptors.id(key));
+		String user = Printable.of(principal);
 		logger.atWarn()
 			.addKeyValue("lock.id", id)
-			.addKeyValue("lock.store", store)
+			.addKeyValue("lock.store", Printable.of(store))
 			.addKeyValue("lock.token", token)
-			.addKeyValue("principal", principal)
+			.addKeyValue("principal", user)
 			.addKeyValue("result", result)
-			.log("Lock '{}' (token {}, store {}) {} released by force by '{}': {}", id, token, store,
-					(result == Result.RELEASED) ? "was" : "was to be", principal, result);
+			.log("Lock '{}' (token {}, store {}) {} released by force by '{}': {}", id, token, Printable.of(store),
+					(result == Result.RELEASED) ? "was" : "was to be", user, result);
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("lock", id);
 		data.put("store", store);
@@ -313,61 +330,14 @@ public final class LocksEndpoint {
 				(stored != null) ? this.descriptors.stored(stored) : null, error, local, waiters);
 	}
 
-	private static LockKey key(LockInspector inspector, String name, String[] parts, @Nullable String key) {
+	private Found find(LockInspector inspector, String name, String[] parts, @Nullable String key,
+			@Nullable String store, @Nullable Long token) {
 		try {
-			return LockPath.toKey(name, parts, key, inspector);
+			return new LockSearch(inspector, token).find(name, parts, key, store, this.descriptors::id);
 		}
 		catch (IllegalArgumentException ex) {
 			throw invalid(ex.getMessage());
 		}
-	}
-
-	private static String store(LockInspector inspector, @Nullable String store, LockKey key) {
-		List<String> stores = inspector.stores();
-		if (inspector instanceof UnavailableInspector) {
-			return (store != null) ? store : "default";
-		}
-		if (store == null) {
-			return (stores.size() == 1) ? stores.get(0) : storeOf(inspector, key);
-		}
-		if (!stores.contains(store)) {
-			throw invalid("There is no store '" + store + "'. Use one of " + stores + ", or leave it out.");
-		}
-		return store;
-	}
-
-	/**
-	 * Finds the store that has a lock: the one in which this instance holds it or waits
-	 * for it, else the first that knows of it. Before "nobody holds it" is said, a store
-	 * that gives no answer is named.
-	 */
-	private static String storeOf(LockInspector inspector, LockKey key) {
-		Optional<String> here = Stream
-			.concat(inspector.held().stream().filter((lock) -> lock.key().equals(key)).map(HeldLock::store),
-					inspector.waiting().stream().filter((lock) -> lock.key().equals(key)).map(WaitedLock::store))
-			.findFirst();
-		if (here.isPresent()) {
-			return here.get();
-		}
-		String silent = null;
-		for (String store : inspector.stores()) {
-			try {
-				if (inspector.find(key, store).filter(LocksEndpoint::isInUse).isPresent()) {
-					return store;
-				}
-			}
-			catch (LockStoreException ex) {
-				silent = (silent != null) ? silent : store;
-			}
-			catch (IllegalArgumentException ex) {
-				logger.debug("The store {} cannot tell of single locks", store, ex);
-			}
-		}
-		return (silent != null) ? silent : inspector.stores().get(0);
-	}
-
-	private static boolean isInUse(StoredLock lock) {
-		return lock.state() != StoredLock.State.FREE || !lock.queue().isEmpty();
 	}
 
 	private static String message(LockStoreException ex) {
@@ -375,7 +345,7 @@ public final class LocksEndpoint {
 	}
 
 	private static InvalidEndpointRequestException invalid(@Nullable String reason) {
-		String text = (reason != null) ? reason : "The request is not valid.";
+		String text = (reason != null) ? Printable.of(reason) : "The request is not valid.";
 		return new InvalidEndpointRequestException(text, text);
 	}
 

@@ -39,13 +39,33 @@ public final class LocksEndpointWebExtension {
 	}
 
 	/**
+	 * Shows the locks of this instance, or the lock with the given id. Servers reject an
+	 * encoded slash in a path, but not in a parameter.
+	 */
+	@ReadOperation
+	@RegisterReflectionForBinding({ LocksDescriptor.class, LockDescriptor.class })
+	WebEndpointResponse<?> readRoot(@org.springframework.lang.Nullable @Nullable Integer limit,
+			@org.springframework.lang.Nullable @Nullable String id,
+			@org.springframework.lang.Nullable @Nullable String store) {
+		return (id != null) ? lock(id, new String[0], store, null) : locks(limit);
+	}
+
+	/**
+	 * Releases the lock with the given id by force.
+	 */
+	@DeleteOperation
+	WebEndpointResponse<ForceReleaseDescriptor> forceReleaseById(SecurityContext context, String id, long token,
+			@org.springframework.lang.Nullable @Nullable String store) {
+		return forceRelease(context, id, new String[0], token, store, null);
+	}
+
+	/**
 	 * Shows what this instance holds and waits for.
 	 * @param limit see {@link LocksEndpoint#locks}
 	 * @return 200 with this instance's locks, 503 if it has none since there is no store
 	 * or the store cannot be reached
 	 */
-	@ReadOperation
-	public WebEndpointResponse<LocksDescriptor> locks(@org.springframework.lang.Nullable @Nullable Integer limit) {
+	public WebEndpointResponse<LocksDescriptor> locks(@Nullable Integer limit) {
 		LocksDescriptor locks = this.delegate.locks(limit);
 		return new WebEndpointResponse<>(locks, (locks.error() != null) ? WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE
 				: WebEndpointResponse.STATUS_OK);

@@ -2,6 +2,8 @@ package io.distributedlock.boot.autoconfigure.incident;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -10,12 +12,15 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
 import io.distributedlock.boot.autoconfigure.common.Background;
 import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spring.event.LockBreachEvent;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,13 +51,19 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	private final AtomicLong numbers = new AtomicLong();
 
+	/** By store, when a renewal last failed. */
+	private final Map<String, Long> failedRenewals = new ConcurrentHashMap<>();
+
+	private final Remedies remedies;
+
 	private final ServerHistory history;
 
 	private final Consumer<LockBreachEvent> publisher;
 
 	private volatile @Nullable LockInspector inspector;
 
-	Breaches(ServerHistory history, Consumer<LockBreachEvent> publisher) {
+	Breaches(ServerHistory history, Remedies remedies, Consumer<LockBreachEvent> publisher) {
+		this.remedies = remedies;
 		this.history = history;
 		this.publisher = publisher;
 	}
@@ -72,9 +83,35 @@ public final class Breaches implements LockListener, AutoCloseable {
 		LockInspector engine = this.inspector;
 		if (engine != null && exception.reason() != LossReason.OWNER_GONE && !lease.isDegraded()
 				&& this.limit.tryPass() >= 0) {
-			Investigation investigation = new Investigation(engine, this.history, lease, exception.reason(), held);
+			Duration sinceFailure = sinceFailure(engine, lease.store());
+			Investigation investigation = new Investigation(engine, this.history, lease, exception.reason(), held,
+					() -> diagnose(engine, lease, exception.reason(), held, sinceFailure));
 			this.background.after(Duration.ZERO, () -> open(investigation));
 		}
+	}
+
+	@Override
+	public void onRenewals(String store, int renewed, int refused, int failed) {
+		if (failed > 0) {
+			this.failedRenewals.put(store, System.nanoTime());
+		}
+	}
+
+	/** Returns zero during an outage, and null if no renewal has ever failed. */
+	private @Nullable Duration sinceFailure(LockInspector engine, String store) {
+		if (engine.storeActivity().stream().anyMatch((each) -> each.store().equals(store) && each.outage() != null)) {
+			return Duration.ZERO;
+		}
+		Long failedAt = this.failedRenewals.get(store);
+		return (failedAt != null) ? Duration.ofNanos(System.nanoTime() - failedAt) : null;
+	}
+
+	private Diagnosis diagnose(LockInspector engine, Lease lease, LossReason reason, Duration held,
+			@Nullable Duration sinceFailure) {
+		String name = lease.key().name();
+		LockSettings settings = engine.settingsInForce().getOrDefault(name, LockSettings.DEFAULTS);
+		boolean outage = sinceFailure != null && sinceFailure.compareTo(settings.ttl()) < 0;
+		return Diagnosis.of(reason, this.remedies.of(name, settings), held, outage);
 	}
 
 	private void open(Investigation investigation) {
@@ -106,10 +143,10 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	private static void log(LockBreachEvent breach) {
 		String others = breach.otherHolders().isEmpty() ? "No other holder was seen, but one may have come and gone."
-				: String.join(", ", breach.otherHolders()) + " had it meanwhile: both ran for at least "
+				: Printable.of(String.join(", ", breach.otherHolders())) + " had it meanwhile: both ran for at least "
 						+ Times.text(breach.overlap()) + ".";
 		logger.atWarn()
-			.addKeyValue("lock.name", breach.key().name())
+			.addKeyValue("lock.name", Printable.of(breach.key().name()))
 			.addKeyValue("lock.key", breach.key().id())
 			.addKeyValue("lock.store", breach.store())
 			.addKeyValue("lock.cause", breach.cause())

@@ -1,12 +1,13 @@
 package io.distributedlock.boot.autoconfigure.incident;
 
 import java.time.Duration;
+import java.util.Objects;
 
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LossReason;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory.Reading;
-import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.spring.event.LockBreachEvent.Cause;
 
 /**
@@ -17,24 +18,35 @@ import io.distributedlock.spring.event.LockBreachEvent.Cause;
  */
 record Diagnosis(Cause cause, String explanation) {
 
-	/** As far as the engine knows it without the server. */
-	static Diagnosis of(LossReason reason, String name) {
+	/**
+	 * As far as the engine knows it without the server.
+	 * @param held the time from the acquisition to the loss
+	 * @param outage whether the store failed to respond before the loss
+	 */
+	static Diagnosis of(LossReason reason, Remedies.OfLock lock, Duration held, boolean outage) {
 		return switch (reason) {
-			case EXPIRED,
-					OWNER_GONE ->
-				new Diagnosis(Cause.EXPIRED,
-						"It was not renewed within its ttl. /actuator/locks/advice tells of pauses of this JVM,"
-								+ " of a slow store and of renewal that is off; or raise "
-								+ LockNames.property(name, "ttl") + ".");
-			case MAX_HOLD ->
-				new Diagnosis(Cause.MAX_HOLD, "It was held for too long. Give its work a timeout, or raise "
-						+ LockNames.property(name, "max-hold") + ".");
+			case EXPIRED, OWNER_GONE -> new Diagnosis(Cause.EXPIRED, expiry(lock, outage));
+			case MAX_HOLD -> new Diagnosis(Cause.MAX_HOLD, "It was held for too long. Give its work a timeout, or allow more time. "
+						+ lock.maxHold(held.multipliedBy(2)));
 			case FORCE_RELEASED -> new Diagnosis(Cause.FORCE_RELEASED,
 					"It was released by force; the audit event LOCK_FORCE_RELEASE says by whom.");
 			case NOT_OWNER -> new Diagnosis(Cause.UNKNOWN,
 					"The store no longer has it and does not tell why (Redis needs INFO for that)."
 							+ " Look into its log for a restart, a failover or a deletion.");
 		};
+	}
+
+	private static String expiry(Remedies.OfLock lock, boolean outage) {
+		if (!Boolean.TRUE.equals(lock.inForce().renew())) {
+			return "Renewal is disabled, and the work took longer than the ttl. /actuator/locks/advice shows how long. "
+					+ lock.renew();
+		}
+		if (outage) {
+			return "It could not be renewed because of an outage: the store did not respond. Check the availability of"
+					+ " the store and of the network. A lock survives only an outage that is shorter than its remaining ttl.";
+		}
+		return "It was not renewed within its ttl. /actuator/locks/advice tells of pauses of this JVM and of a slow"
+				+ " store. A longer ttl tolerates both. " + lock.ttl(Objects.requireNonNull(lock.inForce().ttl()).multipliedBy(2));
 	}
 
 	/**

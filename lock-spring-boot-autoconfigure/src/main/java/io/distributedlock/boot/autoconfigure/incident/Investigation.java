@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
@@ -22,6 +23,8 @@ import io.distributedlock.LossReason;
 import io.distributedlock.spring.event.LockBreachEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Finds out why one lock was lost, and who has it while its work goes on. Used by one
@@ -50,7 +53,7 @@ final class Investigation {
 
 	private final Duration held;
 
-	private Diagnosis diagnosis;
+	private Supplier<Diagnosis> diagnosis;
 
 	/** The store's clock at the notice. Ours stands in if the store does not tell it. */
 	private Instant noticedByStore = this.noticedAt;
@@ -59,13 +62,14 @@ final class Investigation {
 
 	private boolean running = true;
 
-	Investigation(LockInspector inspector, ServerHistory history, Lease lease, LossReason reason, Duration held) {
+	Investigation(LockInspector inspector, ServerHistory history, Lease lease, LossReason reason, Duration held, Supplier<Diagnosis> initial) {
 		this.inspector = inspector;
 		this.history = history;
 		this.lease = lease;
 		this.reason = reason;
 		this.held = held;
-		this.diagnosis = Diagnosis.of(reason, lease.key().name());
+		// Computed on the thread of the investigation, not on that of the listener.
+		this.diagnosis = SingletonSupplier.of(initial);
 	}
 
 	/** Returns the time since the loss was noticed. */
@@ -86,7 +90,7 @@ final class Investigation {
 		Duration until = this.running ? asked : Duration.ZERO;
 		stored.ifPresent((lock) -> noteRival(lock, until));
 		return new LockBreachEvent(this.lease.key(), this.lease.store(), this.lease.fencingToken(),
-				this.lease.owner().toString(), this.noticedAt, this.diagnosis.cause(), this.diagnosis.explanation(),
+				this.lease.owner().toString(), this.noticedAt, this.diagnosis.get().cause(), this.diagnosis.get().explanation(),
 				this.others.values().stream().map(OtherGrant::instance).distinct().toList(), overlap(), this.running);
 	}
 
@@ -124,7 +128,7 @@ final class Investigation {
 				.plus(age());
 			this.history.before(this.lease.store(), sinceKnown)
 				.filter((reading) -> reading.age().compareTo(age()) > 0)
-				.ifPresent((reading) -> this.diagnosis = Diagnosis.of(server, reading, sinceKnown));
+				.ifPresent((reading) -> this.diagnosis = SingletonSupplier.of(Diagnosis.of(server, reading, sinceKnown)));
 		}
 	}
 

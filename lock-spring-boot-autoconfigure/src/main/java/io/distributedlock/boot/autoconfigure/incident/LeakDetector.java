@@ -20,6 +20,7 @@ import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spi.Ticker;
+import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -122,13 +123,13 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			if (this.logged) {
 				LockKey key = this.lease.key();
 				logger.atWarn()
-					.addKeyValue("lock.name", key.name())
+					.addKeyValue("lock.name", Printable.of(key.name()))
 					.addKeyValue("lock.key", key.id())
 					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If its work is that long,"
 							+ " raise {}.{} {}It was taken on thread '{}'{}", key, LeaseId.tokenOf(this.lease),
 							this.lease.owner(), Times.text(threshold),
 							LockNames.property(key.name(), "leak-detection-threshold"), LogLimit.more(skipped),
-							whereTheHolderIs(), this.takenOn, lines(this.taken.getStackTrace()));
+							whereTheHolderIs(), Printable.of(this.takenOn), lines(this.taken.getStackTrace()));
 			}
 		}
 
@@ -137,7 +138,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 				return "The holder's thread has ended. ";
 			}
 			Thread thread = this.lease.owner().thread();
-			return (thread != null) ? "The holder's thread '" + thread.getName() + "' is " + thread.getState()
+			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is " + thread.getState()
 					+ lines(thread.getStackTrace()) : "No thread is known to work under it. ";
 		}
 

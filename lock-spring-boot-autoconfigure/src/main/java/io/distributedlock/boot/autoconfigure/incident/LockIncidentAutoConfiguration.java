@@ -2,7 +2,9 @@ package io.distributedlock.boot.autoconfigure.incident;
 
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.event.LockEventsProperties;
+import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -30,8 +32,8 @@ public final class LockIncidentAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	Breaches lockBreaches(ServerHistory history, ApplicationEventPublisher publisher, LockEventsProperties events) {
-		return new Breaches(history, (breach) -> {
+	Breaches lockBreaches(ServerHistory history, ApplicationEventPublisher publisher, LockEventsProperties events, DistributedLockProperties properties, BeanFactory beans) {
+		return new Breaches(history, new Remedies(properties, beans), (breach) -> {
 			if (events.publish() != LockEventsProperties.Publish.NEVER) {
 				publisher.publishEvent(breach);
 			}

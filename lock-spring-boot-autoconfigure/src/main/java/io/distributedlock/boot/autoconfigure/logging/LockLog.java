@@ -14,6 +14,7 @@ import io.distributedlock.boot.autoconfigure.common.LeaseId;
 import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spi.Ticker;
+import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -72,8 +73,8 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
 				.log("Lock '{}' is held by {} within this instance ONLY: the store '{}' is out, and"
-						+ " distributed-lock.locks.{}.on-outage is local. Other instances may hold it too.{}",
-						lease.key(), lease.owner(), lease.store(), lease.key().name(), LogLimit.more(skipped));
+						+ " {} is local. Other instances may hold it too.{}",
+						lease.key(), lease.owner(), lease.store(), LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
 		}
 	}
 
@@ -120,7 +121,7 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.held", held)
 				.log("Lock '{}' (token {}) has been held by {} for {}s, half of its max-hold. If its work hangs, a thread"
-						+ " dump shows where; if it is that long, raise {}.{}", lease.key(), LeaseId.tokenOf(lease),
+						+ " dump shows where; if it is that long, raise {}, or withMaxHold if the request sets it.{}", lease.key(), LeaseId.tokenOf(lease),
 						lease.owner(), held.toSeconds(), LockNames.property(lease.key().name(), "max-hold"),
 						LogLimit.more(skipped));
 		}
@@ -140,7 +141,7 @@ public final class LockLog implements LockListener {
 	}
 
 	private static LoggingEventBuilder of(LoggingEventBuilder event, LockKey key, String store) {
-		return event.addKeyValue("lock.name", key.name())
+		return event.addKeyValue("lock.name", Printable.of(key.name()))
 			.addKeyValue("lock.key", key.id())
 			.addKeyValue("lock.store", store);
 	}

@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.metrics;
 
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,7 +17,9 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.text.Printable;
 import io.micrometer.core.instrument.MeterRegistry;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * by key. After a fixed number of names, further ones share the name {@value #OTHER}, so
  * that names made at run time cannot flood the registry.
  * <p>
- * The meters of a name are registered when the name is first used and kept in a map: a
+ * The meters of a name are registered at startup or on first use, and kept in a map: a
  * callback costs two look-ups and no allocation.
  */
 public final class LockMetrics implements LockListener {
@@ -50,6 +53,12 @@ public final class LockMetrics implements LockListener {
 
 	private volatile boolean full;
 
+	/** The default store first. Empty until the engine has started. */
+	private volatile List<String> storeNames = List.of();
+
+	// Guarded by mutex.
+	private boolean warnedOfAdvanceLimit;
+
 	/**
 	 * Makes a listener that records into a registry.
 	 * @param registry where the meters are registered
@@ -68,7 +77,39 @@ public final class LockMetrics implements LockListener {
 	@Override
 	public void onStart(LockInspector inspector) {
 		this.holds.watch(inspector);
+		this.storeNames = inspector.stores();
 		inspector.storeActivity().forEach((store) -> meters(store.store()).watch(inspector));
+	}
+
+	/**
+	 * Registers the meters of a name before its first use. Such names take at most half
+	 * of the limit, so that unused names cannot displace all names that are in use.
+	 * @param store the name of the store, or null for the default store
+	 */
+	void registerInAdvance(String name, @Nullable String store) {
+		List<String> stores = this.storeNames;
+		if (!stores.isEmpty() && (store == null || stores.contains(store)) && admitInAdvance(name)) {
+			meters((store != null) ? store : stores.get(0)).of(name);
+		}
+	}
+
+	private boolean admitInAdvance(String name) {
+		this.mutex.lock();
+		try {
+			if (this.names.size() < this.maxNames / 2) {
+				this.names.add(name);
+			}
+			else if (!this.names.contains(name) && !this.warnedOfAdvanceLimit) {
+				this.warnedOfAdvanceLimit = true;
+				logger.warn("The metrics of lock '{}' and of further locks are registered on first use, so a dashboard"
+						+ " can miss their first events. Set distributed-lock.metrics.max-names (now {}) to at least"
+						+ " twice the number of lock names.", Printable.of(name), this.maxNames);
+			}
+			return this.names.contains(name);
+		}
+		finally {
+			this.mutex.unlock();
+		}
 	}
 
 	@Override
@@ -175,11 +216,15 @@ public final class LockMetrics implements LockListener {
 					this.full = true;
 					logger.warn("There are more than {} lock names; '{}' and further new ones are counted as '{}'."
 							+ " Put what varies into the key of the lock, or raise distributed-lock.metrics.max-names.",
-							this.maxNames, name, OTHER);
+							this.maxNames, Printable.of(name), OTHER);
 				}
 				return false;
 			}
 			this.names.add(name);
+			if (this.names.size() == this.maxNames) {
+				// The next new name is counted there.
+				this.storeNames.forEach((store) -> meters(store).of(OTHER));
+			}
 			return true;
 		}
 		finally {

@@ -38,4 +38,9 @@ public final class LockMetricsAutoConfiguration {
 		return new LockMetrics(registry, properties.maxNames(), locks::leakDetectionThresholdOf);
 	}
 
+	@Bean
+	KnownLockNames lockMetricsKnownNames(ObjectProvider<LockMetrics> metrics, DistributedLockProperties properties) {
+		return new KnownLockNames(metrics, properties);
+	}
+
 }

@@ -3,8 +3,8 @@ package io.distributedlock.boot.autoconfigure.metrics;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 import io.distributedlock.LossReason;
 import io.micrometer.core.instrument.Counter;
@@ -16,9 +16,8 @@ import io.micrometer.core.instrument.Timer;
 /**
  * The meters of one lock name in one store.
  * <p>
- * What alerts watch is registered at zero from the start: a counter that appears with its
- * first increment shows no increase to Prometheus. Timers of refusals are registered when
- * they are needed, since most locks never see most of them.
+ * All of them are registered at zero, because a counter that appears with its first
+ * increment shows no increase to Prometheus.
  */
 final class NameMeters {
 
@@ -44,7 +43,7 @@ final class NameMeters {
 
 	final Counter remoteHandoffs;
 
-	private final AtomicReferenceArray<Timer> acquire = new AtomicReferenceArray<>(AcquireOutcome.values().length);
+	private final Timer[] acquire;
 
 	private final Map<LossReason, Counter> lost = new EnumMap<>(LossReason.class);
 
@@ -77,8 +76,13 @@ final class NameMeters {
 		}
 		gauge("lock.held", "Locks that this instance holds", this.held);
 		gauge("lock.waiting", "Callers of this instance that wait for a lock", this.waiting);
-		acquire(AcquireOutcome.ACQUIRED);
-		acquire(AcquireOutcome.ERROR);
+		this.acquire = Stream.of(AcquireOutcome.values())
+			.map((outcome) -> Timer.builder("lock.acquire")
+				.description("Time from the call for a lock to its outcome")
+				.tags(this.tags)
+				.tag("outcome", outcome.tag())
+				.register(registry))
+			.toArray(Timer[]::new);
 	}
 
 	private Timer hold(String outcome) {
@@ -108,16 +112,7 @@ final class NameMeters {
 	}
 
 	Timer acquire(AcquireOutcome outcome) {
-		Timer timer = this.acquire.get(outcome.ordinal());
-		if (timer == null) {
-			timer = Timer.builder("lock.acquire")
-				.description("Time from the call for a lock to its outcome")
-				.tags(this.tags)
-				.tag("outcome", outcome.tag())
-				.register(this.registry);
-			this.acquire.set(outcome.ordinal(), timer);
-		}
-		return timer;
+		return this.acquire[outcome.ordinal()];
 	}
 
 	Counter lost(LossReason reason) {

@@ -7,6 +7,7 @@ import java.util.Set;
 import io.distributedlock.OnOutage;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,7 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 				logger.warn(
 						"distributed-lock.locks.{}: {} without effect, since ShedLock says for each of its locks how"
 								+ " long it lasts (lockAtMostFor, lockAtLeastFor), and does not wait. Leave it out.",
-						this.name, String.join(", ", ignored));
+						Printable.of(this.name), String.join(", ", ignored));
 			}
 			if (entry.onOutage() == OnOutage.LOCAL && ANNOTATIONS_PRESENT) {
 				refuseLeastTimes();
@@ -78,7 +79,7 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		Set<String> jobs = SchedulerLocks.withLeastTime(this.beanFactory);
 		if (!jobs.isEmpty()) {
 			throw new LockStoreSetupException(
-					"distributed-lock.locks." + this.name + ".on-outage is local, but " + String.join(", ", jobs)
+					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but " + String.join(", ", jobs)
 							+ " asks with lockAtLeastFor for a lock that stays taken after the work: only the store can"
 							+ " keep it so, and each run would fail.",
 					"Leave out lockAtLeastFor (and defaultLockAtLeastFor), or on-outage.");

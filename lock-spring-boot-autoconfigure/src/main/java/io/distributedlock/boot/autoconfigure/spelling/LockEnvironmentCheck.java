@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -129,40 +130,38 @@ final class LockEnvironmentCheck {
 		boolean ofOneLock = words.length > 2 && words[0].equalsIgnoreCase("locks");
 		String meant = ofOneLock ? nearestOfLock(words) : nearest(letters(String.join("", words)));
 		if (meant != null) {
-			logger.warn("The environment variable {} sets nothing. Did you mean {}?", variable, meant);
+			logger.warn("The environment variable {} sets nothing. Did you mean {}?", Printable.of(variable), meant);
 		}
-		else if (ofOneLock) {
+		else if (ofOneLock || Suggestions.among(propertiesOfLock(), String.join("", words)).isPresent()) {
 			logger.warn(
 					"The environment variable {} sets nothing. For a lock 'stock', write {}LOCKS_STOCK_TTL: the name"
 							+ " of the lock and of the property each without dash, dot or underscore.",
-					variable, ROOT_VARIABLE);
+					Printable.of(variable), ROOT_VARIABLE);
 		}
 	}
 
 	private @Nullable String nearest(String letters) {
-		return this.known.below(ROOT, List.of())
+		List<String> names = this.known.below(ROOT, List.of()).stream().map((name) -> name.subName(1).toString()).toList();
+		return Suggestions.among(names, letters).map((name) -> variable(ROOT.append(name))).orElse(null);
+	}
+
+	private List<String> propertiesOfLock() {
+		return this.known.below(ROOT, List.of(ANY))
 			.stream()
-			.filter((name) -> LockNames.resembles(letters, letters(name.subName(1).toString())))
-			.findFirst()
-			.map(LockEnvironmentCheck::variable)
-			.orElse(null);
+			.filter(LOCKS::isAncestorOf)
+			.map((name) -> name.subName(LOCKS.getNumberOfElements() + 1).toString())
+			.toList();
 	}
 
 	/**
 	 * The name of the lock may have several words, and so may the property.
 	 */
 	private @Nullable String nearestOfLock(String[] words) {
-		List<ConfigurationPropertyName> properties = this.known.below(ROOT, List.of(ANY))
-			.stream()
-			.filter(LOCKS::isAncestorOf)
-			.map((name) -> name.subName(LOCKS.getNumberOfElements() + 1))
-			.toList();
+		List<String> properties = propertiesOfLock();
 		for (int end = 2; end < words.length; end++) {
 			String lock = letters(String.join("", List.of(words).subList(1, end)));
 			String rest = letters(String.join("", List.of(words).subList(end, words.length)));
-			Optional<ConfigurationPropertyName> meant = properties.stream()
-				.filter((property) -> LockNames.resembles(rest, letters(property.toString())))
-				.findFirst();
+			Optional<String> meant = Suggestions.among(properties, rest);
 			if (meant.isPresent()) {
 				return variable(LOCKS.append(lock).append(meant.get()));
 			}
@@ -171,7 +170,7 @@ final class LockEnvironmentCheck {
 	}
 
 	// The form that Spring Boot reads everywhere: no dashes, and one underscore per dot.
-	private static String variable(ConfigurationPropertyName name) {
+	static String variable(ConfigurationPropertyName name) {
 		StringBuilder variable = new StringBuilder();
 		for (int i = 0; i < name.getNumberOfElements(); i++) {
 			variable.append((i > 0) ? "_" : "").append(name.getElement(i, Form.UNIFORM).toUpperCase(Locale.ROOT));

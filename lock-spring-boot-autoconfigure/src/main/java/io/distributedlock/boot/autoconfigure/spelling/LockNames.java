@@ -2,8 +2,14 @@ package io.distributedlock.boot.autoconfigure.spelling;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+import io.distributedlock.text.Printable;
 
 /**
  * Compares lock names as people write them: {@code order-service-buy} is
@@ -31,7 +37,7 @@ public final class LockNames {
 
 	/** Writes a property of one lock. A name with a dot needs brackets. */
 	public static String property(String name, String setting) {
-		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + name + "]") + "."
+		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + Printable.of(name) + "]") + "."
 				+ setting;
 	}
 
@@ -53,14 +59,28 @@ public final class LockNames {
 	}
 
 	/**
+	 * Finds the name of which a text is a misspelling.
+	 * @return the closest name that the text {@linkplain #resembles resembles}, unless
+	 * two are equally close
+	 */
+	static Optional<String> misspelt(String text, Collection<String> names) {
+		String typed = canonical(text);
+		Map<Integer, List<String>> byDistance = names.stream()
+			.filter((name) -> resembles(typed, canonical(name)))
+			.collect(Collectors.groupingBy((name) -> distance(typed, canonical(name)), TreeMap::new,
+					Collectors.toList()));
+		return byDistance.values().stream().findFirst().filter((closest) -> closest.size() == 1).map((closest) -> closest.get(0));
+	}
+
+	/**
 	 * Tells whether a name is another one, or that one misspelt: at most two letters are
 	 * wrong, and at most a quarter of them.
 	 */
 	static boolean resembles(String name, String other) {
-		return distance(name, other) <= Math.min(2, (other.length() + 1) / 4);
+		return Math.abs(name.length() - other.length()) <= 2 && distance(name, other) <= Math.min(2, (other.length() + 1) / 4);
 	}
 
-	private static String canonical(String name) {
+	static String canonical(String name) {
 		StringBuilder canonical = new StringBuilder(name.length());
 		name.codePoints().filter(Character::isLetterOrDigit).forEach(canonical::appendCodePoint);
 		return (canonical.length() > 0) ? canonical.toString().toLowerCase(Locale.ROOT) : name;

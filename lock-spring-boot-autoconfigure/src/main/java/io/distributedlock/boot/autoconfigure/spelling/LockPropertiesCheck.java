@@ -1,12 +1,13 @@
 package io.distributedlock.boot.autoconfigure.spelling;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import io.distributedlock.boot.autoconfigure.spelling.PropertyTree.Unknown;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +24,7 @@ import org.springframework.boot.origin.Origin;
 import org.springframework.context.EnvironmentAware;
 import org.springframework.core.NativeDetector;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
@@ -45,6 +47,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("distributed-lock");
 
 	private static final ConfigurationPropertyName LOCKS = ROOT.append("locks");
+
+	private static final Pattern UNBRACKETED_ENTRY = Pattern.compile("(?is)[^.]+\\.locks\\.([^.\\[]+)(?:\\.(.+))?");
 
 	/**
 	 * What is bound below the root by classes of their own, in packages beside that of
@@ -86,44 +90,88 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	private void check(ConfigurableEnvironment environment, ConfigurableListableBeanFactory beanFactory) {
 		PropertyTree known = known(this.properties);
 		Map<ConfigurationPropertyName, String> errors = new LinkedHashMap<>();
+		Suggestions suggestions = new Suggestions(known);
+		LockPrefixCheck prefixes = new LockPrefixCheck(known, (name) -> belongsToOthers(name, beanFactory));
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.from(environment.getPropertySources())) {
-			if (source instanceof IterableConfigurationPropertySource names
-					&& !(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
-				for (ConfigurationPropertyName name : names.stream().filter(ROOT::isAncestorOf).toList()) {
-					known.unknown(name, ROOT.getNumberOfElements())
-						.filter((unknown) -> !belongsToOthers(name, beanFactory))
-						.ifPresent((unknown) -> found(name, unknown, names, errors));
+			if (source instanceof IterableConfigurationPropertySource names) {
+				prefixes.check(names).forEach((warning) -> logger.warn("{}", Printable.of(warning)));
+				if (!(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
+					for (ConfigurationPropertyName name : names.stream().filter(ROOT::isAncestorOf).toList()) {
+						known.unknown(name, ROOT.getNumberOfElements())
+							.filter((unknown) -> !belongsToOthers(name, beanFactory))
+							.ifPresent((unknown) -> found(name, unknown, describe(name, unknown, names, suggestions),
+									errors));
+					}
+					checkLockNames(source, environment, errors);
 				}
 			}
 		}
 		if (!errors.isEmpty()) {
-			throw new UnknownLockPropertyException(new ArrayList<>(errors.values()));
+			throw new UnknownLockPropertyException(errors.values().stream().map(Printable::of).toList());
 		}
 		new LockEnvironmentCheck(environment, known).check();
 	}
 
-	private static void found(ConfigurationPropertyName name, Unknown unknown, ConfigurationPropertySource source,
+	/**
+	 * Finds lock names that are missing, or from which Spring Boot has removed characters
+	 * because they are not in brackets.
+	 */
+	private static void checkLockNames(ConfigurationPropertySource source, Environment environment,
 			Map<ConfigurationPropertyName, String> errors) {
-		String problem = describe(name, unknown, source);
+		if (!(source.getUnderlyingSource() instanceof EnumerablePropertySource<?> properties)) {
+			return;
+		}
+		for (String written : properties.getPropertyNames()) {
+			Matcher entry = UNBRACKETED_ENTRY.matcher(written);
+			ConfigurationPropertyName name = entry.matches() ? ConfigurationPropertyName.adapt(written, '.') : null;
+			if (name == null || !LOCKS.isAncestorOf(name)) {
+				continue;
+			}
+			String lock = entry.group(1);
+			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name)
+					&& !environment.resolvePlaceholders(String.valueOf(properties.getProperty(written))).isEmpty());
+			if (entry.group(2) == null && unbindable) {
+				errors.put(name, "There is no property '" + written + "'. Write the name of the lock and the setting, as in '"
+						+ LockNames.property("stock", "ttl") + "'.");
+			}
+			else if (entry.group(2) != null
+					&& lock.codePoints().anyMatch((c) -> c > 127 && Character.isLetterOrDigit(c))) {
+				String problem = "Spring Boot removes the non-ASCII characters from the lock name in '" + written
+						+ "'. Write '" + LockNames.property(lock, entry.group(2)) + "'; in YAML the key is \"[" + lock
+						+ "]\".";
+				if (unbindable) {
+					errors.put(name, problem);
+				}
+				else {
+					logger.warn("{}", Printable.of(problem));
+				}
+			}
+		}
+	}
+
+	private static void found(ConfigurationPropertyName name, Unknown unknown, String problem,
+			Map<ConfigurationPropertyName, String> errors) {
 		if (unknown.index() == ROOT.getNumberOfElements() && unknown.nearest() == null) {
-			logger.warn("{} It is ignored.", problem);
+			logger.warn("{} It is ignored.", Printable.of(problem));
 		}
 		else {
 			errors.putIfAbsent(name, problem);
 		}
 	}
 
-	private static String describe(ConfigurationPropertyName name, Unknown unknown,
-			ConfigurationPropertySource source) {
+	private static String describe(ConfigurationPropertyName name, Unknown unknown, ConfigurationPropertySource source,
+			Suggestions suggestions) {
 		String origin = Optional.ofNullable(Origin.from(source.getConfigurationProperty(name)))
 			.map((from) -> " (" + from + ")")
 			.orElse("");
 		String problem = "There is no property '" + name + "'" + origin + ".";
 		ConfigurationPropertyName parent = name.chop(unknown.index());
-		if (unknown.nearest() != null) {
-			ConfigurationPropertyName meant = parent.append(unknown.nearest())
-				.append(name.subName(unknown.index() + 1));
-			return problem + " Did you mean '" + meant + "'?";
+		if (ROOT.isParentOf(name) && suggestions.exists(LOCKS.append("any").append(name.subName(1)))) {
+			return problem + " It can only be set for one lock, as '" + LOCKS + ".<name>." + name.subName(1) + "'.";
+		}
+		Optional<ConfigurationPropertyName> meant = suggestions.forProperty(name);
+		if (meant.isPresent()) {
+			return problem + " Did you mean '" + meant.get() + "'?";
 		}
 		if (unknown.candidates().isEmpty()) {
 			return problem + " '" + parent + "' is a single value.";
@@ -140,7 +188,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	}
 
 	/**
-	 * An application may bind a class of its own below the root.
+	 * An application or another library may bind its own class below the root, or below
+	 * a similar prefix.
 	 */
 	private static boolean belongsToOthers(ConfigurationPropertyName name,
 			ConfigurableListableBeanFactory beanFactory) {
@@ -150,8 +199,10 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			if (annotation != null) {
 				ConfigurationPropertyName prefix = ConfigurationPropertyName
 					.ofIfValid(annotation.prefix().isEmpty() ? annotation.value() : annotation.prefix());
-				if (prefix != null && ROOT.isAncestorOf(prefix) && !isOurs(prefix)
-						&& (prefix.equals(name) || prefix.isAncestorOf(name))) {
+				if (prefix != null && !prefix.isEmpty() && !isOurs(prefix)
+						&& (prefix.equals(name) || prefix.isAncestorOf(name)
+								// In an environment variable, an underscore may stand for a dash.
+								|| ConfigurationPropertyName.adapt(prefix.toString().replace('-', '.'), '.').isAncestorOf(name))) {
 					return true;
 				}
 			}
@@ -160,8 +211,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	}
 
 	private static boolean isOurs(ConfigurationPropertyName prefix) {
-		return prefix.getNumberOfElements() == ROOT.getNumberOfElements() + 1
-				&& OTHERS.containsKey(prefix.getLastElement(Form.UNIFORM));
+		return prefix.equals(ROOT) || (ROOT.isParentOf(prefix) && OTHERS.containsKey(prefix.getLastElement(Form.UNIFORM)));
 	}
 
 	static PropertyTree known(Class<?> properties) {

@@ -52,7 +52,7 @@ final class PropertyTree {
 	 * A name that nothing is bound to.
 	 *
 	 * @param index which element of the name is the wrong one
-	 * @param nearest the name that was probably meant there, or null
+	 * @param nearest the most similar name there, or null if none is similar
 	 * @param candidates all that there are
 	 */
 	record Unknown(int index, @Nullable String nearest, List<String> candidates) {
@@ -140,6 +140,19 @@ final class PropertyTree {
 		else if (this.open == whatIsOpen) {
 			names.add(at);
 		}
+	}
+
+	/**
+	 * Returns whether a name is that of a value, and neither unknown nor a group.
+	 * @param from the element that stands directly below this tree's root
+	 */
+	boolean isValue(ConfigurationPropertyName name, int from) {
+		if (this.open || from == name.getNumberOfElements()) {
+			return this.children.isEmpty() && this.entries == null;
+		}
+		Child child = this.children.get(name.getElement(from, Form.UNIFORM));
+		PropertyTree next = (child != null) ? child.below : this.entries;
+		return next != null && next.isValue(name, from + 1);
 	}
 
 	/**

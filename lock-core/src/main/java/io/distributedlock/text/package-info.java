@@ -1,0 +1,8 @@
+/**
+ * Prepares text from applications and stores for logs and exception messages. Internal:
+ * not for applications.
+ */
+@NullMarked
+package io.distributedlock.text;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,59 @@
+package io.distributedlock.boot.autoconfigure.metrics;
+
+import java.util.List;
+
+import io.distributedlock.boot.autoconfigure.AdapterLockName;
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.spring.DeclaredLock;
+import io.distributedlock.spring.DistributedLockAdvisor;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextRefreshedEvent;
+
+/**
+ * Registers the meters of the lock names that are known at startup. Prometheus only
+ * computes an increase for a counter that it has scraped before the event.
+ */
+final class KnownLockNames implements ApplicationListener<ContextRefreshedEvent> {
+
+	private final ObjectProvider<LockMetrics> metrics;
+
+	private final DistributedLockProperties properties;
+
+	KnownLockNames(ObjectProvider<LockMetrics> metrics, DistributedLockProperties properties) {
+		this.metrics = metrics;
+		this.properties = properties;
+	}
+
+	// Child contexts also send this event, and may declare further locks.
+	@Override
+	public void onApplicationEvent(ContextRefreshedEvent event) {
+		ApplicationContext context = event.getApplicationContext();
+		List<DeclaredLock> declared = context.getBeanProvider(DistributedLockAdvisor.class)
+			.stream()
+			.flatMap((advisor) -> advisor.declaredLocks().stream())
+			.toList();
+		declared.forEach((lock) -> register(lock.name(), lock.settings().store()));
+		context.getBeanProvider(AdapterLockName.class).stream().map(AdapterLockName::value).forEach(this::register);
+		this.properties.locks()
+			.keySet()
+			.stream()
+			.filter((entry) -> declared.stream().noneMatch((lock) -> LockNames.matches(lock.name(), entry)))
+			.sorted()
+			.forEach(this::register);
+	}
+
+	private void register(String name) {
+		DistributedLockProperties.Lock entry = this.properties.locks().get(name);
+		register(name, (entry != null) ? entry.store() : null);
+	}
+
+	private void register(String name, @Nullable String store) {
+		this.metrics.forEach((each) -> each.registerInAdvance(name, store));
+	}
+
+}
