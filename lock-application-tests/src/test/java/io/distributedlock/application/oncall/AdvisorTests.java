@@ -85,7 +85,7 @@ class AdvisorTests {
 		Lease held = shop.hold(hasty);
 		shop.work(hasty, Duration.ZERO);
 		held.close();
-		assertThat(shop.findings("WAIT_BELOW_HOLD")).contains("hasty.wait-time=");
+		assertThat(shop.findings("WAIT_BELOW_HOLD")).contains("withWaitTime(Duration.of").doesNotContain("hasty.wait-time=");
 	}
 
 	@Test
@@ -96,7 +96,16 @@ class AdvisorTests {
 	@Test
 	void aTtlThatWorkWithoutRenewalNearlyUsesUpIsFound() {
 		shop.work(LockRequest.of("tight").withRenew(false).withTtl(Duration.ofSeconds(2)), Duration.ofMillis(1700));
-		await().untilAsserted(() -> assertThat(shop.findings("TTL_BELOW_HOLD")).contains("tight.renew=true"));
+		await().untilAsserted(() -> assertThat(shop.findings("TTL_BELOW_HOLD")).contains("tight", "withRenew(true)"));
+	}
+
+	@Test
+	void workThatOutlivesItsTtlIsReportedWithItsOwnDuration() {
+		Lease lease = shop.hold(LockRequest.of("overrun").withRenew(false).withTtl(Duration.ofSeconds(1)));
+		await().untilAsserted(() -> assertThat(shop.json("locks/advice", "findings[?(@.subject == 'overrun')].seen"))
+			.containsPattern("ran for at least ([3-9]\\d{3}ms|\\d\\ds)"));
+		lease.release();
+		assertThat(shop.json("locks", "breaches[?(@.id == 'overrun')].explanation")).contains("Renewal is disabled");
 	}
 
 	@Test
@@ -113,8 +122,8 @@ class AdvisorTests {
 				String.valueOf(ProcessHandle.current().pid()))
 			.start()
 			.waitFor();
-		await().untilAsserted(() -> assertThat(shop.findings("TTL_NEAR_PAUSE")).contains("brief.ttl="));
-		assertThat(shop.findings("TTL_NEAR_COMMAND_TIMEOUT")).contains("brief.ttl=6s");
+		await().untilAsserted(() -> assertThat(shop.findings("TTL_NEAR_PAUSE")).contains("brief", "withTtl("));
+		assertThat(shop.findings("TTL_NEAR_COMMAND_TIMEOUT")).contains("brief", "withTtl(Duration.ofSeconds(6))");
 	}
 
 	@Test

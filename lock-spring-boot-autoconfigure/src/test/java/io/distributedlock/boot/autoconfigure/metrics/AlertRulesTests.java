@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import com.jayway.jsonpath.JsonPath;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,6 +107,16 @@ class AlertRulesTests {
 	@Test
 	void thePageOfAnOutageEndsWithIt() throws Exception {
 		assertGives(outage("over", 180, 240), 60, "ALERTS{alertstate=\"firing\"}", Map.of());
+	}
+
+	@Test
+	void dashboardCountsALossThatPrecedesTheFirstScrape() throws Exception {
+		List<String> panels = JsonPath.read(Files.readString(RULES.resolveSibling("grafana.json")),
+				"$.panels[*].targets[?(@.legendFormat == 'lost')].expr");
+		String query = "round(" + panels.get(0).replaceAll("\\$(instance|lock_name)", ".*") + ")";
+		IntToDoubleFunction appearsAtOne = (t) -> (t > BEGIN) ? 1 : Double.NaN;
+		assertGives(new Day("first", 300).with(lost("expired"), appearsAtOne), 60, query, Map.of("{}", 4));
+		assertGives(new Day("long ago", 4000).with(lost("expired"), appearsAtOne), 60, query, Map.of("{}", 0));
 	}
 
 	@Test

@@ -1,0 +1,138 @@
+package io.distributedlock.boot.autoconfigure.endpoint;
+
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+
+import com.jayway.jsonpath.JsonPath;
+import io.distributedlock.LockKey;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests that the endpoint finds a lock by the id that messages show.
+ */
+class LocksEndpointIdTests {
+
+	private static final String LOCKS = "/actuator/locks";
+
+	private static EndpointApplication application;
+
+	@BeforeAll
+	static void start() {
+		application = EndpointApplication.start(EndpointApplication.EXPOSED, EndpointApplication.UNRESTRICTED);
+	}
+
+	@AfterAll
+	static void stop() {
+		application.close();
+	}
+
+	@BeforeEach
+	void clear() {
+		application.locks().clear();
+		application.locks().stores = List.of("redis");
+	}
+
+	private static String read(HttpResponse<String> response, String path) {
+		return JsonPath.read(response.body(), path);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "stock, /stock:42", "stock, /stock%3A42", "stock, ?id=stock:42", "orders/import, /orders/import/42",
+			"orders/import, /orders/import:42", "orders/import, /orders%252Fimport:42",
+			"orders/import, ?id=orders%2Fimport:42", "orders/import, /orders/import?key=42",
+			"order:import, /order%3Aimport:42", "order:import, /order:import/42", "größe, /gr%C3%B6%C3%9Fe:42" })
+	void lockIsFoundAndReleased(String name, String request) throws Exception {
+		LockKey key = LockKey.of(name, 42);
+		application.locks().heldElsewhere(key);
+		assertThat(read(application.get(LOCKS + request), "id")).isEqualTo(key.id());
+		String delete = LOCKS + request + (request.contains("?") ? "&" : "?") + "token=";
+		assertThat(application.delete(delete + 9).statusCode()).isEqualTo(409);
+		assertThat(application.delete(delete + 15).statusCode()).isEqualTo(200);
+		assertThat(application.locks().stored).isEmpty();
+	}
+
+	@Test
+	void anyIdCanBePastedOrEncoded() throws Exception {
+		Random random = new Random(9);
+		for (int i = 0; i < 100; i++) {
+			LockKey key = LockKey.of(text(random), IntStream.range(0, random.nextInt(3)).mapToObj((j) -> text(random)).toArray());
+			application.locks().stored.clear();
+			application.locks().heldElsewhere(key);
+			for (String id : List.of(key.id(), URLEncoder.encode(key.id(), StandardCharsets.UTF_8))) {
+				HttpResponse<String> response = application.get(LOCKS + "?id=" + id);
+				assertThat(response.statusCode()).as(id).isEqualTo(200);
+				assertThat(read(response, "id")).isEqualTo(key.id());
+			}
+		}
+	}
+
+	private static String text(Random random) {
+		String special = ":/% +&~é\n";
+		return "x" + special.charAt(random.nextInt(special.length())) + random.nextInt(100);
+	}
+
+	@Test
+	void nameAndPartsTakePrecedenceButTheTokenSelectsTheLockToRelease() throws Exception {
+		LockKey literal = LockKey.of("stock:42");
+		application.locks().heldHere(literal, 5);
+		application.locks().heldElsewhere(LockKey.of("stock", 42));
+		assertThat(read(application.get(LOCKS + "/stock:42"), "id")).isEqualTo(literal.id());
+		assertThat(read(application.delete(LOCKS + "/stock:42?token=15"), "lock.id")).isEqualTo("stock:42");
+	}
+
+	@Test
+	void freeLockIsReportedWithItsIdAndStore() throws Exception {
+		HttpResponse<String> response = application.delete(LOCKS + "/stock:42?token=15");
+		assertThat(response.statusCode()).isEqualTo(404);
+		assertThat(read(response, "message")).contains("'stock:42' in store 'redis'");
+	}
+
+	@Test
+	void idThatCannotBeResolvedIsNotReportedAsFree() throws Exception {
+		LockKey hashed = LockKey.of("stock", "x".repeat(600));
+		application.locks().heldElsewhere(hashed);
+		for (String id : List.of(hashed.id(), "account:******", "a:b:c:d:e:f:g:h")) {
+			assertThat(application.delete(LOCKS + "/" + id + "?token=15").statusCode()).as(id).isEqualTo(400);
+		}
+		application.locks().heldHere(hashed, 15);
+		assertThat(application.delete(LOCKS + "/" + hashed.id() + "?token=15").statusCode()).isEqualTo(200);
+	}
+
+	@Test
+	void lockThatOnlyThisInstanceKnowsIsNotReportedAsFree() throws Exception {
+		application.locks().heldHere(LockKey.of("stock", 42), 0);
+		HttpResponse<String> response = application.delete(LOCKS + "/stock/42?token=15");
+		assertThat(response.statusCode()).isEqualTo(409);
+		assertThat(read(response, "message")).contains("still holds a lease");
+	}
+
+	@Test
+	void jmxAcceptsTheIdAsName() {
+		application.locks().heldElsewhere(LockKey.of("orders/import", 7));
+		LocksEndpointJmxExtension jmx = new LocksEndpointJmxExtension(application.bean(LocksEndpoint.class));
+		assertThat(jmx.lock("orders%2Fimport:7", new String[0], null, null).stored()).isNotNull();
+		assertThat(jmx.forceRelease("orders%2Fimport:7", new String[0], 15, null, null).result())
+			.isEqualTo(ForceReleaseDescriptor.Result.RELEASED);
+	}
+
+	@Test
+	void releaseByIdRequiresUnrestrictedAccess() throws Exception {
+		try (EndpointApplication readOnly = EndpointApplication.start(EndpointApplication.EXPOSED,
+				"management.endpoints.access.default=unrestricted")) {
+			readOnly.locks().heldElsewhere(LockKey.of("stock", 42));
+			assertThat(readOnly.delete(LOCKS + "?id=stock:42&token=15").statusCode()).isEqualTo(405);
+		}
+	}
+
+}
