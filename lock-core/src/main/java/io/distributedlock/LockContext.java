@@ -128,10 +128,10 @@ public final class LockContext {
 	public static Optional<Lease> current(String name) {
 		List<Lease> innermost = innermost(name);
 		if (innermost.size() > 1) {
-			throw new IllegalStateException(
-					"This code holds several locks of the name '" + Printable.of(name) + "', which were taken together: "
-							+ innermost.stream().map((lease) -> "'" + lease.key() + "'").toList()
-							+ ". Say which is meant: LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
+			throw new IllegalStateException("This code holds several locks of the name '" + Printable.of(name)
+					+ "', which were taken together: "
+					+ innermost.stream().map((lease) -> "'" + lease.key() + "'").toList()
+					+ ". Say which is meant: LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
 		}
 		return innermost.stream().findFirst();
 	}
@@ -179,8 +179,9 @@ public final class LockContext {
 	}
 
 	private static IllegalStateException missing(String lock, String held) {
-		return new IllegalStateException("This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds "
-				+ held + ". Was the annotated method called from within its own class, past the proxy?");
+		return new IllegalStateException(
+				"This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds " + held
+						+ ". Was the annotated method called from within its own class, past the proxy?");
 	}
 
 	/**

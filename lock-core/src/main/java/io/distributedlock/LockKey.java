@@ -73,8 +73,9 @@ public final class LockKey {
 					"The lock name is blank. Give what the lock protects, such as \"stock\".");
 		}
 		if (name.length() > MAX_NAME_LENGTH) {
-			throw new IllegalArgumentException("The lock name '" + Printable.of(name.substring(0, 32)) + "...' has " + name.length()
-					+ " characters, at most " + MAX_NAME_LENGTH + " are allowed. Put what varies into the key.");
+			throw new IllegalArgumentException("The lock name '" + Printable.of(name.substring(0, 32)) + "...' has "
+					+ name.length() + " characters, at most " + MAX_NAME_LENGTH
+					+ " are allowed. Put what varies into the key.");
 		}
 		if (parts.length == 1) {
 			return new LockKey(name, List.of(text(name, parts[0], 0)));

@@ -136,7 +136,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	private static @Nullable Object ended(LockOperation operation, @Nullable Object returned) {
 		if (returned != null && operation.returnType() == Object.class && ReturnTypes.goesOn(returned)) {
 			throw new IllegalStateException(operation.location() + " has returned a " + returned.getClass().getName()
-					+ ", whose work goes on without the lock '" + Printable.of(operation.name()) + "': the lock is given back now,"
+					+ ", whose work goes on without the lock '" + Printable.of(operation.name())
+					+ "': the lock is given back now,"
 					+ " since the method is declared to return an Object. Declare what it returns: a CompletableFuture,"
 					+ " a CompletionStage, a Mono, a Flux or a plain value.");
 		}

@@ -85,7 +85,8 @@ class AdvisorTests {
 		Lease held = shop.hold(hasty);
 		shop.work(hasty, Duration.ZERO);
 		held.close();
-		assertThat(shop.findings("WAIT_BELOW_HOLD")).contains("withWaitTime(Duration.of").doesNotContain("hasty.wait-time=");
+		assertThat(shop.findings("WAIT_BELOW_HOLD")).contains("withWaitTime(Duration.of")
+			.doesNotContain("hasty.wait-time=");
 	}
 
 	@Test

@@ -96,7 +96,8 @@ class IncidentTests {
 			redis.thaw();
 		}
 		healthBecomes(200, "Redis is thawed after a loss");
-		await().untilAsserted(() -> assertThat(here.json("locks", "breaches[0]")).contains("EXPIRED", "outage").doesNotContain("pauses"));
+		await().untilAsserted(() -> assertThat(here.json("locks", "breaches[0]")).contains("EXPIRED", "outage")
+			.doesNotContain("pauses"));
 	}
 
 	@Test

@@ -76,7 +76,8 @@ public final class Targets {
 				resolved.put(name, settings.orElse(defaults));
 			}
 			catch (IllegalArgumentException ex) {
-				throw new IllegalArgumentException("Settings of lock '" + Printable.of(name) + "': " + ex.getMessage(), ex);
+				throw new IllegalArgumentException("Settings of lock '" + Printable.of(name) + "': " + ex.getMessage(),
+						ex);
 			}
 		});
 		return resolved;

@@ -124,13 +124,15 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			.filter((name) -> this.properties.entryFor(name).orElseThrow().equals(this.properties.locks().get(entry)))
 			.toList();
 		if (users.isEmpty()) {
-			logger.warn("Lock '{}' does not use all settings in {}, because another entry also names it. Write all of them as {}.",
+			logger.warn(
+					"Lock '{}' does not use all settings in {}, because another entry also names it. Write all of them as {}.",
 					Printable.of(names.get(0)), LockNames.property(entry, "*"), LockNames.property(names.get(0), "*"));
 		}
 		else if (users.size() > 1) {
-			logger.warn("The settings in {} apply to the locks {}, whose names differ only in case or punctuation. To"
-					+ " configure them separately, write each name in brackets.", LockNames.property(entry, "*"),
-					Printable.of(users.toString()));
+			logger.warn(
+					"The settings in {} apply to the locks {}, whose names differ only in case or punctuation. To"
+							+ " configure them separately, write each name in brackets.",
+					LockNames.property(entry, "*"), Printable.of(users.toString()));
 		}
 	}
 

@@ -74,8 +74,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	public DistributedLockProperties {
 		locks = Map.copyOf(locks);
 		checkLeakThreshold("distributed-lock", leakDetectionThreshold);
-		locks.forEach(
-				(name, lock) -> checkLeakThreshold("distributed-lock.locks." + Printable.of(name), lock.leakDetectionThreshold()));
+		locks.forEach((name, lock) -> checkLeakThreshold("distributed-lock.locks." + Printable.of(name),
+				lock.leakDetectionThreshold()));
 		above("distributed-lock.recheck", recheck);
 		above("distributed-lock.reservation", reservation);
 		above("distributed-lock.command-timeout", commandTimeout);
@@ -85,8 +85,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 					+ "ms): a lost signal would cost a waiter its turn. Lower recheck or raise reservation.");
 		}
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
-		locks
-			.forEach((name, lock) -> settings("distributed-lock.locks." + Printable.of(name), () -> lock.checked().orElse(defaults)));
+		locks.forEach((name, lock) -> settings("distributed-lock.locks." + Printable.of(name),
+				() -> lock.checked().orElse(defaults)));
 	}
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {

@@ -229,15 +229,15 @@ final class SelfCalls {
 			}
 			LockOperation operation = needed.operation();
 			boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(operation.name()));
-			SelfCalls.this.findings.add(Finding
-				.warning(operation.location() + " called from " + describe(this.entry), "the call through 'this'"
+			SelfCalls.this.findings.add(Finding.warning(operation
+				.location() + " called from " + describe(this.entry), "the call through 'this'"
 						+ ((call.line() > 0) ? " in line " + call.line() : "")
 						+ " bypasses the proxy and does not acquire the lock '" + Printable.of(operation.name()) + "'."
 						+ (sameName
 								? " The caller holds a lock of that name, but its key, mode or condition may differ."
 								: ""),
-						"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
-								+ " another bean, or acquire the lock around the call with LockTemplate.execute."));
+					"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
+							+ " another bean, or acquire the lock around the call with LockTemplate.execute."));
 		}
 
 	}

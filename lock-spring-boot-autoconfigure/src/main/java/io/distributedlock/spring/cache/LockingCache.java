@@ -199,8 +199,10 @@ final class LockingCache implements Cache {
 		long last = this.lastWarning.get();
 		long now = System.nanoTime();
 		if (now - last >= WARNING_PAUSE && this.lastWarning.compareAndSet(last, now)) {
-			logger.warn("Cache '{}': a value is loaded without the lock that keeps other instances from doing the same."
-					+ " {} (Said at most once per minute for each cache.)", Printable.of(getName()), failure.getMessage());
+			logger.warn(
+					"Cache '{}': a value is loaded without the lock that keeps other instances from doing the same."
+							+ " {} (Said at most once per minute for each cache.)",
+					Printable.of(getName()), failure.getMessage());
 		}
 		return true;
 	}

@@ -102,7 +102,8 @@ public final class LockingCaches {
 			return true;
 		}
 		if (this.names.contains(cache.getName())) {
-			throw new IllegalStateException("Cache '" + Printable.of(cache.getName()) + "' is a " + cache.getClass().getSimpleName()
+			throw new IllegalStateException("Cache '" + Printable.of(cache.getName()) + "' is a "
+					+ cache.getClass().getSimpleName()
 					+ ", which other instances do not see, so that its values cannot be loaded once for all of them."
 					+ " Use a cache that they share, such as Redis, or take it out of distributed-lock.cache.names;"
 					+ " in a test, set distributed-lock.cache.enabled=false.");

@@ -236,8 +236,10 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			return expression.evaluate(this.method.getName(), this.simpleClassName, arguments);
 		}
 		catch (EvaluationException ex) {
-			throw new IllegalArgumentException("The expression \"" + expression + "\" of @DistributedLock on "
-					+ this.location + " cannot be computed with these arguments: " + Printable.ofNullable(ex.getMessage()), ex);
+			throw new IllegalArgumentException(
+					"The expression \"" + expression + "\" of @DistributedLock on " + this.location
+							+ " cannot be computed with these arguments: " + Printable.ofNullable(ex.getMessage()),
+					ex);
 		}
 	}
 

@@ -51,7 +51,8 @@ public final class SkippedCalls {
 			logger.warn(
 					"{} failed with {}. The lock '{}' stays taken for its minHold of {}ms, so a retry within that time"
 							+ " does not run. To allow retries, replace minHold with keepFor.",
-					operation.location(), failure.getClass().getName(), Printable.of(skipping.name()), minHold.toMillis());
+					operation.location(), failure.getClass().getName(), Printable.of(skipping.name()),
+					minHold.toMillis());
 		}
 	}
 

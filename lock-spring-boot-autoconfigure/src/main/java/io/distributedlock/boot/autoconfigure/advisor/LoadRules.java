@@ -95,8 +95,7 @@ final class LoadRules {
 				crowd.served() + crowd.refused(), Times.text(crowd.length()), Times.text(crowd.meanHold()), demand,
 				(demand > 1) ? "" : ", and others keep the key for the rest of the time", crowd.refused()),
 				"Shorten the work under the lock, or split the key." + (mayShed
-						? " Until then, load shedding rejects the excess immediately. " + remedies.shed()
-						: ""));
+						? " Until then, load shedding rejects the excess immediately. " + remedies.shed() : ""));
 	}
 
 	private void checkWaitTime(String name, Duration wait, Remedies.OfLock remedies) {
@@ -116,8 +115,10 @@ final class LoadRules {
 			this.usage.of(name)
 				.holdNearItsTtl()
 				.ifPresent((hold) -> this.findings.add(Rule.TTL_BELOW_HOLD, name,
-						"It is not renewed, and work that ran for at least " + Times.text(hold) + " used up most or all of its ttl.",
-						remedies.ttl(hold.multipliedBy(2)) + " Renewal protects work of any length. " + remedies.renew()));
+						"It is not renewed, and work that ran for at least " + Times.text(hold)
+								+ " used up most or all of its ttl.",
+						remedies.ttl(hold.multipliedBy(2)) + " Renewal protects work of any length. "
+								+ remedies.renew()));
 			return;
 		}
 		if (pause.multipliedBy(3).compareTo(ttl) > 0) {
@@ -161,7 +162,8 @@ final class LoadRules {
 				continue;
 			}
 			// A rarely used lock usually has no waiting caller at this moment.
-			if (awaited.contains(key) || (queries++ < MAX_QUERIES && isHeld(inspector, key, entry.getValue().store()))) {
+			if (awaited.contains(key)
+					|| (queries++ < MAX_QUERIES && isHeld(inspector, key, entry.getValue().store()))) {
 				this.findings.add(Rule.NOBODY_SERVED, key,
 						"For " + Times.text(unserved) + " all its callers here have waited in vain.",
 						"/actuator/locks?id=<subject> names the holder. If that instance is down, wait for the rest of the ttl"
@@ -182,7 +184,8 @@ final class LoadRules {
 		}
 		catch (LockStoreException | IllegalArgumentException ex) {
 			this.unanswered.add(store);
-			this.findings.couldNotCheck("Whether the locks that callers timed out on are still held in store '" + store + "'.");
+			this.findings
+				.couldNotCheck("Whether the locks that callers timed out on are still held in store '" + store + "'.");
 			return false;
 		}
 	}

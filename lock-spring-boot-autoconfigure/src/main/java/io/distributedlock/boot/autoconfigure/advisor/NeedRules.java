@@ -28,7 +28,8 @@ final class NeedRules {
 
 	private final Findings findings;
 
-	NeedRules(String name, DistributedLockProperties.Lock entry, LockSettings settings, Remedies.OfLock remedies, Findings findings) {
+	NeedRules(String name, DistributedLockProperties.Lock entry, LockSettings settings, Remedies.OfLock remedies,
+			Findings findings) {
 		this.name = name;
 		this.entry = entry;
 		this.settings = settings;
@@ -54,8 +55,11 @@ final class NeedRules {
 			notMet("It is critical, but each instance grants it alone while the store is out.", set("on-outage=fail"));
 		}
 		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
-			notMet("It is to survive an outage, but callers fail while the store is out.", needsStore() ? "keep, keepFor, minHold, fair and permits require the store. Remove them before you set "
-							+ LockNames.property(this.name, "on-outage=local") + "." : set("on-outage=local"));
+			notMet("It is to survive an outage, but callers fail while the store is out.",
+					needsStore()
+							? "keep, keepFor, minHold, fair and permits require the store. Remove them before you set "
+									+ LockNames.property(this.name, "on-outage=local") + "."
+							: set("on-outage=local"));
 		}
 		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
 			notMet("It is critical, but ends after its ttl whatever its work does.", this.remedies.renew());
@@ -70,8 +74,8 @@ final class NeedRules {
 
 	private void checkServers(List<StoreServer> servers) {
 		if ("memory".equals(this.settings.store())) {
-			notMet("It is kept in this JVM only.",
-					"Name another store in " + LockNames.property(this.name, "store") + ", or in withStore if the request in the code specifies one.");
+			notMet("It is kept in this JVM only.", "Name another store in " + LockNames.property(this.name, "store")
+					+ ", or in withStore if the request in the code specifies one.");
 		}
 		else if (servers.isEmpty()) {
 			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' keeps lock '" + this.name

@@ -133,7 +133,8 @@ final class LockSearch {
 		if (leases.stream().anyMatch((lock) -> hasToken(lock.fencingToken(), lock.fencingToken()))) {
 			return Match.TOKEN;
 		}
-		boolean awaited = this.waiting.stream().anyMatch((lock) -> lock.key().equals(key) && lock.store().equals(store));
+		boolean awaited = this.waiting.stream()
+			.anyMatch((lock) -> lock.key().equals(key) && lock.store().equals(store));
 		// A waiting caller is evidence enough for a query, but not for a release.
 		return (!leases.isEmpty() || (awaited && this.token == null)) ? Match.HELD
 				: (awaited ? Match.IN_USE : Match.NONE);

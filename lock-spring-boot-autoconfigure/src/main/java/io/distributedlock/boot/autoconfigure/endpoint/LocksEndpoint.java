@@ -271,7 +271,8 @@ public final class LocksEndpoint {
 					+ " that checks the fencing token refuses its writes.";
 			case TOKEN_MISMATCH -> "The lock is held with another token, so another holder has it than the one you"
 					+ " meant. Nothing was changed. Look at it again and use the token that is shown there.";
-			case NOT_HELD -> "Nobody holds the lock '" + lock.id() + "' in store '" + lock.store() + "'. Nothing was changed.";
+			case NOT_HELD ->
+				"Nobody holds the lock '" + lock.id() + "' in store '" + lock.store() + "'. Nothing was changed.";
 			case UNKNOWN -> "The store gave no usable answer. The lock may or may not have been released; look at it"
 					+ " again when the store is back.";
 		};

@@ -26,7 +26,8 @@ record Diagnosis(Cause cause, String explanation) {
 	static Diagnosis of(LossReason reason, Remedies.OfLock lock, Duration held, boolean outage) {
 		return switch (reason) {
 			case EXPIRED, OWNER_GONE -> new Diagnosis(Cause.EXPIRED, expiry(lock, outage));
-			case MAX_HOLD -> new Diagnosis(Cause.MAX_HOLD, "It was held for too long. Give its work a timeout, or allow more time. "
+			case MAX_HOLD ->
+				new Diagnosis(Cause.MAX_HOLD, "It was held for too long. Give its work a timeout, or allow more time. "
 						+ lock.maxHold(held.multipliedBy(2)));
 			case FORCE_RELEASED -> new Diagnosis(Cause.FORCE_RELEASED,
 					"It was released by force; the audit event LOCK_FORCE_RELEASE says by whom.");
@@ -46,7 +47,8 @@ record Diagnosis(Cause cause, String explanation) {
 					+ " the store and of the network. A lock survives only an outage that is shorter than its remaining ttl.";
 		}
 		return "It was not renewed within its ttl. /actuator/locks/advice tells of pauses of this JVM and of a slow"
-				+ " store. A longer ttl tolerates both. " + lock.ttl(Objects.requireNonNull(lock.inForce().ttl()).multipliedBy(2));
+				+ " store. A longer ttl tolerates both. "
+				+ lock.ttl(Objects.requireNonNull(lock.inForce().ttl()).multipliedBy(2));
 	}
 
 	/**

@@ -62,7 +62,8 @@ final class Investigation {
 
 	private boolean running = true;
 
-	Investigation(LockInspector inspector, ServerHistory history, Lease lease, LossReason reason, Duration held, Supplier<Diagnosis> initial) {
+	Investigation(LockInspector inspector, ServerHistory history, Lease lease, LossReason reason, Duration held,
+			Supplier<Diagnosis> initial) {
 		this.inspector = inspector;
 		this.history = history;
 		this.lease = lease;
@@ -90,7 +91,8 @@ final class Investigation {
 		Duration until = this.running ? asked : Duration.ZERO;
 		stored.ifPresent((lock) -> noteRival(lock, until));
 		return new LockBreachEvent(this.lease.key(), this.lease.store(), this.lease.fencingToken(),
-				this.lease.owner().toString(), this.noticedAt, this.diagnosis.get().cause(), this.diagnosis.get().explanation(),
+				this.lease.owner().toString(), this.noticedAt, this.diagnosis.get().cause(),
+				this.diagnosis.get().explanation(),
 				this.others.values().stream().map(OtherGrant::instance).distinct().toList(), overlap(), this.running);
 	}
 
@@ -128,7 +130,8 @@ final class Investigation {
 				.plus(age());
 			this.history.before(this.lease.store(), sinceKnown)
 				.filter((reading) -> reading.age().compareTo(age()) > 0)
-				.ifPresent((reading) -> this.diagnosis = SingletonSupplier.of(Diagnosis.of(server, reading, sinceKnown)));
+				.ifPresent(
+						(reading) -> this.diagnosis = SingletonSupplier.of(Diagnosis.of(server, reading, sinceKnown)));
 		}
 	}
 

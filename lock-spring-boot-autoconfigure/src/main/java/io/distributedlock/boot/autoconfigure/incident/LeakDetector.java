@@ -138,8 +138,8 @@ final class LeakDetector implements LockListener, AutoCloseable {
 				return "The holder's thread has ended. ";
 			}
 			Thread thread = this.lease.owner().thread();
-			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is " + thread.getState()
-					+ lines(thread.getStackTrace()) : "No thread is known to work under it. ";
+			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is "
+					+ thread.getState() + lines(thread.getStackTrace()) : "No thread is known to work under it. ";
 		}
 
 		private void reportEnd(String how, Duration held) {

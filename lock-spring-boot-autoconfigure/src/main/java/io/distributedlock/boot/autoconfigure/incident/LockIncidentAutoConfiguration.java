@@ -32,7 +32,8 @@ public final class LockIncidentAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	Breaches lockBreaches(ServerHistory history, ApplicationEventPublisher publisher, LockEventsProperties events, DistributedLockProperties properties, BeanFactory beans) {
+	Breaches lockBreaches(ServerHistory history, ApplicationEventPublisher publisher, LockEventsProperties events,
+			DistributedLockProperties properties, BeanFactory beans) {
 		return new Breaches(history, new Remedies(properties, beans), (breach) -> {
 			if (events.publish() != LockEventsProperties.Publish.NEVER) {
 				publisher.publishEvent(breach);

@@ -73,8 +73,8 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
 				.log("Lock '{}' is held by {} within this instance ONLY: the store '{}' is out, and"
-						+ " {} is local. Other instances may hold it too.{}",
-						lease.key(), lease.owner(), lease.store(), LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
+						+ " {} is local. Other instances may hold it too.{}", lease.key(), lease.owner(), lease.store(),
+						LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
 		}
 	}
 
@@ -121,9 +121,9 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.held", held)
 				.log("Lock '{}' (token {}) has been held by {} for {}s, half of its max-hold. If its work hangs, a thread"
-						+ " dump shows where; if it is that long, raise {}, or withMaxHold if the request sets it.{}", lease.key(), LeaseId.tokenOf(lease),
-						lease.owner(), held.toSeconds(), LockNames.property(lease.key().name(), "max-hold"),
-						LogLimit.more(skipped));
+						+ " dump shows where; if it is that long, raise {}, or withMaxHold if the request sets it.{}",
+						lease.key(), LeaseId.tokenOf(lease), lease.owner(), held.toSeconds(),
+						LockNames.property(lease.key().name(), "max-hold"), LogLimit.more(skipped));
 		}
 	}
 

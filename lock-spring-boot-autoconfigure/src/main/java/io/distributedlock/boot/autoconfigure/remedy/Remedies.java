@@ -51,7 +51,8 @@ public final class Remedies {
 			.stream()
 			.anyMatch((adapter) -> adapter.enabled() && adapter.name().equals(name));
 		LockEngine engine = this.beans.getBeanProvider(LockEngine.class).getIfUnique();
-		return new OfLock(name, inForce, declared, (engine != null) ? engine.settings(name) : inForce, adaptive, shedLock);
+		return new OfLock(name, inForce, declared, (engine != null) ? engine.settings(name) : inForce, adaptive,
+				shedLock);
 	}
 
 	/**
@@ -91,7 +92,8 @@ public final class Remedies {
 				return "ShedLock's locks are not renewed. Replace @SchedulerLock with @DistributedLock for renewal.";
 			}
 			return set("renew", "true", "withRenew(true)", LockSettings::renew) + (this.adaptive
-					? " Also remove " + LockNames.property(this.name, "adaptive-ttl") + ", which excludes renewal." : "");
+					? " Also remove " + LockNames.property(this.name, "adaptive-ttl") + ", which excludes renewal."
+					: "");
 		}
 
 		public String shed() {

@@ -79,7 +79,8 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		Set<String> jobs = SchedulerLocks.withLeastTime(this.beanFactory);
 		if (!jobs.isEmpty()) {
 			throw new LockStoreSetupException(
-					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but " + String.join(", ", jobs)
+					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but "
+							+ String.join(", ", jobs)
 							+ " asks with lockAtLeastFor for a lock that stays taken after the work: only the store can"
 							+ " keep it so, and each run would fail.",
 					"Leave out lockAtLeastFor (and defaultLockAtLeastFor), or on-outage.");

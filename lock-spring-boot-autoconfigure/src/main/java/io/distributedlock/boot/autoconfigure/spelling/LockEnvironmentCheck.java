@@ -141,7 +141,10 @@ final class LockEnvironmentCheck {
 	}
 
 	private @Nullable String nearest(String letters) {
-		List<String> names = this.known.below(ROOT, List.of()).stream().map((name) -> name.subName(1).toString()).toList();
+		List<String> names = this.known.below(ROOT, List.of())
+			.stream()
+			.map((name) -> name.subName(1).toString())
+			.toList();
 		return Suggestions.among(names, letters).map((name) -> variable(ROOT.append(name))).orElse(null);
 	}
 

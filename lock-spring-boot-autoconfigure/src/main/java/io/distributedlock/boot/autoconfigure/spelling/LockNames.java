@@ -37,8 +37,8 @@ public final class LockNames {
 
 	/** Writes a property of one lock. A name with a dot needs brackets. */
 	public static String property(String name, String setting) {
-		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + Printable.of(name) + "]") + "."
-				+ setting;
+		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + Printable.of(name) + "]")
+				+ "." + setting;
 	}
 
 	public static boolean matches(String name, String entry) {
@@ -69,7 +69,11 @@ public final class LockNames {
 			.filter((name) -> resembles(typed, canonical(name)))
 			.collect(Collectors.groupingBy((name) -> distance(typed, canonical(name)), TreeMap::new,
 					Collectors.toList()));
-		return byDistance.values().stream().findFirst().filter((closest) -> closest.size() == 1).map((closest) -> closest.get(0));
+		return byDistance.values()
+			.stream()
+			.findFirst()
+			.filter((closest) -> closest.size() == 1)
+			.map((closest) -> closest.get(0));
 	}
 
 	/**
@@ -77,7 +81,8 @@ public final class LockNames {
 	 * wrong, and at most a quarter of them.
 	 */
 	static boolean resembles(String name, String other) {
-		return Math.abs(name.length() - other.length()) <= 2 && distance(name, other) <= Math.min(2, (other.length() + 1) / 4);
+		return Math.abs(name.length() - other.length()) <= 2
+				&& distance(name, other) <= Math.min(2, (other.length() + 1) / 4);
 	}
 
 	static String canonical(String name) {

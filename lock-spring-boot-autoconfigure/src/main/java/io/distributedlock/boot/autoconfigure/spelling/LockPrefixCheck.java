@@ -87,11 +87,11 @@ final class LockPrefixCheck {
 			return Optional.of(ROOT.append(rest));
 		}
 		// In a variable, an underscore may also stand for a dash.
-		return !variable ? Optional.empty()
-				: this.known.below(ROOT, (rest.getNumberOfElements() > 1) ? List.of(rest.getElement(1, Form.UNIFORM)) : List.of())
-					.stream()
-					.filter((name) -> LockNames.matches(name.subName(1).toString(), rest.toString()))
-					.findFirst();
+		return !variable ? Optional.empty() : this.known
+			.below(ROOT, (rest.getNumberOfElements() > 1) ? List.of(rest.getElement(1, Form.UNIFORM)) : List.of())
+			.stream()
+			.filter((name) -> LockNames.matches(name.subName(1).toString(), rest.toString()))
+			.findFirst();
 	}
 
 	private static String warning(ConfigurationPropertyName name, ConfigurationPropertyName meant, boolean variable) {

@@ -79,7 +79,8 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 		};
 	}
 
-	private void checkUnit(ConfigurationPropertyName name, @Nullable ConfigurationProperty property, Duration duration) {
+	private void checkUnit(ConfigurationPropertyName name, @Nullable ConfigurationProperty property,
+			Duration duration) {
 		String text = (property != null)
 				? String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).trim() : "";
 		// A class of the application may declare another default unit.

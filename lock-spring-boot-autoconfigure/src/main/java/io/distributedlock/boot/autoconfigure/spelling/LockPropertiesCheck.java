@@ -131,8 +131,9 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name)
 					&& !environment.resolvePlaceholders(String.valueOf(properties.getProperty(written))).isEmpty());
 			if (entry.group(2) == null && unbindable) {
-				errors.put(name, "There is no property '" + written + "'. Write the name of the lock and the setting, as in '"
-						+ LockNames.property("stock", "ttl") + "'.");
+				errors.put(name,
+						"There is no property '" + written + "'. Write the name of the lock and the setting, as in '"
+								+ LockNames.property("stock", "ttl") + "'.");
 			}
 			else if (entry.group(2) != null
 					&& lock.codePoints().anyMatch((c) -> c > 127 && Character.isLetterOrDigit(c))) {
@@ -188,8 +189,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	}
 
 	/**
-	 * An application or another library may bind its own class below the root, or below
-	 * a similar prefix.
+	 * An application or another library may bind its own class below the root, or below a
+	 * similar prefix.
 	 */
 	private static boolean belongsToOthers(ConfigurationPropertyName name,
 			ConfigurableListableBeanFactory beanFactory) {
@@ -201,8 +202,9 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 					.ofIfValid(annotation.prefix().isEmpty() ? annotation.value() : annotation.prefix());
 				if (prefix != null && !prefix.isEmpty() && !isOurs(prefix)
 						&& (prefix.equals(name) || prefix.isAncestorOf(name)
-								// In an environment variable, an underscore may stand for a dash.
-								|| ConfigurationPropertyName.adapt(prefix.toString().replace('-', '.'), '.').isAncestorOf(name))) {
+						// In an environment variable, an underscore may stand for a dash.
+								|| ConfigurationPropertyName.adapt(prefix.toString().replace('-', '.'), '.')
+									.isAncestorOf(name))) {
 					return true;
 				}
 			}
@@ -211,7 +213,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	}
 
 	private static boolean isOurs(ConfigurationPropertyName prefix) {
-		return prefix.equals(ROOT) || (ROOT.isParentOf(prefix) && OTHERS.containsKey(prefix.getLastElement(Form.UNIFORM)));
+		return prefix.equals(ROOT)
+				|| (ROOT.isParentOf(prefix) && OTHERS.containsKey(prefix.getLastElement(Form.UNIFORM)));
 	}
 
 	static PropertyTree known(Class<?> properties) {

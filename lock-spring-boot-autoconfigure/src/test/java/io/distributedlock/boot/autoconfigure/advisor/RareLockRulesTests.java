@@ -36,7 +36,8 @@ class RareLockRulesTests {
 	}
 
 	private List<Rule> whenHeldFor(long seconds) {
-		HeldLock lock = new HeldLock(REPORT, "redis", "job", 1, Duration.ofSeconds(seconds), Duration.ofSeconds(9), 1, 0);
+		HeldLock lock = new HeldLock(REPORT, "redis", "job", 1, Duration.ofSeconds(seconds), Duration.ofSeconds(9), 1,
+				0);
 		return found((rules) -> rules.checkHolders(List.of(lock)));
 	}
 

@@ -66,7 +66,8 @@ class LocksEndpointIdTests {
 	void anyIdCanBePastedOrEncoded() throws Exception {
 		Random random = new Random(9);
 		for (int i = 0; i < 100; i++) {
-			LockKey key = LockKey.of(text(random), IntStream.range(0, random.nextInt(3)).mapToObj((j) -> text(random)).toArray());
+			LockKey key = LockKey.of(text(random),
+					IntStream.range(0, random.nextInt(3)).mapToObj((j) -> text(random)).toArray());
 			application.locks().stored.clear();
 			application.locks().heldElsewhere(key);
 			for (String id : List.of(key.id(), URLEncoder.encode(key.id(), StandardCharsets.UTF_8))) {

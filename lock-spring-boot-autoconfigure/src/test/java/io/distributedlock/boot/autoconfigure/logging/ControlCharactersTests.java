@@ -39,13 +39,15 @@ class ControlCharactersTests {
 				LockTemplate locks = context.getBean(LockTemplate.class);
 				CompletableFuture<Void> done = new CompletableFuture<>();
 				Thread holder = new Thread(() -> {
-					Lease lease = locks.acquire(LockRequest.of(RAW, RAW).withTtl(Duration.ofSeconds(2)).withRenew(false));
+					Lease lease = locks
+						.acquire(LockRequest.of(RAW, RAW).withTtl(Duration.ofSeconds(2)).withRenew(false));
 					done.join();
 					lease.release();
 				}, RAW);
 				holder.start();
 				try {
-					await().untilAsserted(() -> assertThat(output).contains("Possible leak", "was lost", "Breach report"));
+					await()
+						.untilAsserted(() -> assertThat(output).contains("Possible leak", "was lost", "Breach report"));
 				}
 				finally {
 					done.complete(null);

@@ -33,7 +33,11 @@ class KnownLockNamesTests {
 		.withBean(Exports.class);
 
 	private List<String> names() {
-		return this.registry.find("lock.deadlocks").counters().stream().map((each) -> each.getId().getTag("lock.name")).toList();
+		return this.registry.find("lock.deadlocks")
+			.counters()
+			.stream()
+			.map((each) -> each.getId().getTag("lock.name"))
+			.toList();
 	}
 
 	@Test

@@ -28,9 +28,9 @@ class RemediesTests {
 
 	private void withRemedies(LockRequest request, Consumer<Remedies.OfLock> assertions) {
 		new ApplicationContextRunner()
-			.withConfiguration(
-					AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
-							DistributedLockAspectAutoConfiguration.class, ShedLockAutoConfiguration.class))
+			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
+					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
+					ShedLockAutoConfiguration.class))
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.locks.report.renew=false",
 					"distributed-lock.locks.report.adaptive-ttl.enabled=true")
 			.withBean(Exports.class)

@@ -140,7 +140,8 @@ class DroppedSettingsTests {
 		});
 		assertThat(output).doesNotContain("was acquired without");
 		variable.run((context) -> context.getBean(LockTemplate.class).acquire(LockRequest.of("order-import")).close());
-		assertThat(output).contains("Lock 'order-import' was acquired without the settings in " + LOCKS + ".orderimport.*");
+		assertThat(output)
+			.contains("Lock 'order-import' was acquired without the settings in " + LOCKS + ".orderimport.*");
 	}
 
 	@ParameterizedTest
