@@ -43,7 +43,7 @@ class DeadlockMessageTests {
 		DeadlockMessage parsed = DeadlockMessage
 			.parse(DeadlockMessage.probe(List.of(step("x".repeat(500)), step("a\nERROR forged"))).text());
 		assertThat(parsed.steps().get(0).owner()).hasSize(64).endsWith("...");
-		assertThat(parsed.steps().get(1).owner()).isEqualTo("a?ERROR forged");
+		assertThat(parsed.steps().get(1).owner()).isEqualTo("a\\nERROR forged");
 	}
 
 	@Test
