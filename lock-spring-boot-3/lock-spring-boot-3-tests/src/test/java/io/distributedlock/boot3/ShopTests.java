@@ -116,6 +116,9 @@ class ShopTests {
 		assertThat(lock.tryLock()).isTrue();
 		try {
 			assertThat(elsewhere.submit(() -> others.obtain("leader").tryLock()).get()).isFalse();
+			assertThat(get(second, "locks?id=integration:leader")).contains("\"state\":\"HELD\"");
+			assertThat(get(first, "locks")).as("two spellings of one name")
+				.contains("\"ttl\":\"PT41S\"", "\"maxHold\":\"PT2H\"");
 			assertThat(get(second, "locks/integration/leader")).contains("\"state\":\"HELD\"");
 		}
 		finally {
