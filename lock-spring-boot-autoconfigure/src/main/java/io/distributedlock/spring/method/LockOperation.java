@@ -17,6 +17,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.expression.LockExpression;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.expression.EvaluationException;
@@ -235,8 +236,10 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			return expression.evaluate(this.method.getName(), this.simpleClassName, arguments);
 		}
 		catch (EvaluationException ex) {
-			throw new IllegalArgumentException("The expression \"" + expression + "\" of @DistributedLock on "
-					+ this.location + " cannot be computed with these arguments: " + ex.getMessage(), ex);
+			throw new IllegalArgumentException(
+					"The expression \"" + expression + "\" of @DistributedLock on " + this.location
+							+ " cannot be computed with these arguments: " + Printable.ofNullable(ex.getMessage()),
+					ex);
 		}
 	}
 
