@@ -2,7 +2,6 @@ package io.distributedlock.engine;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
@@ -15,6 +14,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.gate.HeldOtherwiseException;
 import io.distributedlock.engine.gate.LeaseHandle;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ final class LockView implements Lock {
 
 	@Override
 	public void lockInterruptibly() throws InterruptedException {
-		tryFor(LockSettings.MAX_DURATION);
+		acquireInterruptibly(LockSettings.MAX_DURATION);
 	}
 
 	@Override
@@ -85,8 +85,14 @@ final class LockView implements Lock {
 	public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
 		Duration wait = Duration.ofNanos(Math.max(0, unit.toNanos(time)));
 		try {
-			return tryFor((wait.compareTo(LockSettings.MAX_DURATION) > 0) ? LockSettings.MAX_DURATION : wait)
-				.isPresent();
+			acquireInterruptibly((wait.compareTo(LockSettings.MAX_DURATION) > 0) ? LockSettings.MAX_DURATION : wait);
+			return true;
+		}
+		catch (LockNotAcquiredException ex) {
+			if (AcquireContext.isContention(ex)) {
+				return false;
+			}
+			throw ex;
 		}
 		catch (HeldOtherwiseException ex) {
 			// In vain, but who asks in a loop must not do it without a pause.
@@ -95,9 +101,9 @@ final class LockView implements Lock {
 		}
 	}
 
-	private Optional<Lease> tryFor(Duration wait) throws InterruptedException {
+	private void acquireInterruptibly(Duration wait) throws InterruptedException {
 		try {
-			return this.engine.tryAcquire(this.request.withWaitTime(wait)).map(LockView::kept);
+			kept(this.engine.acquire(this.request.withWaitTime(wait)));
 		}
 		catch (LockNotAcquiredException ex) {
 			if (ex.reason() == Reason.INTERRUPTED) {

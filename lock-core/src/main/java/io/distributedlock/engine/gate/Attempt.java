@@ -47,6 +47,9 @@ final class Attempt {
 	/** The store may have a queue entry, a reservation or a grant for it. */
 	boolean mayHaveTraces;
 
+	/** The store has granted the lock, whether or not a caller has used it. */
+	boolean granted;
+
 	/** Until then a command without an answer may still be executed. */
 	private long ghostUntil;
 

@@ -129,7 +129,7 @@ final class CallerGate extends KeyGate {
 				effects.then(() -> this.gates.warnOfLongFairQueue(this.key));
 			}
 		}
-		askDue(effects);
+		askDue(budget().immediate(), 1, effects);
 	}
 
 	/** What this JVM holds and waits for is enough to refuse a caller at once. */
@@ -166,7 +166,13 @@ final class CallerGate extends KeyGate {
 
 	@Override
 	protected @Nullable StoreException outage(Waiter waiter) {
-		return (waiter.seat != null) ? waiter.seat.attempt.outage : null;
+		Attempt attempt = (waiter.seat != null) ? waiter.seat.attempt : null;
+		if (attempt == null) {
+			return null;
+		}
+		// A caller that had to wait for its place may have no reply yet.
+		boolean unconfirmed = waiter.busy && !attempt.refused && attempt.outage == null;
+		return unconfirmed ? calls().answers().outage() : attempt.outage;
 	}
 
 	@Override
@@ -177,7 +183,7 @@ final class CallerGate extends KeyGate {
 	@Override
 	protected boolean isDeferred(Waiter waiter) {
 		Seat seat = waiter.seat;
-		return seat != null && !seat.asked && (isDeferred() || !seat.placed);
+		return seat != null && !seat.asked && isDeferred();
 	}
 
 	@Override
@@ -291,6 +297,7 @@ final class CallerGate extends KeyGate {
 	private void granted(Seat seat, long ttl, long deadline, long token, Effects effects) {
 		long now = now();
 		Waiter waiter = seat.waiter;
+		seat.attempt.granted = true;
 		if (now >= deadline) {
 			// Too late to be used (rule E5).
 			giveUp(seat, effects);
@@ -432,7 +439,7 @@ final class CallerGate extends KeyGate {
 					this.schedule.due(seat);
 				}
 			}
-			askDue(effects);
+			askDue(budget().immediate(), 1, effects);
 		});
 	}
 
@@ -464,7 +471,7 @@ final class CallerGate extends KeyGate {
 				if (recheck) {
 					this.schedule.wake(now(), isInStrictOrder() ? Integer.MAX_VALUE : lane.freeSlots());
 				}
-				askDue(lane, after);
+				askDue(lane, 0, after);
 				setTimer();
 			});
 		}
@@ -473,17 +480,21 @@ final class CallerGate extends KeyGate {
 	// ---- Under the mutex
 
 	private void askDue(Effects effects) {
-		askDue(budget().immediate(), effects);
+		askDue(budget().immediate(), 0, effects);
 	}
 
-	private void askDue(Lane lane, Effects effects) {
+	/**
+	 * Sends the commands that are due.
+	 * @param arrivals how many of them may use the slots that are reserved for new callers
+	 */
+	private void askDue(Lane lane, int arrivals, Effects effects) {
 		this.schedule.takeImpatient().forEach((seat) -> askAlone(seat, budget().immediate(), effects));
 		if (this.asking || !this.schedule.hasPatient()) {
 			return;
 		}
 		int slots = lane.freeSlots();
 		if (!isInStrictOrder()) {
-			this.schedule.takePatient(slots).forEach((seat) -> askAlone(seat, lane, effects));
+			this.schedule.takePatient(Math.max(lane.unreservedSlots(), Math.min(slots, arrivals))).forEach((seat) -> askAlone(seat, lane, effects));
 		}
 		else if (slots > 0) {
 			askInStrictOrder(this.schedule.takePatient(Integer.MAX_VALUE), lane, effects);

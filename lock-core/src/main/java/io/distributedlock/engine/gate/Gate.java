@@ -729,7 +729,7 @@ public final class Gate extends LineGate {
 
 	@Override
 	protected void dieIfIdle() {
-		if (this.state == State.FREE) {
+		if (this.state == State.FREE && !isDead()) {
 			rest();
 		}
 	}
@@ -778,6 +778,12 @@ public final class Gate extends LineGate {
 		else {
 			askLater(Clock.jitter(this.gates.recheck()));
 		}
+	}
+
+	@Override
+	protected boolean skipsStore() {
+		return (this.attempt == null || !this.attempt.refusedByStore) && calls().answers().outage() != null
+				&& context().policies().degrades(this.key);
 	}
 
 	@Override

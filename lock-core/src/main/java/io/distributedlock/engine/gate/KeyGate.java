@@ -84,9 +84,10 @@ public abstract class KeyGate {
 			// An expired lease without waiters may be the end of this gate.
 			expireIfDue(effects);
 			taken = !this.dead;
-			if (taken && waiter.overLimit && budget().immediate().freeSlots() == 0) {
+			if (taken && waiter.overLimit && this.gates.isBusy() && !skipsStore()) {
 				// Single tries are never deferred, so a flood of them would overload the store.
-				refuse(waiter, effects, busy(waiter));
+				StoreException outage = calls().answers().outage();
+				refuse(waiter, effects, (outage != null) ? storeFailed(outage) : busy(waiter));
 				dieIfIdle();
 			}
 			else if (taken) {
@@ -485,7 +486,14 @@ public abstract class KeyGate {
 	protected Deferred abandon(Attempt ended, Effects effects, Consumer<Effects> after) {
 		long until = Clock.plus(now(), ended.ttl);
 		AbandonCommand command = new AbandonCommand(this.key, ended.id, timeout(ended.ttl));
-		Deferred abandon = budget().command(Clock.NEVER, (lane) -> {
+		long expiry = Math.max(until, now() + context().options().commandTimeout());
+		// Other instances may be waiting for a lock that was granted and is not used.
+		Deferred abandon = budget().command(ended.granted ? now() : Clock.NEVER, (lane) -> {
+			if (now() > expiry) {
+				// It waited for a slot until the store had discarded the attempt.
+				transition(after);
+				return;
+			}
 			long sentAt = lane.begin();
 			calls().abandon(isShared(), command).whenComplete((done, thrown) -> {
 				lane.end(sentAt);
@@ -566,6 +574,11 @@ public abstract class KeyGate {
 			this.deferred = command;
 			effects.then(recheck ? () -> budget().recheck(command) : () -> budget().submit(command));
 		}
+	}
+
+	/** Returns whether a request would not reach the store, so that it needs no slot. */
+	protected boolean skipsStore() {
+		return false;
 	}
 
 	protected boolean isDeferred() {

@@ -83,7 +83,7 @@ abstract class LineGate extends KeyGate {
 	protected void expedite(Waiter waiter, Effects effects) {
 		Deferred command = this.deferred;
 		Lane lane = budget().immediate();
-		if (command != null && command.isPending() && (!waiter.waits() || lane.freeSlots() > 0)) {
+		if (command != null && command.isPending() && (!waiter.waits() || lane.freeSlots() > 0 || skipsStore())) {
 			effects.then(() -> command.start(lane));
 		}
 	}
@@ -124,7 +124,7 @@ abstract class LineGate extends KeyGate {
 	 */
 	protected final void ask(Effects effects) {
 		Lane lane = budget().immediate();
-		if (lane.freeSlots() == 0 && this.line.onlyPatient()) {
+		if (lane.freeSlots() == 0 && this.line.onlyPatient() && !skipsStore()) {
 			cancelTimer();
 			cancelDeferred();
 			askWithinBudget(false, effects);
@@ -156,6 +156,7 @@ abstract class LineGate extends KeyGate {
 			defer(recheck, (first != null) ? first.deadline : now(), effects, (lane, after) -> {
 				if (isContending() && this.flight == null) {
 					ask(lane, after);
+					dieIfIdle();
 				}
 			});
 		}

@@ -461,6 +461,7 @@ final class ReaderGate extends LineGate {
 		long ttl = asked.ttl;
 		long deadline = Clock.plus(sentAt, ttl - Profile.drift(ttl));
 		asked.mayHaveTraces = true;
+		asked.granted = true;
 		if (now >= deadline) {
 			// Too late to be used (rule E5).
 			giveUp(effects);

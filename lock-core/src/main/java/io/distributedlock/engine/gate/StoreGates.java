@@ -108,6 +108,11 @@ public final class StoreGates implements SignalReceiver {
 		return this.budget;
 	}
 
+	/** Returns whether the command of a new waiting caller would be deferred. */
+	public boolean isBusy() {
+		return this.budget.immediate().freeSlots() == 0;
+	}
+
 	KeptKeys keptKeys() {
 		return this.keptKeys;
 	}

@@ -52,9 +52,9 @@ public final class CommandBudget {
 
 	private final Timers timers;
 
-	private final Lane immediate = new Lane(IMMEDIATE_SLOTS);
+	private final Lane immediate = new Lane(IMMEDIATE_SLOTS, RESERVED_SLOTS);
 
-	private final Lane background = new Lane(BACKGROUND_SLOTS);
+	private final Lane background = new Lane(BACKGROUND_SLOTS, 0);
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
@@ -82,8 +82,8 @@ public final class CommandBudget {
 	/**
 	 * Creates a command that can wait for a slot. Queued commands are ordered by the moment
 	 * at which half of the remaining wait time has elapsed, at most ten seconds from now.
-	 * @param deadline when the caller's wait time ends, {@link Clock#NEVER} if there is no
-	 * caller
+	 * @param deadline when the caller's wait time ends, {@link Clock#NEVER} if the
+	 * command is not urgent
 	 * @param action sends the command in the given lane, unless it is obsolete
 	 */
 	public Deferred command(long deadline, Consumer<Lane> action) {
@@ -107,7 +107,7 @@ public final class CommandBudget {
 	}
 
 	private boolean hasRoomForBacklog() {
-		return this.immediate.freeSlots() > RESERVED_SLOTS;
+		return this.immediate.unreservedSlots() > 0;
 	}
 
 	/** Changes the state under the mutex, and schedules a dispatch if one is due. */
@@ -198,14 +198,22 @@ public final class CommandBudget {
 
 		private final int slots;
 
+		private final int reserved;
+
 		private final AtomicInteger used = new AtomicInteger();
 
-		private Lane(int slots) {
+		private Lane(int slots, int reserved) {
 			this.slots = slots;
+			this.reserved = reserved;
 		}
 
 		public int freeSlots() {
 			return Math.max(0, this.slots - this.used.get());
+		}
+
+		/** Returns the free slots, without those that are reserved for new callers. */
+		public int unreservedSlots() {
+			return Math.max(0, freeSlots() - this.reserved);
 		}
 
 		/**

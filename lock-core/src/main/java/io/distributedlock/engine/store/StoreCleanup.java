@@ -87,8 +87,14 @@ public final class StoreCleanup {
 
 	private void abandon(LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share, long until,
 			long retry) {
-		this.budget
-			.submit(this.budget.command(Clock.NEVER, (lane) -> abandon(lane, key, shared, attempt, share, until, retry)));
+		long now = this.clock.now();
+		long expiry = Math.max(until, now + this.commandTimeout.toNanos());
+		this.budget.submit(this.budget.command(now, (lane) -> {
+			// It may have waited for a slot until the store had discarded the attempt.
+			if (this.clock.now() <= expiry) {
+				abandon(lane, key, shared, attempt, share, until, retry);
+			}
+		}));
 	}
 
 	private void abandon(Lane lane, LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share,

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -15,8 +16,11 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
+import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.MultiLease;
+import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
@@ -25,6 +29,7 @@ import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.HeldRequest;
 import io.distributedlock.test.InMemoryLockServer;
+import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +39,7 @@ import static io.distributedlock.engine.store.CommandBudget.BACKGROUND_SLOTS;
 import static io.distributedlock.engine.store.CommandBudget.IMMEDIATE_SLOTS;
 import static io.distributedlock.engine.store.CommandBudget.RESERVED_SLOTS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
@@ -45,6 +51,8 @@ class ManyWaitersTests extends EngineFixture {
 	private static final int ALL_SLOTS = IMMEDIATE_SLOTS + BACKGROUND_SLOTS;
 
 	private static final Duration LONG = Duration.ofMinutes(10);
+
+	private static final StoreException NO_ROUTE = new StoreException("No route.", false, true, null);
 
 	private static final Set<CommandKind> OF_WAITERS = Set.of(CommandKind.ACQUIRE_OR_ENQUEUE,
 			CommandKind.ACQUIRE_SHARED, CommandKind.ACQUIRE_IN_ORDER);
@@ -122,9 +130,7 @@ class ManyWaitersTests extends EngineFixture {
 		holdBack(OF_WAITERS);
 		start(Kind.EXCLUSIVE, ALL_SLOTS);
 		assertInFlight(ALL_SLOTS);
-		this.slow.next(CommandKind.ACQUIRE, Fault.failBefore(new StoreException("No route.", false, true, null)));
-		assertThatExceptionOfType(LockStoreException.class)
-			.isThrownBy(() -> this.locks.acquire(stock().withWaitTime(Duration.ZERO)));
+		beginOutage();
 		LockRequest request = kind.of(stock()).withWaitTime(Duration.ofMillis(50));
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> this.locks.acquire(request))
 			.withMessageContaining("No route.");
@@ -244,6 +250,81 @@ class ManyWaitersTests extends EngineFixture {
 		CompletableFuture<Lease> last = this.locks.acquireAsync(request.withOwner(twice));
 		lease(first).release();
 		assertThat(lease(last).fencingToken()).isEqualTo(lease(second).fencingToken());
+	}
+
+	@Test
+	void lockMethodsNeverReturnWithoutTheLockAtTheLimit() throws InterruptedException {
+		LockEngine limited = engine((builder) -> builder.store(this.server.connect("limited")).maxWaiters(1));
+		holdInAnotherInstance(1);
+		limited.acquireAsync(order(0));
+		Lock lock = limited.asLock(order(0));
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(lock::lockInterruptibly);
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(lock::lock);
+		assertThat(lock.tryLock(1, TimeUnit.HOURS)).isFalse();
+	}
+
+	@Test
+	void callersOfSeveralLocksUseTheBudget() {
+		holdBack(Set.of(CommandKind.ACQUIRE, CommandKind.ACQUIRE_OR_ENQUEUE));
+		List<CompletableFuture<MultiLease>> callers = IntStream.range(0, 1000)
+			.mapToObj((id) -> this.locks.acquireAllAsync(List.of(order(2 * id), order(2 * id + 1))))
+			.toList();
+		eventually().during(Duration.ofMillis(100))
+			.untilAsserted(() -> assertThat(this.slow.heldBack().size()).isBetween(ALL_SLOTS, ALL_SLOTS + 32));
+		deliverAll();
+		callers.forEach((caller) -> assertThat(caller.orTimeout(20, TimeUnit.SECONDS).join().leases()).hasSize(2));
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "FAIR", "PERMIT" })
+	void callerThatReceivedItsPlaceLateIsToldOfAnOutage(Kind kind) {
+		holdBack(OF_WAITERS);
+		List<CompletableFuture<Lease>> first = IntStream.range(0, 1100)
+			.mapToObj((id) -> this.locks.acquireAsync(kind.of(order(0))))
+			.toList();
+		beginOutage();
+		CompletableFuture<Lease> late = this.locks.acquireAsync(kind.of(order(0)).withWaitTime(Duration.ofMillis(500)));
+		first.forEach((caller) -> caller.cancel(false));
+		assertThatException().isThrownBy(() -> lease(late)).withCauseInstanceOf(LockStoreException.class);
+	}
+
+	@Test
+	void localFallbackNeedsNoSlotDuringAnOutage() {
+		FaultyLockStore store = FaultyLockStore.around(this.server.connect("degrading"));
+		LockEngine degrading = engine((builder) -> builder.store(store.store())
+			.commandTimeout(LONG)
+			.policies((name) -> new LockPolicy(null, name.equals("stock") ? OnOutage.LOCAL : OnOutage.FAIL)));
+		store.otherwise((command) -> Fault.failBefore(NO_ROUTE));
+		degrading.acquire(stock()).release();
+		store.otherwise((command) -> Fault.holdBack());
+		IntStream.range(0, ALL_SLOTS + 10).forEach((id) -> degrading.acquireAsync(order(id)));
+		eventually().until(() -> store.heldBack().size() == ALL_SLOTS);
+		store.otherwise((command) -> Fault.failBefore(NO_ROUTE));
+		assertThat(degrading.acquire(stock()).isDegraded()).isTrue();
+	}
+
+	@Test
+	void cleanUpThatWaitedLongerThanTheTtlIsDropped() {
+		ManualTicker ticker = new ManualTicker();
+		FaultyLockStore store = FaultyLockStore.around(this.server.connect("hanging"));
+		LockEngine hanging = engine((builder) -> builder.store(store.store()).commandTimeout(LONG).ticker(ticker));
+		holdInAnotherInstance(1000);
+		List<CompletableFuture<Lease>> callers = IntStream.range(0, 1000)
+			.mapToObj((id) -> hanging.acquireAsync(order(id)))
+			.toList();
+		store.otherwise((command) -> (command == CommandKind.ABANDON) ? Fault.holdBack() : Fault.none());
+		callers.forEach((caller) -> caller.cancel(false));
+		int sent = ALL_SLOTS - RESERVED_SLOTS;
+		eventually().until(() -> store.heldBack().size() == sent);
+		ticker.advance(LONG.multipliedBy(2));
+		store.heldBack().get(sent - 1).deliver();
+		eventually().until(() -> gateCount(hanging) == sent - 1);
+	}
+
+	private void beginOutage() {
+		this.slow.next(CommandKind.ACQUIRE, Fault.failBefore(NO_ROUTE));
+		assertThatExceptionOfType(LockStoreException.class)
+			.isThrownBy(() -> this.locks.acquire(stock().withWaitTime(Duration.ZERO)));
 	}
 
 	private static LockRequest order(int id) {
