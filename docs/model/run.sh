@@ -84,6 +84,21 @@ quick|fail|redlock|S     |-DRESTARTS=1 -DDELAY -DBUG_NOCLOCK|400464|server resta
 quick|fail|redlock|S     |-DUNTIMELY -DBUG_NOWB|180|no time is kept, tokens not written back
 quick|fail|redlock|S     |-DUNTIMELY -DBUG_NOGUARD|47273|no time is kept, confirmed without a look at the holder
 quick|fail|redlock|S     |-DUNTIMELY -DBUG_COUNTLATE|336677|no time is kept, offers above the block count
+full |pass|redlockrestore|S|-DPROP=1|777094|no renewal after a competitor's acquisition
+full |pass|redlockrestore|S|-DPROP=2|451680|no renewal after a confirmed release
+full |pass|redlockrestore|S|-DPROP=1 -DN=5 -DNR=1|1396312|five servers: no renewal after a competitor's acquisition
+full |pass|redlockrestore|S|-DPROP=2 -DN=5 -DNR=1|389058|five servers: no renewal after a confirmed release
+quick|pass|redlockrestore|S|-DPROP=1 -DNR=1|11201|one restoration: no renewal after a competitor's acquisition
+quick|pass|redlockrestore|S|-DPROP=2 -DNR=1|5980|one restoration: no renewal after a confirmed release
+quick|pass|redlockrestore|S|-DROLLING|199|a rolling restart loses neither the lock nor its token
+quick|fail|redlockrestore|S|-DPROP=1 -DNR=1 -DBUG_DIRECT|1560|record written without a placeholder
+quick|fail|redlockrestore|S|-DPROP=1 -DNR=1 -DBUG_VERIFYFIRST|1846|majority verified before the reservation
+quick|fail|redlockrestore|S|-DPROP=1 -DNR=1 -DBUG_COUNTPLACE|2420|the reserved server counts in the verification
+quick|fail|redlockrestore|S|-DPROP=1 -DBUG_SAMEID|199230|all placeholders have one id
+quick|fail|redlockrestore|S|-DPROP=2 -DNR=1 -DBUG_NOPAUSE|4248|no pause before the verification
+quick|fail|redlockrestore|S|-DROLLING -DBUG_NORESTORE|24|records are not restored
+quick|fail|redlockrestore|S|-DROLLING -DBUG_NOMARK|31|the mark is not restored
+quick|fail|redlockrestore|S|-DROLLING -DHASTY|69|a limit, not a bug: next restart before the restoration
 ROWS
 }
 
