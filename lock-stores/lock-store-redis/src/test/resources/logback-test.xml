@@ -9,6 +9,7 @@
 	<logger name="io.distributedlock.store.redis.DayInAMinuteTests" level="INFO"/>
 	<logger name="io.distributedlock.store.redis.EngineOnRedisTests" level="INFO" />
 	<logger name="io.distributedlock.store.redis.redlock.RedlockEngineTests" level="INFO" />
+	<logger name="io.distributedlock.store.redis.redlock.RollingRestartDrill" level="INFO" />
 	<logger name="io.distributedlock.store.redis.replica.RedisFailoverTests" level="INFO" />
 	<logger name="io.distributedlock.test.DeadlockContractTests" level="INFO"/>
 	<root level="WARN">

@@ -42,11 +42,9 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * written back to a majority, and the grant counts if there is still time left of its ttl
  * ({@code ttl - elapsed - 1 % - 2 ms}). Any two grants have a server in common then,
  * which makes tokens rise. Without a majority all is taken back.</li>
- * <li><b>Renewal</b> and <b>extension</b> need a majority as well. A renewal never makes
- * a record on a server that has lost it, not even when a majority still has it: records
- * come from acquires only, so that nothing that is late can bring one back. A lease that
- * lives through the loss of a majority of the servers' data, one after the other, is lost
- * and its holder is told.</li>
+ * <li><b>Renewal</b> and <b>extension</b> need a majority as well. After a successful
+ * renewal, the record is restored in the background on servers that lack it. A lease that
+ * a majority of the servers has lost is never restored, and its holder is notified.</li>
  * <li><b>Release</b> goes to all servers, and is repeated in the background where the
  * answer was lost. It is confirmed by a majority. The lock is not held any more if so
  * many servers say so that no majority can have it. Anything else is unknown.</li>
@@ -59,6 +57,10 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * each command to disk before it answers ({@code appendfsync always}). No client can do
  * this for it. Tokens rise even then, unless the clocks of the servers differ by more
  * than the restart takes.
+ * <p>
+ * In a rolling restart without persistence, also let each server run for the longest ttl,
+ * and for at least ten seconds, before you stop the next one. Every held lock has then
+ * been restored on it. Keys that are kept after their release are not restored.
  *
  * <h2>What it cannot do</h2> There is no queue that all servers agree on, so waiting
  * callers of other JVMs ask again and again, and nobody is served in order. Callers of

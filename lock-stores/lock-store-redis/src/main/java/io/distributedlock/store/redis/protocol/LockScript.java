@@ -28,6 +28,12 @@ public enum LockScript {
 	/** Writes the tokens of a quorum into a grant. */
 	RAISE("record", "raise"),
 
+	/** Reads the records that certain attempts hold. */
+	VERIFY("record", "verify"),
+
+	/** Replaces placeholders with the records of the holders. */
+	RESTORE("record", "restore"),
+
 	/** Takes away what an attempt has. */
 	ABANDON("record", "clock", "next", "abandon"),
 
@@ -105,7 +111,7 @@ public enum LockScript {
 	 * line for each.
 	 */
 	boolean answersInLines() {
-		return this == LEASE || renews();
+		return this == LEASE || this == VERIFY || this == RESTORE || renews();
 	}
 
 	/**

@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 import io.distributedlock.spi.AttemptId;
@@ -22,6 +23,8 @@ final class RedlockAttempts {
 
 	/** Rounds that some servers have still to answer. */
 	private final Map<AttemptId, RedlockAcquire.Round> open = new ConcurrentHashMap<>();
+
+	private final Set<RedlockRestore> restorations = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Returns the id under which the servers know an attempt.
@@ -68,11 +71,19 @@ final class RedlockAttempts {
 		this.open.remove(round.attempt(), round);
 	}
 
+	void restoring(RedlockRestore restoration) {
+		this.restorations.add(restoration);
+	}
+
+	void restored(RedlockRestore restoration) {
+		this.restorations.remove(restoration);
+	}
+
 	/**
-	 * Returns how many rounds some servers have still to answer.
+	 * Returns how many rounds and restorations some servers have still to answer.
 	 */
 	int open() {
-		return this.open.size();
+		return this.open.size() + this.restorations.size();
 	}
 
 	/**
@@ -83,6 +94,9 @@ final class RedlockAttempts {
 		RedlockAcquire.Round round = this.open.get(current);
 		if (round != null) {
 			round.end();
+		}
+		if (!this.restorations.isEmpty()) {
+			this.restorations.forEach((restoration) -> restoration.ended(current));
 		}
 	}
 

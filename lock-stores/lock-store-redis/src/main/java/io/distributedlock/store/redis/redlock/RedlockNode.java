@@ -1,7 +1,7 @@
 package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -265,24 +267,30 @@ final class RedlockNode implements AutoCloseable {
 	 * Renews many grants, in as few calls as possible.
 	 */
 	List<CompletableFuture<RenewReply>> renew(List<RenewCommand> commands, long deadline) {
+		// Late, it must not take away what a later one has promised: the majority that
+		// answered that one may need this server.
+		return sendAll(commands, deadline, (context, command) -> new RenewOperation(context, command, false, deadline),
+				Dispatcher::submitAll);
+	}
+
+	/**
+	 * Sends one operation of the same script for each item, in as few calls as possible.
+	 */
+	<T, R> List<CompletableFuture<R>> sendTogether(List<T> items, long deadline,
+			BiFunction<StoreContext, T, Operation<R>> operation) {
+		return sendAll(items, deadline, operation, Dispatcher::sendTogether);
+	}
+
+	private <T, R> List<CompletableFuture<R>> sendAll(List<T> items, long deadline,
+			BiFunction<StoreContext, T, Operation<R>> operation, BiConsumer<Dispatcher, List<Operation<R>>> sending) {
 		Link opened = this.link;
-		List<CompletableFuture<RenewReply>> replies = new ArrayList<>(commands.size());
 		if (opened == null) {
-			commands.forEach((command) -> replies.add(notConnected()));
-			return replies;
+			return Collections.nCopies(items.size(), notConnected());
 		}
-		List<RenewOperation> operations = new ArrayList<>(commands.size());
-		for (RenewCommand command : commands) {
-			// Late, it must not take away what a later one has promised: the majority
-			// that
-			// answered that one may need this server.
-			RenewOperation operation = new RenewOperation(opened.context, command, false, deadline);
-			operation.whenComplete((reply, failure) -> heard(failure, deadline));
-			operations.add(operation);
-		}
-		submit(operations, () -> opened.dispatcher.submitAll(operations));
-		replies.addAll(operations);
-		return replies;
+		List<Operation<R>> operations = items.stream().map((item) -> operation.apply(opened.context, item)).toList();
+		operations.forEach((made) -> made.whenComplete((reply, failure) -> heard(failure, deadline)));
+		submit(operations, () -> sending.accept(opened.dispatcher, operations));
+		return Collections.unmodifiableList(operations);
 	}
 
 	private <R> CompletableFuture<R> send(long deadline, Function<StoreContext, Operation<R>> operation) {

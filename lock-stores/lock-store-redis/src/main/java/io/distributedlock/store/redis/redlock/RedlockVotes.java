@@ -138,6 +138,9 @@ final class RedlockVotes {
 				return isPrevented(votes.size() - renewed) ? RenewReply.NOT_OWNER : null;
 			}));
 		}
+		CompletableFuture<List<RenewReply>> decided = CompletableFuture
+			.allOf(tallies.stream().map(RedlockTally::result).toArray(CompletableFuture<?>[]::new))
+			.handle((done, anyFailure) -> answers(asked, tallies));
 		long deadline = deadline(timeout);
 		for (RedlockNode node : this.nodes.all()) {
 			List<CompletableFuture<RenewReply>> replies = this.nodes.askAll(node, asked.size(),
@@ -145,9 +148,29 @@ final class RedlockVotes {
 			for (int i = 0; i < replies.size(); i++) {
 				replies.get(i).whenComplete(tallies.get(i)::vote);
 			}
+			CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+				.exceptionally((anyFailure) -> null)
+				.thenAcceptBoth(decided, (done, answers) -> restoreMissing(node, asked, replies, answers));
 		}
-		return CompletableFuture.allOf(tallies.stream().map(RedlockTally::result).toArray(CompletableFuture<?>[]::new))
-			.handle((done, anyFailure) -> answers(asked, tallies));
+		return decided;
+	}
+
+	/**
+	 * Restores the locks that a majority has renewed and that one server lacks.
+	 */
+	private void restoreMissing(RedlockNode node, List<RenewCommand> asked, List<CompletableFuture<RenewReply>> replies,
+			List<RenewReply> answers) {
+		List<RenewCommand> missing = new ArrayList<>();
+		for (int i = 0; i < asked.size(); i++) {
+			CompletableFuture<RenewReply> reply = replies.get(i);
+			if (answers.get(i) instanceof RenewReply.Renewed && !reply.isCompletedExceptionally()
+					&& reply.join() instanceof RenewReply.NotOwner) {
+				missing.add(asked.get(i));
+			}
+		}
+		if (!missing.isEmpty()) {
+			new RedlockRestore(this.context, node, missing).start();
+		}
 	}
 
 	private static RenewReply tooLate(RenewCommand command) {

@@ -213,15 +213,17 @@ class RedlockQuorumTests {
 	}
 
 	@Test
-	void aGrantLivesWithItsMajorityAndARenewalNeverMakesItAgain() {
+	void aGrantLivesWithItsMajorityAndEndsWithoutIt() {
 		RedlockFixture.hold(this.store, KEY, this.a);
 		this.redlock.awaitEverywhere(KEY);
 		forget(0);
 		forget(1);
 		assertThat(RedlockFixture.renew(this.store, KEY, this.a)).isEqualTo(RenewReply.RENEWED);
-		assertThat(this.redlock.record(0, KEY)).isEmpty();
-		assertThat(this.redlock.record(1, KEY)).isEmpty();
 		assertThat(RedlockFixture.acquire(another(), KEY, this.b)).isInstanceOf(Refused.class);
+		// The renewal has started to restore these two.
+		await().until(() -> RedlockFixture.leftBehind(this.store) == 0);
+		forget(0);
+		forget(1);
 		forget(2);
 		assertThat(RedlockFixture.renew(this.store, KEY, this.a)).isEqualTo(RenewReply.NOT_OWNER);
 		// The minority that still has it is told.
