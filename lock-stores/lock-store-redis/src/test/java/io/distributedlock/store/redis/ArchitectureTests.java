@@ -77,7 +77,7 @@ class ArchitectureTests {
 	void clientsAreNeededOnlyWhereTheyAreSpokenTo() {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
-					+ "|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+					+ "|ClusterConnections|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()

@@ -80,6 +80,8 @@ public final class LettuceClient implements AutoCloseable {
 
 	private final AtomicBoolean refreshing = new AtomicBoolean();
 
+	private final LettuceClusterConnections clusterConnections = new LettuceClusterConnections();
+
 	public LettuceClient(LettuceConnectionFactory application, Duration timeout) {
 		this(application, timeout, true);
 	}
@@ -271,7 +273,7 @@ public final class LettuceClient implements AutoCloseable {
 		if (this.client instanceof RedisClusterClient cluster) {
 			return CompletableFuture.supplyAsync(cluster::getPartitions, LettuceClient::onOwnThread)
 				.thenCompose((partitions) -> cluster.connectAsync(ByteArrayCodec.INSTANCE))
-				.thenApply((connection) -> connection);
+				.thenApply(this.clusterConnections::add);
 		}
 		return this.factory.connect(this.client);
 	}
@@ -314,7 +316,7 @@ public final class LettuceClient implements AutoCloseable {
 
 	CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>> connectPubSub() {
 		if (this.client instanceof RedisClusterClient cluster) {
-			return cluster.connectPubSubAsync(ByteArrayCodec.INSTANCE).thenApply((connection) -> connection);
+			return cluster.connectPubSubAsync(ByteArrayCodec.INSTANCE).thenApply(this.clusterConnections::add);
 		}
 		if (this.signalFactory != null && this.signalClient != null) {
 			return this.signalFactory.connectPubSub(this.signalClient);
@@ -343,7 +345,8 @@ public final class LettuceClient implements AutoCloseable {
 	@Override
 	public void close() {
 		CompletableFuture<Boolean> ended = new CompletableFuture<>();
-		this.client.shutdownAsync(0, 1, TimeUnit.SECONDS)
+		this.clusterConnections.close()
+			.thenCompose((done) -> this.client.shutdownAsync(0, 1, TimeUnit.SECONDS))
 			.thenCompose((done) -> (this.signalClient != null) ? this.signalClient.shutdownAsync(0, 1, TimeUnit.SECONDS)
 					: CompletableFuture.completedFuture(null))
 			.whenComplete((done, error) -> {

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
@@ -360,7 +361,10 @@ public final class Dispatcher implements AutoCloseable {
 				}
 			}
 			catch (RuntimeException ex) {
-				logger.error("A deadline of a Redis command could not be enforced", ex);
+				// A heartbeat can meet a connection that is being closed.
+				logger.atLevel(this.closed ? Level.DEBUG : Level.ERROR)
+					.setCause(ex)
+					.log("A deadline of a Redis command could not be enforced");
 			}
 		}
 	}

@@ -166,17 +166,19 @@ final class LettuceReplicaConnections {
 	}
 
 	/**
-	 * Keeps no connection any more.
+	 * Keeps no connection any more. The client closes the idle ones, and would warn if
+	 * they were already closed.
 	 */
 	void close() {
 		this.mutex.lock();
 		try {
 			this.closed = true;
+			this.open -= this.idle.size();
+			this.idle.clear();
 		}
 		finally {
 			this.mutex.unlock();
 		}
-		closeIdle();
 	}
 
 	private record Idle(StatefulConnection<byte[], byte[]> connection, long since) {
