@@ -58,9 +58,9 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * this for it. Tokens rise even then, unless the clocks of the servers differ by more
  * than the restart takes.
  * <p>
- * In a rolling restart without persistence, also let each server run for the longest ttl,
- * and for at least ten seconds, before you stop the next one. Every held lock has then
- * been restored on it. Keys that are kept after their release are not restored.
+ * In a rolling restart without persistence, also let each server run for the longest ttl
+ * plus ten seconds before you stop the next one. Every held lock has then been restored
+ * on it. Keys that are kept after their release are not restored.
  *
  * <h2>What it cannot do</h2> There is no queue that all servers agree on, so waiting
  * callers of other JVMs ask again and again, and nobody is served in order. Callers of
