@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -55,11 +54,9 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 	 * @param parts the other path segments
 	 * @param encoded the parameter {@code key}
 	 * @param local the keys that this instance holds or waits for
-	 * @param shownId returns the id of a key as the endpoint shows it
 	 * @throws IllegalArgumentException if the request cannot refer to any key
 	 */
-	static LockPath parse(String name, String[] parts, @Nullable String encoded, List<LockKey> local,
-			Function<LockKey, String> shownId) {
+	static LockPath parse(String name, String[] parts, @Nullable String encoded, List<LockKey> local) {
 		List<String> segments = Stream.concat(Stream.of(name), Stream.of(parts)).toList();
 		String text = String.join("/", segments);
 		if (encoded != null) {
@@ -74,7 +71,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		Set<LockKey> ids = ids(text, parts.length == 0);
 		keys.addAll(ids);
 		local.stream()
-			.filter((key) -> key.id().equals(text) || decoded(key).equals(text) || shownId.apply(key).equals(text))
+			.filter((key) -> key.id().equals(text) || decoded(key).equals(text))
 			.forEach(keys::add);
 		if (keys.isEmpty()) {
 			// Throws an exception that explains what is wrong with the name or a part.
@@ -124,7 +121,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 			return "The id is the hash of a long key that this instance neither holds nor waits for." + USE_PARTS;
 		}
 		if (text.contains(SanitizableData.SANITIZED_VALUE)) {
-			return "The id is sanitized, and this instance neither holds nor waits for such a lock." + USE_PARTS;
+			return "The id is sanitized, so it does not identify one lock." + USE_PARTS;
 		}
 		if (singleSegment && text.chars().filter((c) -> c == ':').count() > MAX_COLONS) {
 			return "The id has too many colons to determine which of them separate parts." + USE_PARTS;

@@ -3,7 +3,6 @@ package io.distributedlock.boot.autoconfigure.endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
@@ -53,12 +52,11 @@ final class LockSearch {
 	 * @throws IllegalArgumentException if the request is invalid, or if no lock was found
 	 * and the request may refer to a key that cannot be derived from it
 	 */
-	Found find(String name, String[] parts, @Nullable String encoded, @Nullable String store,
-			Function<LockKey, String> shownId) {
+	Found find(String name, String[] parts, @Nullable String encoded, @Nullable String store) {
 		List<LockKey> local = Stream
 			.concat(this.held.stream().map(HeldLock::key), this.waiting.stream().map(WaitedLock::key))
 			.toList();
-		LockPath path = LockPath.parse(name, parts, encoded, local, shownId);
+		LockPath path = LockPath.parse(name, parts, encoded, local);
 		List<String> stores = stores(store);
 		if (path.keys().size() == 1 && stores.size() == 1 && path.incomplete() == null) {
 			return new Found(path.fallback(), stores.get(0), true);

@@ -334,7 +334,7 @@ public final class LocksEndpoint {
 	private Found find(LockInspector inspector, String name, String[] parts, @Nullable String key,
 			@Nullable String store, @Nullable Long token) {
 		try {
-			return new LockSearch(inspector, token).find(name, parts, key, store, this.descriptors::id);
+			return new LockSearch(inspector, token).find(name, parts, key, store);
 		}
 		catch (IllegalArgumentException ex) {
 			throw invalid(ex.getMessage());

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +19,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
  * Combines the entries of {@code distributed-lock.locks} that spell one lock name in
@@ -94,13 +96,14 @@ final class LockEntries<T> {
 
 	private Object bind(List<Spelling> spellings, Iterable<ConfigurationPropertySource> sources, Object uncombined) {
 		List<ConfigurationPropertySource> views = new ArrayList<>();
-		for (ConfigurationPropertySource source : sources) {
-			spellings.forEach((spelling) -> views.add(source.withPrefix(spelling.prefix())));
-			warnOfConflicts(source, spellings);
-		}
 		try {
+			for (ConfigurationPropertySource source : sources) {
+				spellings.forEach((spelling) -> views.add(source.withPrefix(spelling.prefix())));
+				warnOfConflicts(source, spellings);
+			}
 			T entry = new Binder(views, this.placeholders).bindOrCreate("", this.type);
 			this.validator.accept(entry);
+			warnOfSeveralSpellings(spellings, sources);
 			return entry;
 		}
 		catch (RuntimeException ex) {
@@ -108,6 +111,25 @@ final class LockEntries<T> {
 					+ " name the same lock, but their settings cannot be combined, so the lock uses only one of these"
 					+ " entries. " + ex.getMessage());
 			return uncombined;
+		}
+	}
+
+	/**
+	 * The spellings could be meant for different locks, except that of an environment
+	 * variable, which cannot contain the exact name.
+	 */
+	private void warnOfSeveralSpellings(List<Spelling> spellings, Iterable<ConfigurationPropertySource> sources) {
+		Map<String, String> written = new TreeMap<>();
+		for (ConfigurationPropertySource source : sources) {
+			if (!(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
+				settings(source).map(Spelling::of)
+					.filter(spellings::contains)
+					.forEach((spelling) -> written.putIfAbsent(spelling.key(), spelling.prefix()));
+			}
+		}
+		if (written.size() > 1) {
+			this.warnings.accept(String.join(" and ", written.values()) + " are treated as one lock, and their settings"
+					+ " are combined. If they are different locks, write each name in brackets. Otherwise use one spelling.");
 		}
 	}
 

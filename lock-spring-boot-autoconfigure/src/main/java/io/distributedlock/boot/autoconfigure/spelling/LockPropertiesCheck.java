@@ -19,6 +19,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.origin.Origin;
 import org.springframework.context.EnvironmentAware;
@@ -112,11 +113,21 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 		new LockEnvironmentCheck(environment, known).check();
 	}
 
+	/** Spring Boot ignores a value for an entry that also has settings. */
+	private static boolean hasSettings(ConfigurationPropertyName entry, ConfigurableEnvironment environment) {
+		for (ConfigurationPropertySource source : ConfigurationPropertySources.from(environment.getPropertySources())) {
+			if (source.containsDescendantOf(entry) == ConfigurationPropertyState.PRESENT) {
+				return true;
+			}
+		}
+		return false;
+	}
+
 	/**
 	 * Finds lock names that are missing, or from which Spring Boot has removed characters
 	 * because they are not in brackets.
 	 */
-	private static void checkLockNames(ConfigurationPropertySource source, Environment environment,
+	private static void checkLockNames(ConfigurationPropertySource source, ConfigurableEnvironment environment,
 			Map<ConfigurationPropertyName, String> errors) {
 		if (!(source.getUnderlyingSource() instanceof EnumerablePropertySource<?> properties)) {
 			return;
@@ -128,7 +139,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 				continue;
 			}
 			String lock = entry.group(1);
-			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name)
+			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name) && !hasSettings(name, environment)
 					&& !environment.resolvePlaceholders(String.valueOf(properties.getProperty(written))).isEmpty());
 			if (entry.group(2) == null && unbindable) {
 				errors.put(name,

@@ -16,7 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * Tests that the endpoint finds a lock by the id that messages show.
@@ -108,6 +112,19 @@ class LocksEndpointIdTests {
 		}
 		application.locks().heldHere(hashed, 15);
 		assertThat(application.delete(LOCKS + "/" + hashed.id() + "?token=15").statusCode()).isEqualTo(200);
+	}
+
+	@Test
+	void sanitizedIdDoesNotSelectALock() {
+		application.locks().heldHere(LockKey.of("account", 1), 15);
+		LocksEndpoint endpoint = new LocksEndpoint(application.locks(), "test",
+				List.of(SanitizingFunction.sanitizeValue().ifKeyEquals("lock.account")), (event) -> {
+				});
+		String shown = endpoint.locks(null).held().get(0).id();
+		assertThat(shown).isEqualTo("account:******");
+		assertThatExceptionOfType(InvalidEndpointRequestException.class)
+			.isThrownBy(() -> endpoint.forceRelease(new String[] { shown }, 15, null, null))
+			.withMessageContaining("does not identify one lock");
 	}
 
 	@Test

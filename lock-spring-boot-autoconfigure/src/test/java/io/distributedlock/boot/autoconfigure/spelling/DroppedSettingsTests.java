@@ -14,6 +14,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfigurat
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -120,6 +121,23 @@ class DroppedSettingsTests {
 		this.runner.withPropertyValues(LOCKS + ".order-service-buy.permits=2", LOCKS + "[OrderService.buy].fair=true")
 			.run((context) -> assertThat(settingsOfBuy(context).fair()).isTrue());
 		assertThat(output).contains("cannot be combined", "do not go together");
+	}
+
+	@Test
+	void namesThatCouldBeDifferentLocksAreReportedWithARemedyThatWorks(CapturedOutput output) {
+		this.runner.withPropertyValues(LOCKS + "[order.sync].permits=5", LOCKS + "[order-sync].ttl=9s")
+			.run((context) -> assertThat(context.getBean(LockEngine.class).settings("order-sync").permits()).isOne());
+		assertThat(output).doesNotContain("are treated as one lock");
+		this.runner.withPropertyValues(LOCKS + "[order.sync].permits=5", LOCKS + ".order-sync.ttl=9s")
+			.run((context) -> assertThat(context).hasNotFailed());
+		assertThat(output).contains(LOCKS + ".order-sync and " + LOCKS + "[order.sync] are treated as one lock");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ ".stock=true, .stock.ttl=10s", ".库存-a.ttl=10s, [a].permits=2" })
+	void unusualEntriesThatSpringBootBindsDoNotPreventStartup(String first, String second) {
+		this.runner.withPropertyValues(LOCKS + first, LOCKS + second)
+			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test
