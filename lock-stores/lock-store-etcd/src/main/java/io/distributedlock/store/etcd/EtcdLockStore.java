@@ -8,8 +8,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-import io.etcd.jetcd.Client;
-
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
@@ -38,6 +36,7 @@ import io.distributedlock.store.etcd.client.RevisionGuard;
 import io.distributedlock.store.etcd.client.Sessions;
 import io.distributedlock.store.etcd.client.Timers;
 import io.distributedlock.store.etcd.client.Transactions;
+import io.distributedlock.store.etcd.client.WindowLeases;
 import io.distributedlock.store.etcd.commands.AcquireOperation;
 import io.distributedlock.store.etcd.commands.Context;
 import io.distributedlock.store.etcd.commands.EndOperation;
@@ -45,6 +44,7 @@ import io.distributedlock.store.etcd.commands.ExclusiveScripts;
 import io.distributedlock.store.etcd.commands.ExtendOperation;
 import io.distributedlock.store.etcd.commands.Housekeeping;
 import io.distributedlock.store.etcd.commands.InspectOperation;
+import io.distributedlock.store.etcd.commands.KeptWindows;
 import io.distributedlock.store.etcd.commands.Operation;
 import io.distributedlock.store.etcd.commands.ReleaseOperation;
 import io.distributedlock.store.etcd.commands.RemoveOperation;
@@ -55,6 +55,7 @@ import io.distributedlock.store.etcd.commands.ShareScripts;
 import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.signals.Mailbox;
 import io.distributedlock.store.etcd.signals.MessageSender;
+import io.etcd.jetcd.Client;
 
 /**
  * Locks in etcd (3.4 or later), one node or a cluster.
@@ -124,9 +125,10 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 				settings.connections, timers);
 		this.messages = new MessageSender(this.client.getKVClient(), layout, settings.options.instanceId(), sessions,
 				timers);
-		this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
+		KeptWindows windows = new KeptWindows(new WindowLeases(this.client.getLeaseClient(), transactions, errors, timers, this.commandTimeout), timers);
+this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
 				settings.options.queueEntryTtl(), errors, timers, transactions, sessions,
-				new TrackedAttempts(housekeeping), new Reservations(), mailbox, new Scripts(),
+				new TrackedAttempts(housekeeping), new Reservations(), windows, mailbox, new Scripts(),
 				ConcurrentHashMap.newKeySet());
 		housekeeping.start(this.context);
 	}

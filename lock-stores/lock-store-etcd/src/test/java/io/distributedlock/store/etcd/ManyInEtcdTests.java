@@ -122,7 +122,7 @@ class ManyInEtcdTests {
 			AttemptId attempt = AttemptId.random();
 			ByteSequence place = KeyLayout.bytes("/distributed-lock/s/" + key.id() + "/" + attempt);
 			put(store, place, new ShareRecord(place, attempt, "gone", state, new Share.Permits(MANY),
-					Duration.ofSeconds(1), 0, 0, lease)
+					Duration.ofSeconds(1), 0, 0, lease, LockRecord.NO_MARGIN)
 				.encode(), lease);
 		}
 	}

@@ -210,7 +210,7 @@ class OutageTests {
 		release(store, this.key, this.attempt, Duration.ZERO);
 		zk.create(path, WaitRecord.EMPTY.bytes(), ADMIN_ONLY, CreateMode.PERSISTENT);
 		Cluster.answer(store.inspect(LockKey.of("other"), Cluster.TIMEOUT));
-		store.context().buckets().seen(this.key.id(), new KeyView(null, null, -1, null));
+		store.context().buckets().seen(this.key.id(), KeyView.unused(null));
 		for (int i = 0; i < 3; i++) {
 			assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("no permission")
 				.matches((failure) -> !failure.mayHaveExecuted());

@@ -1,18 +1,20 @@
 package io.distributedlock.store.etcd.attempts;
 
 import java.time.Duration;
-import java.util.concurrent.ConcurrentHashMap;
+
+import io.distributedlock.store.etcd.client.RecentEntries;
 
 /**
- * Reservations for other JVMs and coolings, and since when this JVM has seen them. One
+ * Reservations, and windows that have no margin, and since when this JVM has seen them. One
  * that did not change while its time passed on this JVM's own monotonic clock may be
  * taken away, if who should do that does not: no clocks of two hosts are ever compared.
+ * If an entry is evicted, its time starts again, so nothing ends early.
  */
 public final class Reservations {
 
-	private static final int MANY = 4096;
+	private static final int CAPACITY = 16_384;
 
-	private final ConcurrentHashMap<String, Seen> seen = new ConcurrentHashMap<>();
+	private final RecentEntries<String, Seen> seen = new RecentEntries<>(CAPACITY);
 
 	/**
 	 * Notes a reservation or a cooling that an answer has shown.
@@ -21,18 +23,13 @@ public final class Reservations {
 	 */
 	public long left(String keyId, long revision, Duration time) {
 		long now = System.nanoTime();
-		if (this.seen.size() > MANY) {
-			this.seen.values().removeIf((old) -> now - old.at > 2 * old.time);
-		}
-		Seen first = this.seen.compute(keyId, (id, before) -> (before != null && before.revision == revision) ? before
-				: new Seen(revision, now, time.toNanos()));
-		return first.at + first.time - now;
+		Seen first = this.seen.merge(keyId, new Seen(revision, now, time.toNanos()),
+(before, current) -> (before.revision == revision) ? before : current);
+return first.at + first.time - now;
 	}
 
 	public void forget(String keyId) {
-		if (!this.seen.isEmpty()) {
-			this.seen.remove(keyId);
-		}
+		this.seen.remove(keyId);
 	}
 
 	private record Seen(long revision, long at, long time) {

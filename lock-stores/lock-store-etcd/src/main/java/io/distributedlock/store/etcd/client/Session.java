@@ -23,7 +23,7 @@ public final class Session {
 
 	private final ByteSequence marker;
 
-	/** Grants, queue entries and cooling locks that end with the lease. */
+	/** Grants, queue entries and reserved shares that end with the lease. */
 	private final Set<User> users = ConcurrentHashMap.newKeySet();
 
 	private volatile long markerRevision;

@@ -48,7 +48,7 @@ public final class Sessions {
 	private static final long PAUSE = SECOND / 5;
 
 	/** How many command timeouts it may take to get a lease. */
-	private static final int OPENING = 5;
+	static final int OPENING = 5;
 
 	private final Lease leases;
 
@@ -332,7 +332,7 @@ public final class Sessions {
 		}
 	}
 
-	private static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> call) {
+	static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> call) {
 		try {
 			return call.get();
 		}

@@ -136,7 +136,12 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	private void look() {
 		read((answer) -> {
 			LockView view = LockView.of(answer.getGetResponses().get(0), answer.getGetResponses().get(1));
-			boolean placed = this.enqueue && view.record() != null && !view.isShared()
+			withWindowEnds(view, List.of(), () -> looked(view));
+}, Op.get(record(), GetOption.DEFAULT), Op.get(ownEntry(), GetOption.DEFAULT));
+	}
+
+	private void looked(LockView view) {
+boolean placed = this.enqueue && view.record() != null && !view.isShared()
 					&& view.entryOf(this.command.attempt()) != null && reservationLeft(view) > 0
 					&& !view.isHeldBy(this.command.attempt()) && !view.isReservedFor(this.command.attempt());
 			if (placed) {
@@ -145,10 +150,9 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 			else {
 				decide(view);
 			}
-		}, Op.get(record(), GetOption.DEFAULT), Op.get(ownEntry(), GetOption.DEFAULT));
-	}
+		}
 
-	private void keepPlace(LockView view) {
+private void keepPlace(LockView view) {
 		withSession(this.context.queueEntryTtl(), (session) -> {
 			if (this.tracked.refreshed(System.nanoTime() + this.context.queueEntryTtl().toNanos())) {
 				refuse(view, true);
@@ -163,6 +167,10 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	 * Follows what was found.
 	 */
 	private void decide(LockView view) {
+withWindowEnds(view, List.of(), () -> follow(view));
+}
+
+private void follow(LockView view) {
 		LockRecord found = view.record();
 		if (found == null) {
 			take(0);
@@ -298,7 +306,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 		if (found == null || found.state() == LockRecord.State.HELD) {
 			return 1;
 		}
-		return this.context.reservations().left(this.key.id(), view.revision(), found.time());
+		return this.context.left(this.key, view, found);
 	}
 
 	@Override

@@ -4,8 +4,6 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
-import io.etcd.jetcd.ByteSequence;
-
 import io.distributedlock.LockKey;
 import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
@@ -17,9 +15,11 @@ import io.distributedlock.store.etcd.client.Timers;
 import io.distributedlock.store.etcd.client.Transactions;
 import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.records.LockRecord;
+import io.distributedlock.store.etcd.records.LockView;
 import io.distributedlock.store.etcd.records.QueueEntry;
 import io.distributedlock.store.etcd.records.ShareRecord;
 import io.distributedlock.store.etcd.signals.Mailbox;
+import io.etcd.jetcd.ByteSequence;
 
 /**
  * What the operations of one store share.
@@ -34,13 +34,14 @@ import io.distributedlock.store.etcd.signals.Mailbox;
  * @param sessions leases of this JVM
  * @param attempts what this JVM has
  * @param reservations what others were seen to be reserved
+ * @param windows when kept locks and shares end
  * @param mailbox the signals
  * @param scripts turns of commands that look at all there is of a lock
  * @param underWay operations that have not ended
  */
 public record Context(KeyLayout layout, String instance, Duration reservation, Duration queueEntryTtl,
 		EtcdErrors errors, Timers timers, Transactions transactions, Sessions sessions, TrackedAttempts attempts,
-		Reservations reservations, Mailbox mailbox, Scripts scripts, Set<Operation<?>> underWay) {
+		Reservations reservations, KeptWindows windows, Mailbox mailbox, Scripts scripts, Set<Operation<?>> underWay) {
 
 	private static final int SLOTS = 256;
 
@@ -74,26 +75,45 @@ public record Context(KeyLayout layout, String instance, Duration reservation, D
 	}
 
 	/**
-	 * Takes the record away, or passes the lock on, when a reservation or a cooling has
-	 * lasted long enough.
+	 * Takes the record away, or passes the lock on, when a reservation has lasted long enough.
 	 */
 	void endLater(LockKey key, long revision, Duration time) {
 		this.attempts.wheel()
-			.watch(ScheduledExpiry.record(this, key, revision, System.nanoTime() + time.toNanos(), null));
+			.watch(ScheduledExpiry.record(this, key, revision, System.nanoTime() + time.toNanos()));
 	}
 
 	/**
 	 * Passes a share on that is reserved or cooling, when that has lasted long enough.
 	 */
 	void advanceLater(LockKey key, ShareRecord share) {
-		long left = this.reservations.left(Draft.shareId(key, share.attempt()), share.revision(), share.time());
+		long left = left(key, share);
 		Session on = this.sessions.find((session) -> session.lease() == share.lease());
 		ScheduledExpiry expiry = new ScheduledExpiry(this, System.nanoTime() + left, on,
 				() -> Scripts.advance(this, key));
-		if (on != null) {
-			on.add(expiry);
-		}
-		this.attempts.wheel().watch(expiry);
-	}
+		if (share.isKept()) {
+this.windows.schedule(expiry);
+return;
+}
+if (on != null) {
+on.add(expiry);
+}
+this.attempts.wheel().watch(expiry);
+}
+
+/**
+ * Returns the remaining nanoseconds of a lock that is reserved or kept, zero or less if it may be removed.
+ */
+long left(LockKey key, LockView view, LockRecord record) {
+return record.hasMargin() ? this.windows.left(view.lease(), record.margin(), record.time())
+: this.reservations.left(key.id(), view.revision(), record.time());
+}
+
+/**
+ * Returns the remaining nanoseconds of a share that is reserved or kept, zero or less if it may be removed.
+ */
+long left(LockKey key, ShareRecord share) {
+return share.hasMargin() ? this.windows.left(share.lease(), share.margin(), share.time())
+: this.reservations.left(key.id() + "/" + share.attempt(), share.revision(), share.time());
+}
 
 }

@@ -64,7 +64,13 @@ final class Draft {
 	/** Lease of the record, {@link ShareRecord#OWN} if it is to be on one of this JVM. */
 	long lease;
 
-	/** Keys of shares that no longer count are to be deleted too. */
+	/** The share that this command keeps. */
+@Nullable ShareRecord kept;
+
+/** The window lease for the record if only kept shares remain, otherwise 0. */
+long windowLease;
+
+/** Keys of shares that no longer count are to be deleted too. */
 	boolean cleans;
 
 	/** Who has lost what he held and is to be told so. */
@@ -97,18 +103,14 @@ final class Draft {
 		}
 		this.more |= base.stale().size() > MOST_CLEANED;
 		if (record != null && !base.lock().isShared() && (record.state() == LockRecord.State.HELD
-				|| context.reservations().left(key.id(), base.lock().revision(), record.time()) > 0)) {
+				|| context.left(key, base.lock(), record) > 0)) {
 			this.alone = record;
 		}
 	}
 
 	private long left(ShareRecord share) {
-		return this.context.reservations().left(shareId(this.key, share.attempt()), share.revision(), share.time());
-	}
-
-	static String shareId(LockKey key, AttemptId attempt) {
-		return key.id() + "/" + attempt;
-	}
+		return this.context.left(this.key, share);
+}
 
 	/**
 	 * Returns keys of shares that no longer count, which are to be deleted by the way.
@@ -156,7 +158,7 @@ final class Draft {
 		if (record != null) {
 			holder = record.instance().isEmpty() ? null : record.instance();
 			longest = (record.state() == LockRecord.State.HELD) ? record.time() : Duration.ofNanos(Math.max(1_000_000,
-					this.context.reservations().left(this.key.id(), this.base.lock().revision(), record.time())));
+					this.context.left(this.key, this.base.lock(), record)));
 		}
 		for (ShareRecord share : this.shares.values()) {
 			Duration left = share.isHeld() ? share.time() : Duration.ofNanos(Math.max(1_000_000, left(share)));
@@ -209,13 +211,22 @@ final class Draft {
 	 * Ends a share but keeps its room taken, by nobody.
 	 */
 	void keepShare(ShareRecord share, Duration keepFor) {
-		this.shares.put(share.attempt(), share.cooling(keepFor));
-		this.needs.add(keepFor);
-	}
+		ShareRecord cooling = share.cooling(keepFor);
+this.shares.put(share.attempt(), cooling);
+this.kept = cooling;
+}
+
+/**
+ * Tells whether the last share that is held or reserved ends, and kept ones remain.
+ */
+boolean leavesOnlyKeptShares() {
+return !this.shares.isEmpty() && this.shares.values().stream().allMatch(ShareRecord::isKept)
+&& !this.base.shares().stream().allMatch(ShareRecord::isKept);
+}
 
 	private ShareRecord part(AttemptId attempt, String instance, Share share, Duration time, long lease) {
 		return new ShareRecord(this.context.layout().share(this.key.id(), attempt), attempt, instance,
-				LockRecord.State.RESERVED, share, time, 0, 0, lease);
+				LockRecord.State.RESERVED, share, time, 0, 0, lease, LockRecord.NO_MARGIN);
 	}
 
 	/**

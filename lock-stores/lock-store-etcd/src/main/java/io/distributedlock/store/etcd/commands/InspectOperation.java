@@ -32,7 +32,10 @@ public final class InspectOperation extends Operation<Optional<StoredLock>> {
 	@Override
 	void step() {
 		long askedAt = System.nanoTime();
-		read((answer) -> succeed(describe(WholeLock.of(answer, askedAt))),
+		read((answer) -> {
+WholeLock lock = WholeLock.of(answer, askedAt);
+withWindowEnds(lock.lock(), lock.shares(), () -> succeed(describe(lock)));
+},
 				WholeLock.questions(this.context.layout(), this.key));
 	}
 
@@ -62,8 +65,7 @@ public final class InspectOperation extends Operation<Optional<StoredLock>> {
 		Duration left = share.time();
 		TrackedAttempt own = this.context.attempts().find(share.attempt());
 		if (!share.isHeld()) {
-			String id = Draft.shareId(this.key, share.attempt());
-			left = Duration.ofNanos(this.context.reservations().left(id, share.revision(), share.time()));
+			left = Duration.ofNanos(this.context.left(this.key, share));
 		}
 		else if (own != null && own.isHeld(System.nanoTime())) {
 			left = Duration.ofNanos(own.endsAt() - System.nanoTime());
@@ -79,7 +81,7 @@ public final class InspectOperation extends Operation<Optional<StoredLock>> {
 		AttemptId attempt = record.attempt();
 		TrackedAttempt own = (attempt != null) ? this.context.attempts().find(attempt) : null;
 		if (!held) {
-			most = Math.min(most, this.context.reservations().left(this.key.id(), view.revision(), record.time()));
+			most = Math.min(most, this.context.left(this.key, view, record));
 		}
 		else if (own != null && own.isHeld(System.nanoTime())) {
 			most = own.endsAt() - System.nanoTime();

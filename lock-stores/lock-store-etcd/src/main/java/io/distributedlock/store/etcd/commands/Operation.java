@@ -1,22 +1,24 @@
 package io.distributedlock.store.etcd.commands;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.etcd.client.Request;
+import io.distributedlock.store.etcd.client.Session;
+import io.distributedlock.store.etcd.client.WindowLeases;
+import io.distributedlock.store.etcd.records.LockView;
+import io.distributedlock.store.etcd.records.ShareRecord;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import org.jspecify.annotations.Nullable;
-
-import io.distributedlock.LockKey;
-import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.etcd.client.Request;
-import io.distributedlock.store.etcd.client.Session;
-import io.distributedlock.store.etcd.records.LockView;
 
 /**
  * One command under way: a number of requests, each of which depends on the answer to the
@@ -35,6 +37,8 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	private @Nullable Future<?> timer;
 
 	private volatile @Nullable Request request;
+
+private volatile boolean usesWindowLease;
 
 	Operation(Context context, LockKey key, Duration timeout) {
 		this.context = context;
@@ -155,7 +159,12 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		return new Request(this.deadline, (answer) -> {
 			// It stays the latest request: if the timeout meets the answer, it was sent.
 			attempt(() -> accept(answer, onAnswer));
-		}, this::failed);
+		}, (failure) -> {
+if (this.usesWindowLease) {
+this.context.windows().leases().writeFailed(failure);
+}
+failed(failure);
+});
 	}
 
 	private static void accept(Request.Answer answer, Consumer<Request.Answer> onAnswer) {
@@ -185,8 +194,36 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		this.context.sessions().use(this::attempt, time, next);
 	}
 
-	final void read(Consumer<TxnResponse> next, Op... reads) {
-		this.context.transactions().read(reads).whenComplete((answer, failure) -> attempt(() -> {
+	/**
+ * Continues with a lease for a window that starts now.
+ */
+final void withWindowLease(Duration window, Consumer<WindowLeases.Placement> next) {
+this.usesWindowLease = true;
+after(this.context.windows().leases().place(window), next);
+}
+
+/**
+ * Continues when it is known how long the windows of a lock last.
+ */
+final void withWindowEnds(LockView lock, List<ShareRecord> shares, Runnable next) {
+KeptWindows windows = this.context.windows();
+List<Long> unknown = windows.unknownLeases(lock, shares);
+if (unknown.isEmpty()) {
+next.run();
+return;
+}
+after(CompletableFuture.allOf(unknown.stream().map(windows.leases()::query).toArray(CompletableFuture<?>[]::new)), (known) -> next.run());
+}
+
+final void read(Consumer<TxnResponse> next, Op... reads) {
+after(this.context.transactions().read(reads), next);
+}
+
+/**
+ * Continues after a call that does not change the lock.
+ */
+private <T> void after(CompletableFuture<T> call, Consumer<T> next) {
+call.whenComplete((answer, failure) -> attempt(() -> {
 			if (failure != null) {
 				throw this.context.errors().translateRead(failure);
 			}

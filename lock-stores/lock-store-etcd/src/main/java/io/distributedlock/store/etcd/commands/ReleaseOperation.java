@@ -3,10 +3,6 @@ package io.distributedlock.store.etcd.commands;
 import java.time.Instant;
 import java.util.List;
 
-import io.etcd.jetcd.op.Op;
-import io.etcd.jetcd.options.GetOption;
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.QueueingLockStore.Successor;
@@ -14,10 +10,12 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.client.Request;
-import io.distributedlock.store.etcd.client.Session;
 import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.records.LockView;
 import io.distributedlock.store.etcd.records.QueueEntry;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.GetOption;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a grant back: to the next waiter, to nobody, or to the next attempt of this JVM.
@@ -62,10 +60,8 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			handOver(view.revision(), view.queue());
 		}
 		else if (view.record() != null && view.record().isCoolingAfter(this.command.attempt())) {
-			// This very command has done it, and its answer was lost. When exactly is not
-			// known, so the time begins anew.
-			Session on = this.context.sessions().find((session) -> session.lease() == view.lease());
-			cooled(view.revision(), System.nanoTime() + view.record().time().toNanos(), on);
+			// This very command has done it, and its answer was lost.
+cooled(view.revision(), System.nanoTime() + this.context.left(this.key, view, view.record()));
 		}
 		else {
 			if (this.tracked != null && !this.tracked.isUnsure() && this.tracked.doubtful() == null) {
@@ -157,36 +153,29 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	}
 
 	/**
-	 * Keeps the lock taken, by nobody, on a lease of its own length.
+	 * Keeps the lock taken, by nobody, on a lease that expires after the window.
 	 */
 	private void coolDown(long revision) {
-		withSession(this.command.keepFor(), (session) -> {
-			long end = System.nanoTime() + this.command.keepFor().toNanos();
-			submit(request((answer) -> {
-				if (!answer.succeeded()) {
-					this.context.sessions().sawMarker(session, answer.lastRead());
-					found(answer.view());
-					return;
-				}
-				cooled(answer.revision(), end, session);
-			}).ifLives(session)
-				.ifUnchanged(record(), revision)
-				.put(record(), LockRecord.cooling(this.command.attempt(), this.command.keepFor()).encode(),
-						session.lease())
-				.elseRead(record())
-				.elseReadQueue(queue())
-				.elseRead(session.marker()));
-		});
-	}
+		withWindowLease(this.command.keepFor(), (placement) -> {
+LockRecord kept = LockRecord.cooling(this.command.attempt(), this.command.keepFor(), placement.margin());
+submit(request((answer) -> {
+if (answer.succeeded()) {
+cooled(answer.revision(), placement.end());
+}
+else {
+found(answer.view());
+}
+}).ifUnchanged(record(), revision)
+.put(record(), kept.encode(), placement.lease())
+.elseRead(record())
+.elseReadQueue(queue()));
+});
+}
 
-	private void cooled(long revision, long end, @Nullable Session session) {
-		ended();
-		ScheduledExpiry cooling = ScheduledExpiry.record(this.context, this.key, revision, end, session);
-		if (session != null) {
-			session.add(cooling);
-		}
-		this.context.attempts().wheel().watch(cooling);
-		succeed(new ReleaseReply.Released(false));
+private void cooled(long revision, long end) {
+ended();
+this.context.windows().schedule(ScheduledExpiry.record(this.context, this.key, revision, end));
+succeed(new ReleaseReply.Released(false));
 	}
 
 	/**

@@ -11,7 +11,7 @@ import io.distributedlock.store.etcd.client.Session;
 
 /**
  * Ends a reservation or a cooling that this JVM has written, when its time is over. It is
- * tried until etcd answers, since other locks keep the lease of a cooling alive. If this
+ * tried until etcd answers, since other locks keep the lease of a reservation alive. If this
  * JVM is dead then, those who ask see to it.
  */
 final class ScheduledExpiry extends TimerWheel.Entry implements Session.User {
@@ -44,8 +44,8 @@ final class ScheduledExpiry extends TimerWheel.Entry implements Session.User {
 	 * The whole lock is reserved or cooling.
 	 * @param revision of its record
 	 */
-	static ScheduledExpiry record(Context context, LockKey key, long revision, long endsAt, @Nullable Session session) {
-		return new ScheduledExpiry(context, endsAt, session,
+	static ScheduledExpiry record(Context context, LockKey key, long revision, long endsAt) {
+return new ScheduledExpiry(context, endsAt, null,
 				() -> new RemoveOperation(context, key, revision, TIMEOUT));
 	}
 

@@ -27,9 +27,13 @@ import io.distributedlock.spi.StoreException;
  * @param firstTokens size of the first block
  * @param lastRevision revision that gave the latest block of tokens
  * @param lastTokens size of the latest block
+ * @param margin milliseconds by which the lease of a kept lock outlives its window, or {@link #NO_MARGIN}
  */
 public record LockRecord(State state, @Nullable AttemptId attempt, String instance, Duration time, boolean contended,
-		long firstRevision, int firstTokens, long lastRevision, int lastTokens) {
+		long firstRevision, int firstTokens, long lastRevision, int lastTokens, long margin) {
+
+/** The margin of a record that is not on a window lease. */
+public static final long NO_MARGIN = -1;
 
 	/** How many tokens one write can give. */
 	public static final int TOKENS_OF_A_REVISION = 1024;
@@ -38,7 +42,12 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 
 	private static final String NOBODY = "-";
 
-	public static LockRecord held(AttemptId attempt, String instance, Duration ttl, int tokens) {
+	public LockRecord(State state, @Nullable AttemptId attempt, String instance, Duration time, boolean contended,
+long firstRevision, int firstTokens, long lastRevision, int lastTokens) {
+this(state, attempt, instance, time, contended, firstRevision, firstTokens, lastRevision, lastTokens, NO_MARGIN);
+}
+
+public static LockRecord held(AttemptId attempt, String instance, Duration ttl, int tokens) {
 		return new LockRecord(State.HELD, attempt, instance, ttl, false, 0, tokens, 0, tokens);
 	}
 
@@ -46,8 +55,8 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 		return new LockRecord(State.RESERVED, entry.attempt(), entry.instance(), reservation, false, 0, 0, 0, 0);
 	}
 
-	public static LockRecord cooling(AttemptId attempt, Duration time) {
-		return new LockRecord(State.COOLING, attempt, "", time, false, 0, 0, 0, 0);
+	public static LockRecord cooling(AttemptId attempt, Duration time, long margin) {
+		return new LockRecord(State.COOLING, attempt, "", time, false, 0, 0, 0, 0, margin);
 	}
 
 	/**
@@ -107,7 +116,11 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 		return this.state == State.COOLING && this.attempt != null && this.attempt.equals(attempt);
 	}
 
-	public long firstToken() {
+	public boolean hasMargin() {
+return this.state == State.COOLING && this.margin >= 0;
+}
+
+public long firstToken() {
 		return this.firstRevision * TOKENS_OF_A_REVISION;
 	}
 
@@ -128,7 +141,7 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 				(this.attempt != null) ? this.attempt.toString() : NOBODY,
 				this.instance.isEmpty() ? NOBODY : this.instance, Long.toString(Math.max(1, this.time.toMillis())),
 				this.contended ? "1" : "0", Long.toString(this.firstRevision), Integer.toString(this.firstTokens),
-				Long.toString(this.lastRevision), Integer.toString(this.lastTokens)));
+				Long.toString(this.lastRevision), Integer.toString(this.lastTokens)) + (hasMargin() ? " " + this.margin : ""));
 	}
 
 	/**
@@ -144,7 +157,7 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 						parts[2].equals(NOBODY) ? null : AttemptId.parse(parts[2]),
 						parts[3].equals(NOBODY) ? "" : parts[3], Duration.ofMillis(Long.parseLong(parts[4])),
 						parts[5].equals("1"), Long.parseLong(parts[6]), Integer.parseInt(parts[7]),
-						Long.parseLong(parts[8]), Integer.parseInt(parts[9]))
+						Long.parseLong(parts[8]), Integer.parseInt(parts[9]), (parts.length > 10) ? Long.parseLong(parts[10]) : NO_MARGIN)
 					.written(stored.getModRevision());
 			}
 		}

@@ -26,9 +26,10 @@ import io.distributedlock.spi.Share;
  * @param granted revision that gave its token
  * @param revision of its latest write
  * @param lease that it ends with, {@link #OWN} if it is to be on one of this JVM
+ * @param margin milliseconds by which the lease of a kept share outlives its window, or {@link LockRecord#NO_MARGIN}
  */
 public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, LockRecord.State state, Share share,
-		Duration time, long granted, long revision, long lease) {
+		Duration time, long granted, long revision, long lease, long margin) {
 
 	public static final long OWN = 0;
 
@@ -38,7 +39,7 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 		int limit = (this.share instanceof Share.Permits permits) ? permits.limit() : 0;
 		return KeyLayout.bytes(String.join(" ", FORMAT, this.state.name(), this.attempt.toString(), this.instance,
 				Long.toString(Math.max(1, this.time.toMillis())), Integer.toString(limit),
-				Long.toString(this.granted)));
+				Long.toString(this.granted)) + (hasMargin() ? " " + this.margin : ""));
 	}
 
 	public static ShareRecord decode(KeyValue stored) {
@@ -52,7 +53,7 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 				return new ShareRecord(stored.getKey(), AttemptId.parse(parts[2]), parts[3], state,
 						(limit > 0) ? new Share.Permits(limit) : Share.READERS,
 						Duration.ofMillis(Long.parseLong(parts[4])), (granted != 0) ? granted : stored.getModRevision(),
-						stored.getModRevision(), stored.getLease());
+						stored.getModRevision(), stored.getLease(), (parts.length > 7) ? Long.parseLong(parts[7]) : LockRecord.NO_MARGIN);
 			}
 		}
 		catch (IllegalArgumentException ex) {
@@ -68,7 +69,7 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 	public ShareRecord held(Duration ttl) {
 		boolean before = this.state == LockRecord.State.HELD;
 		return new ShareRecord(this.key, this.attempt, this.instance, LockRecord.State.HELD, this.share, ttl,
-				before ? this.granted : 0, this.revision, OWN);
+				before ? this.granted : 0, this.revision, OWN, LockRecord.NO_MARGIN);
 	}
 
 	/**
@@ -76,19 +77,31 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 	 */
 	public ShareRecord cooling(Duration keepFor) {
 		return new ShareRecord(this.key, this.attempt, this.instance, LockRecord.State.COOLING, this.share, keepFor, 0,
-				this.revision, OWN);
+				this.revision, OWN, LockRecord.NO_MARGIN);
 	}
 
 	public ShareRecord on(long lease) {
+return on(lease, LockRecord.NO_MARGIN);
+}
+
+public ShareRecord on(long lease, long margin) {
 		return new ShareRecord(this.key, this.attempt, this.instance, this.state, this.share, this.time, this.granted,
-				this.revision, lease);
+				this.revision, lease, margin);
 	}
 
 	public boolean isHeld() {
 		return this.state == LockRecord.State.HELD;
 	}
 
-	public boolean isReserved() {
+	public boolean isKept() {
+return this.state == LockRecord.State.COOLING;
+}
+
+public boolean hasMargin() {
+return isKept() && this.margin >= 0;
+}
+
+public boolean isReserved() {
 		return this.state == LockRecord.State.RESERVED;
 	}
 

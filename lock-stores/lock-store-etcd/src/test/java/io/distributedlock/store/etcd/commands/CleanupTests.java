@@ -10,17 +10,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.Client;
-import io.etcd.jetcd.KV;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewCommand;
@@ -33,12 +22,23 @@ import io.distributedlock.store.etcd.client.Session;
 import io.distributedlock.store.etcd.client.Sessions;
 import io.distributedlock.store.etcd.client.Timers;
 import io.distributedlock.store.etcd.client.Transactions;
+import io.distributedlock.store.etcd.client.WindowLeases;
 import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.records.QueueEntry;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.store.etcd.signals.Mailbox;
 import io.distributedlock.test.outage.Gateway;
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KV;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -96,6 +96,7 @@ class CleanupTests {
 		Housekeeping housekeeping = new Housekeeping(Duration.ofSeconds(1));
 		return new Context(this.layout, "jvm", Duration.ofSeconds(1), Duration.ofSeconds(1), this.errors, this.timers,
 				this.transactions, this.sessions, new TrackedAttempts(housekeeping), new Reservations(),
+new KeptWindows(new WindowLeases(client.getLeaseClient(), this.transactions, this.errors, this.timers, Duration.ofSeconds(1)), this.timers),
 				new Mailbox(client.getWatchClient(), this.transactions, this.errors, this.layout, "none", this.timers,
 						housekeeping),
 				new Scripts(), ConcurrentHashMap.newKeySet());

@@ -39,7 +39,7 @@ class OperationTests {
 			Transactions transactions = new Transactions(client.getKVClient(), new RevisionGuard(), errors, timers);
 			Probe probe = new Probe(
 					new Context(new KeyLayout("/x/"), "jvm-1", Duration.ofSeconds(1), Duration.ofSeconds(1), errors,
-							timers, transactions, null, null, null, null, null, ConcurrentHashMap.newKeySet()));
+							timers, transactions, null, null, null, null, null, null, ConcurrentHashMap.newKeySet()));
 			probe.start();
 			ClientFixture.answer(probe.sent.join());
 			probe.close();

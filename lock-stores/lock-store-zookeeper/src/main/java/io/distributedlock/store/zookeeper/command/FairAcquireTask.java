@@ -75,13 +75,14 @@ public final class FairAcquireTask extends KeyTask<List<AcquireReply>> {
 			boolean simple = fence != null && !fence.names(id()) && !local().isHeldAlone()
 					&& attempts().stream().allMatch((attempt) -> local().place(attempt) == null)
 					&& this.commands.stream().noneMatch(AcquireCommand::repeated);
-			return simple ? decide(session, new KeyView(fence, null, -1, null)) : look(session);
+			return simple ? decide(session, KeyView.unused(fence)) : look(session);
 		});
 	}
 
 	private CompletableFuture<List<AcquireReply>> look(Session session) {
 		return load(session, this.keeper).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
+this.context.buckets().checkRoom(id(), view);
 			return decide(session, view);
 		});
 	}

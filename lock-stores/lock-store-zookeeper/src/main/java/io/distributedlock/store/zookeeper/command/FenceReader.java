@@ -1,18 +1,15 @@
 package io.distributedlock.store.zookeeper.command;
 
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-
-import org.apache.zookeeper.AsyncCallback;
-import org.apache.zookeeper.KeeperException.Code;
 
 import io.distributedlock.store.zookeeper.key.StoreContext;
 import io.distributedlock.store.zookeeper.node.KeyView;
 import io.distributedlock.store.zookeeper.node.KeyView.Fence;
 import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.session.Session;
+import org.apache.zookeeper.KeeperException.Code;
 
 /**
  * Reads the buckets of a batch of keys of which nothing is known yet: each bucket once,
@@ -37,33 +34,35 @@ public final class FenceReader {
 			return other;
 		}
 		mine.whenComplete((fence, failure) -> this.underWay.remove(bucket, mine));
-		read(keyId, session, mine);
+		read(keyId, session, mine, true);
 		return mine;
 	}
 
-	private void read(String keyId, Session session, CompletableFuture<Fence> result) {
-		String path = this.context.layout().waitBucket(Layout.bucket(keyId));
-		session.zk().getChildren(path, false, (AsyncCallback.Children2Callback) (rc, asked, ctx, children, stat) -> {
-			Code code = Code.get(rc);
-			if (code == Code.OK) {
-				Fence fence = new Fence(stat.getVersion(), Set.copyOf(children));
-				this.context.buckets().seen(keyId, new KeyView(fence, null, -1, null));
-				result.complete(fence);
-			}
-			else if (code == Code.NONODE) {
+	private void read(String keyId, Session session, CompletableFuture<Fence> result, boolean first) {
+session.buckets().read(Layout.bucket(keyId), (rc, fence) -> {
+Code code = Code.get(rc);
+if (fence != null && first && fence.keys() == null && fence.records() <= Fence.MAX_NAMES) {
+// The bucket is now known to be small, so the next read lists it.
+read(keyId, session, result, false);
+}
+else if (fence != null) {
+this.context.buckets().seen(keyId, KeyView.unused(fence));
+result.complete(fence);
+}
+else if (code == Code.NONODE) {
 				this.context.buckets().makeBucket(keyId, session).whenComplete((made, failure) -> {
 					if (failure != null) {
 						result.completeExceptionally(failure);
 					}
 					else {
-						read(keyId, session, result);
+						read(keyId, session, result, first);
 					}
 				});
 			}
 			else {
 				result.completeExceptionally(this.context.failures().of((code != null) ? code : Code.SYSTEMERROR));
 			}
-		}, null);
-	}
+		});
+}
 
 }

@@ -4,31 +4,26 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-
-import org.apache.zookeeper.KeeperException.Code;
-import org.apache.zookeeper.Op;
-import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.store.zookeeper.key.StoreContext;
 import io.distributedlock.store.zookeeper.node.HeldRecord;
 import io.distributedlock.store.zookeeper.node.Layout;
-import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
 import io.distributedlock.store.zookeeper.session.Sessions;
-import io.distributedlock.store.zookeeper.session.StoreLog;
+import org.apache.zookeeper.KeeperException.Code;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes away what dead JVMs have left behind, also if nobody asks for its keys any more.
  */
 public final class Leftovers {
 
-	private static final int SWEPT = 256;
+	
 
 	private static final int MOST_SWEPT = 1000;
 
@@ -36,11 +31,14 @@ public final class Leftovers {
 
 	private final Sessions sessions;
 
+private final RecordSweep records;
+
 	private final AtomicInteger swept = new AtomicInteger(ThreadLocalRandom.current().nextInt(Layout.BUCKETS));
 
 	public Leftovers(StoreContext context, Sessions sessions) {
 		this.context = context;
 		this.sessions = sessions;
+this.records = new RecordSweep(context);
 	}
 
 	/** Looks each minute from now on. */
@@ -48,52 +46,14 @@ public final class Leftovers {
 		this.context.timer().scheduleWithFixedDelay(this::sweep, 1, 1, TimeUnit.MINUTES);
 	}
 
-	/** Looks at the records that are known, and at the holders in the next bucket. */
+	/** Starts a round over the records, and checks the holders in the next bucket. */
 	public void sweep() {
 		SessionKeeper main = this.sessions.main();
 		Session session = main.current();
 		if (session != null && session.isConnected()) {
-			sweepRecords(session);
+			this.records.start(session);
 			sweepHolders(session, main);
 		}
-	}
-
-	/**
-	 * Removes what JVMs that all died have left behind: records of waiters that nobody
-	 * has changed for long, of keys that nobody holds.
-	 */
-	private void sweepRecords(Session session) {
-		int looked = 0;
-		for (int bucket = 0; bucket < Layout.BUCKETS && looked < SWEPT; bucket++) {
-			for (String keyId : this.context.buckets().keysWithRecord(bucket)) {
-				looked++;
-				sweep(session, keyId);
-			}
-		}
-	}
-
-	private void sweep(Session session, String keyId) {
-		session.load(keyId).thenCompose((view) -> {
-			this.context.buckets().seen(keyId, view);
-			WaitRecord waiting = view.waiting();
-			if (view.fence() == null || waiting == null || view.held() != null || !this.context.isOver(keyId, waiting)
-					|| !this.context.living(keyId, waiting).queue().isEmpty()) {
-				return CompletableFuture.completedFuture(false);
-			}
-			return this.context.endedSessions()
-				.survivors(session, this.context.living(keyId, waiting))
-				.thenCompose((rest) -> {
-					if (!rest.shares().isEmpty()) {
-						return CompletableFuture.completedFuture(false);
-					}
-					return session
-						.commit(List.of(this.context.buckets().fence(keyId, view),
-								Op.delete(this.context.layout().wait(keyId), view.version())))
-						.thenApply(Session.Outcome::succeeded);
-				});
-		})
-			.whenComplete((removed, failure) -> StoreLog.logger()
-				.debug("Looked for remains of lock '{}': removed {}", keyId, removed, failure));
 	}
 
 	/**

@@ -80,7 +80,7 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 			Fence fence = this.context.buckets().fence(id());
 			boolean simple = fence != null && !fence.names(id()) && local().place(this.command.attempt()) == null;
 			if (simple) {
-				return decide(session, new KeyView(fence, null, -1, null));
+				return decide(session, KeyView.unused(fence));
 			}
 			KeyView written = local().written();
 			this.guess = written != null;
@@ -125,6 +125,7 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 		this.guess = false;
 		return load(session, this.keeper).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
+this.context.buckets().checkRoom(id(), view);
 			return decide(session, view);
 		});
 	}

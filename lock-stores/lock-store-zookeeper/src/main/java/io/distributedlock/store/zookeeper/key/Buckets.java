@@ -44,13 +44,20 @@ public final class Buckets {
 		return this.fences.get(Layout.bucket(keyId));
 	}
 
-	/** Returns those keys of a bucket that are known to have a record. */
-	public List<String> keysWithRecord(int bucket) {
-		Fence fence = this.fences.get(bucket);
-		return (fence != null) ? fence.keys().stream().map(Layout::keyId).toList() : List.of();
-	}
+	/**
+ * Rejects an unused key if its bucket could not be listed with one more record. This is checked on
+ * acquisition: a release that failed instead would lose the window of work that is already done.
+ * @throws io.distributedlock.spi.StoreException if the bucket is full
+ */
+public void checkRoom(String keyId, KeyView view) {
+Fence fence = view.fence();
+if (fence != null && view.waiting() == null && view.held() == null
+&& (fence.records() + 1L) * (Integer.BYTES + Layout.node(keyId).length()) > MOST_BYTES) {
+throw this.context.failures().tooManyRecords(keyId, fence.records());
+}
+}
 
-	/** Remembers what was read. */
+/** Remembers what was read. */
 	public void seen(String keyId, KeyView view) {
 		this.fences.accumulateAndGet(Layout.bucket(keyId), view.fence(), (known, read) -> {
 			if (known == null || read == null) {
@@ -113,14 +120,18 @@ public final class Buckets {
 			if (known == null || known.version() != version) {
 				return known;
 			}
-			Set<String> names = new HashSet<>(known.keys());
-			if (made) {
+			Set<String> listed = known.keys();
+if (listed == null) {
+return new Fence(made ? version + 1 : version, null, known.records());
+}
+Set<String> names = new HashSet<>(listed);
+if (made) {
 				names.add(Layout.node(keyId));
 			}
 			else {
 				names.remove(Layout.node(keyId));
 			}
-			return new Fence(made ? version + 1 : version, Set.copyOf(names));
+			return new Fence(made ? version + 1 : version, Fence.limited(names), names.size());
 		});
 	}
 

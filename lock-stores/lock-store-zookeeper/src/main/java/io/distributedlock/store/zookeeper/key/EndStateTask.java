@@ -1,16 +1,20 @@
 package io.distributedlock.store.zookeeper.key;
 
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
+import io.distributedlock.store.zookeeper.node.WindowStamp;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
 
 /**
  * Ends a reservation or a cooling time that this JVM has made, when it is over. It is
- * tried until it succeeds, since others do it only when they have seen it for as long.
+ * tried until it succeeds, since others do it later.
  */
 final class EndStateTask extends KeyTask<Boolean> {
 
@@ -42,12 +46,14 @@ final class EndStateTask extends KeyTask<Boolean> {
 		return session.load(id()).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
 			WaitRecord waiting = view.waitingOrEmpty();
-			if (view.fence() == null || !waiting.passing().containsKey(this.stamp)) {
-				return done(true);
-			}
-			WaitRecord rest = waiting.keepShares((share) -> share.isHeld() || !share.stamp().equals(this.stamp));
-			return new KeyTransaction(this.context, this.key, this.keeper, session, view)
-				.write(this.context.living(id(), rest.released()))
+			Set<String> ended = Stream.concat(waiting.reservations().keySet().stream(), waiting.windows().keySet().stream())
+.filter((found) -> WindowStamp.id(found).equals(WindowStamp.id(this.stamp)))
+.collect(Collectors.toSet());
+if (view.fence() == null || ended.isEmpty()) {
+return done(true);
+}
+return new KeyTransaction(this.context, this.key, this.keeper, session, view)
+				.write(this.context.living(id(), waiting.withoutStamps(ended)))
 				.thenCompose((result) -> result.outcome().succeeded() ? done(true) : end(session));
 		});
 	}

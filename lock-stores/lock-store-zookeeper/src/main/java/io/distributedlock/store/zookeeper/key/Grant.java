@@ -166,7 +166,7 @@ public final class Grant {
 	 */
 	public boolean isShownBy(KeyView.@Nullable Fence known) {
 		return this.quiet && !this.unsure && known != null && known.version() == this.fence
-				&& !known.names(this.key.id());
+				&& !known.lists(this.key.id());
 	}
 
 	/** The JVM has a new session. */

@@ -270,12 +270,15 @@ public abstract class KeyTask<R> {
 
 	/**
 	 * Reads all there is about the key. A holder that was only there since nobody had
-	 * taken it away is taken away first.
+	 * taken it away is taken away first. Windows that have elapsed are left out.
 	 */
 	protected final CompletableFuture<KeyView> load(Session session, SessionKeeper keeper) {
 		return session.load(id()).thenCompose((view) -> {
 			HeldRecord held = view.held();
-			if (held == null || !held.isLasting() || local().grant(held.attempt()) != null) {
+			if (held == null) {
+return this.context.windows().withoutElapsed(session, view);
+}
+if (!held.isLasting() || local().grant(held.attempt()) != null) {
 				return done(view);
 			}
 			return this.context.endedSessions().isLeftOver(session, held).thenCompose((over) -> {

@@ -1,6 +1,7 @@
 package io.distributedlock.store.zookeeper.key;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -8,9 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-
-import org.apache.zookeeper.data.ACL;
-import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
@@ -25,6 +23,8 @@ import io.distributedlock.store.zookeeper.session.SessionContext;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
 import io.distributedlock.store.zookeeper.session.StoreLog;
 import io.distributedlock.store.zookeeper.session.StoreSettings;
+import org.apache.zookeeper.data.ACL;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the commands of one store share: what this JVM holds and waits for, what it knows
@@ -42,6 +42,8 @@ public final class StoreContext {
 
 	private final EndedSessions endedSessions;
 
+private final KeptWindows windows;
+
 	private final Grants grants = new Grants(this);
 
 	private final CommandQueues commands = new CommandQueues(this);
@@ -57,7 +59,8 @@ public final class StoreContext {
 		this.holders = new HolderNodes(base.layout(), base.acl());
 		this.buckets = new Buckets(base);
 		this.endedSessions = new EndedSessions(base.settings().tickTime());
-		base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
+		this.windows = new KeptWindows(base.timer(), base.settings().tickTime());
+base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
 	}
 
 	public StoreSettings settings() {
@@ -96,7 +99,11 @@ public final class StoreContext {
 		return this.endedSessions;
 	}
 
-	public Grants grants() {
+	public KeptWindows windows() {
+return this.windows;
+}
+
+public Grants grants() {
 		return this.grants;
 	}
 
@@ -174,16 +181,28 @@ public final class StoreContext {
 	}
 
 	private Set<String> over(String keyId, WaitRecord record) {
-		return this.observations.over(keyId, record.passing());
+		Set<String> over = new HashSet<>(this.observations.over(keyId, record.reservations()));
+record.windows().forEach((stamp, window) -> {
+if (this.windows.isObservedFor(stamp, window)) {
+over.add(stamp);
+}
+});
+return over;
 	}
 
 	/**
 	 * This JVM has made reservations or cooling times, and ends them when they are over.
 	 */
 	void statesMade(LockKey key, SessionKeeper keeper, WaitRecord before, WaitRecord after) {
-		Map<String, Duration> known = before.passing();
+		Map<String, Duration> known = before.reservations();
+Map<String, Duration> kept = before.windows();
 		over(key.id(), after);
-		after.passing().forEach((stamp, time) -> {
+		after.windows().forEach((stamp, window) -> {
+if (!kept.containsKey(stamp)) {
+this.windows.schedule(window, () -> submit(new EndStateTask(this, key, keeper, stamp)));
+}
+});
+after.reservations().forEach((stamp, time) -> {
 			if (!known.containsKey(stamp)) {
 				timer().schedule(() -> submit(new EndStateTask(this, key, keeper, stamp)), time.toNanos(),
 						TimeUnit.NANOSECONDS);

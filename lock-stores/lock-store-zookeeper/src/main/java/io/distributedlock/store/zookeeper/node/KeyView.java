@@ -1,14 +1,13 @@
 package io.distributedlock.store.zookeeper.node;
 
 import java.time.Duration;
-import java.util.List;
+import java.util.Collection;
 import java.util.Set;
 
+import io.distributedlock.spi.AcquireReply;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
-
-import io.distributedlock.spi.AcquireReply;
 
 /**
  * What ZooKeeper knew of a key at one moment.
@@ -17,8 +16,18 @@ import io.distributedlock.spi.AcquireReply;
  * @param waiting who waits, or null if nobody does and nothing else is to be known
  * @param version version under which that was read
  * @param held who holds it, or null
+ * @param modified when the record was last written, by the leader's clock; 0 if there is none
  */
-public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int version, @Nullable HeldRecord held) {
+public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int version, @Nullable HeldRecord held, long modified) {
+
+/** Returns the view of a key that has no record and no holder. */
+public static KeyView unused(@Nullable Fence fence) {
+return new KeyView(fence, null, -1, null, 0);
+}
+
+public KeyView with(WaitRecord record) {
+return new KeyView(this.fence, record, this.version, this.held, this.modified);
+}
 
 	public WaitRecord waitingOrEmpty() {
 		return (this.waiting != null) ? this.waiting : WaitRecord.EMPTY;
@@ -49,15 +58,30 @@ public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int v
 	 * than these cannot have as long as the version is the same.
 	 *
 	 * @param version the version
-	 * @param keys names of nodes
-	 */
-	public record Fence(int version, Set<String> keys) {
+	 * @param keys names of nodes, or null if they were not listed or are too many
+ * @param records how many records the bucket had when it was read
+ */
+public record Fence(int version, @Nullable Set<String> keys, int records) {
 
-		public boolean names(String keyId) {
-			return this.keys.contains(Layout.node(keyId));
-		}
+/** How many names of a bucket are remembered at most. */
+public static final int MAX_NAMES = 32;
 
-	}
+/** Returns the names to remember, or null if they are too many. */
+public static @Nullable Set<String> limited(Collection<String> names) {
+return (names.size() <= MAX_NAMES) ? Set.copyOf(names) : null;
+}
+
+/** Tells whether a key may have a record. */
+public boolean names(String keyId) {
+return this.keys == null || lists(keyId);
+}
+
+/** Tells whether a key was seen to have a record. */
+public boolean lists(String keyId) {
+return this.keys != null && this.keys.contains(Layout.node(keyId));
+}
+
+}
 
 	/**
 	 * Puts the answers together. They come one after the other.
@@ -74,6 +98,8 @@ public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int v
 
 		private int version = -1;
 
+private long modified;
+
 		private @Nullable HeldRecord held;
 
 		private @Nullable RuntimeException broken;
@@ -89,19 +115,18 @@ public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int v
 			}
 		}
 
-		public void bucket(int rc, @Nullable List<String> children, @Nullable Stat stat) {
-			failed(rc);
-			if (children != null && stat != null) {
-				this.fence = new Fence(stat.getVersion(), Set.copyOf(children));
-			}
-		}
+		public void bucket(int rc, @Nullable Fence read) {
+failed(rc);
+this.fence = read;
+}
 
-		public void waiting(int rc, byte @Nullable [] data, @Nullable Stat stat) {
+public void waiting(int rc, byte @Nullable [] data, @Nullable Stat stat) {
 			failed(rc);
 			if (data != null && stat != null) {
 				try {
 					this.waiting = WaitRecord.parse(data, stat);
 					this.version = stat.getVersion();
+this.modified = stat.getMtime();
 				}
 				catch (RuntimeException ex) {
 					this.broken = ex;
@@ -124,7 +149,7 @@ public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int v
 			if (this.broken != null) {
 				throw this.broken;
 			}
-			return new KeyView(this.fence, this.waiting, this.version, this.held);
+			return new KeyView(this.fence, this.waiting, this.version, this.held, this.modified);
 		}
 
 		@Override

@@ -7,12 +7,12 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
+import io.distributedlock.spi.AttemptId;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
-
-import io.distributedlock.spi.AttemptId;
 
 /**
  * What the node of a key says that is waited for, reserved or cooling. It is written only
@@ -125,7 +125,7 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 	}
 
 	public WaitRecord cooling(Duration time) {
-		return new WaitRecord(State.COOLING, null, time, AttemptId.random().toString(), this.queue, this.shares);
+		return new WaitRecord(State.COOLING, null, time, WindowStamp.create(), this.queue, this.shares);
 	}
 
 	/**
@@ -208,17 +208,32 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 		return new WaitRecord(this.state, this.whom, this.time, this.stamp, this.queue, shares);
 	}
 
-	/** Returns what ends by itself after a time: stamps and times. */
-	public Map<String, Duration> passing() {
-		Map<String, Duration> passing = new LinkedHashMap<>();
-		if (this.state != State.NONE) {
-			passing.put(this.stamp, this.time);
-		}
-		this.shares.stream()
-			.filter((share) -> !share.isHeld())
-			.forEach((share) -> passing.put(share.stamp(), share.time()));
-		return passing;
-	}
+	/** Returns the stamps and durations of the reservations. */
+public Map<String, Duration> reservations() {
+return times(State.RESERVED, ShareRecord.State.RESERVED);
+}
+
+/** Returns the stamps and durations of the kept lock or the kept shares. */
+public Map<String, Duration> windows() {
+return times(State.COOLING, ShareRecord.State.COOLING);
+}
+
+private Map<String, Duration> times(State ofLock, ShareRecord.State ofShare) {
+Map<String, Duration> times = new LinkedHashMap<>();
+if (this.state == ofLock) {
+times.put(this.stamp, this.time);
+}
+this.shares.stream()
+.filter((share) -> share.state() == ofShare)
+.forEach((share) -> times.put(share.stamp(), share.time()));
+return times;
+}
+
+/** Returns the record without the given reservations and windows. */
+public WaitRecord withoutStamps(Set<String> stamps) {
+return (stamps.contains(this.stamp) ? released() : this)
+.keepShares((share) -> share.isHeld() || !stamps.contains(share.stamp()));
+}
 
 	// Text
 
@@ -260,7 +275,7 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 				}
 			}
 			Entry whom = (state == State.RESERVED) ? entries.remove(0) : null;
-			return new WaitRecord(state, whom, Duration.ofMillis(Long.parseLong(head[2])), head[3], entries, shares);
+			return new WaitRecord(state, whom, Duration.ofMillis(Long.parseLong(head[2])), WindowStamp.filled(head[3], stat.getMtime()), entries, shares);
 		}
 		catch (IllegalArgumentException | IndexOutOfBoundsException ex) {
 			throw NodeText.foreign(ex);
@@ -272,8 +287,9 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 	 * @param stat of a node that was written in the same transaction
 	 */
 	public WaitRecord asRead(Stat stat) {
-		return withQueue(this.queue.stream().map((entry) -> entry.filled(stat.getMtime())).toList())
-			.withShares(this.shares.stream().map((share) -> share.filled(stat)).toList());
+		return new WaitRecord(this.state, this.whom, this.time, WindowStamp.filled(this.stamp, stat.getMtime()),
+this.queue.stream().map((entry) -> entry.filled(stat.getMtime())).toList(),
+this.shares.stream().map((share) -> share.filled(stat)).toList());
 	}
 
 	/**

@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 import org.apache.curator.utils.ZookeeperFactory;
+import org.apache.jute.BinaryInputArchive;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.common.ZKConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +18,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandleFactory implements ZookeeperFactory {
 
-	private final BiConsumer<ZooKeeper, WatchedEvent> receiver;
+	/**
+ * The client closes its connection if a response exceeds its limit. A bucket is limited by the length of
+ * the key that is added, and earlier keys may be longer. In the worst order of lengths from 1 to 512,
+ * its listing is less than six times {@code jute.maxbuffer}.
+ */
+private static final int RESPONSE_FACTOR = 8;
+
+private final BiConsumer<ZooKeeper, WatchedEvent> receiver;
 
 	HandleFactory(BiConsumer<ZooKeeper, WatchedEvent> receiver) {
 		this.receiver = receiver;
@@ -25,7 +35,10 @@ final class HandleFactory implements ZookeeperFactory {
 	public ZooKeeper newZooKeeper(String connectString, int sessionTimeout, Watcher watcher, boolean canBeReadOnly)
 			throws Exception {
 		Events events = new Events(watcher);
-		ZooKeeper handle = new ZooKeeper(connectString, sessionTimeout, events, canBeReadOnly);
+		ZKClientConfig config = new ZKClientConfig();
+long responseLimit = Math.min(Integer.MAX_VALUE, (long) RESPONSE_FACTOR * BinaryInputArchive.maxBuffer);
+config.setProperty(ZKConfig.JUTE_MAXBUFFER, Long.toString(responseLimit));
+ZooKeeper handle = new ZooKeeper(connectString, sessionTimeout, events, canBeReadOnly, config);
 		events.from(handle);
 		return handle;
 	}

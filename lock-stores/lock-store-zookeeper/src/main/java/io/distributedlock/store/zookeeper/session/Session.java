@@ -12,19 +12,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-import org.apache.zookeeper.AsyncCallback;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.zookeeper.node.HeldRecord;
+import io.distributedlock.store.zookeeper.node.KeyView;
+import io.distributedlock.store.zookeeper.node.Layout;
+import io.distributedlock.store.zookeeper.node.WaitRecord;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
-
-import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.zookeeper.node.HeldRecord;
-import io.distributedlock.store.zookeeper.node.KeyView;
-import io.distributedlock.store.zookeeper.node.Layout;
-import io.distributedlock.store.zookeeper.node.WaitRecord;
 
 /**
  * One session, from its first connection to its end. What is created in it goes with it,
@@ -57,6 +55,8 @@ public final class Session {
 
 	private final Batcher batcher;
 
+private final BucketReader buckets;
+
 	private volatile boolean connected;
 
 	private volatile boolean ended;
@@ -76,6 +76,7 @@ public final class Session {
 		this.lifetime = new SessionLifetime(tick, this.timeout);
 		this.silence = new SilenceDetector(tick, this.timeout.minus(tick.multipliedBy(2)));
 		this.batcher = new Batcher(this);
+this.buckets = new BucketReader(zk, layout);
 		this.lifetime.connected(connectingSince);
 		this.tick = tick;
 		this.disconnectedAt = connectingSince;
@@ -97,7 +98,11 @@ public final class Session {
 		return this.batcher;
 	}
 
-	public boolean isConnected() {
+	public BucketReader buckets() {
+return this.buckets;
+}
+
+public boolean isConnected() {
 		return this.connected && !this.ended;
 	}
 
@@ -277,9 +282,8 @@ public final class Session {
 		KeyView.Reader reader = new KeyView.Reader(keyId);
 		String bucket = this.layout.waitBucket(Layout.bucket(keyId));
 		this.zk.sync(bucket, (rc, path, context) -> reader.failed(rc), null);
-		this.zk.getChildren(bucket, false, (AsyncCallback.Children2Callback) (rc, path, context, children,
-				stat) -> reader.bucket(rc, children, stat), null);
-		this.zk.getData(this.layout.wait(keyId), false,
+		this.buckets.read(Layout.bucket(keyId), reader::bucket);
+this.zk.getData(this.layout.wait(keyId), false,
 				(rc, path, context, data, stat) -> reader.waiting(rc, data, stat), null);
 		this.zk.getData(this.layout.held(keyId), false, (rc, path, context, data, stat) -> {
 			try {
