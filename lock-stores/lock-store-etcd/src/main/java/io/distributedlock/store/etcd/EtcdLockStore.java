@@ -125,8 +125,10 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 				settings.connections, timers);
 		this.messages = new MessageSender(this.client.getKVClient(), layout, settings.options.instanceId(), sessions,
 				timers);
-		KeptWindows windows = new KeptWindows(new WindowLeases(this.client.getLeaseClient(), transactions, errors, timers, this.commandTimeout), timers);
-this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
+		KeptWindows windows = new KeptWindows(
+				new WindowLeases(this.client.getLeaseClient(), transactions, errors, timers, this.commandTimeout),
+				timers);
+		this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
 				settings.options.queueEntryTtl(), errors, timers, transactions, sessions,
 				new TrackedAttempts(housekeeping), new Reservations(), windows, mailbox, new Scripts(),
 				ConcurrentHashMap.newKeySet());

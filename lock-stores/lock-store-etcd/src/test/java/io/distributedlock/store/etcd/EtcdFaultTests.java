@@ -155,7 +155,7 @@ class EtcdFaultTests {
 	void aCoolingThatNobodySeesToIsEndedByWhoAsksForTheLock() {
 		StoreFixture one = connect();
 		coolDownWithoutAnswer(one);
-		// The others of its ttl keep the lease alive.
+		// Other locks of the same ttl must not keep it alive.
 		StoreFixture two = connect();
 		AttemptId other = one.hold(LockKey.of("stock", 43), COOLING);
 		await().atMost(Duration.ofSeconds(8)).until(() -> {
@@ -165,7 +165,11 @@ class EtcdFaultTests {
 	}
 
 	private AttemptId coolDownWithoutAnswer(StoreFixture one) {
-		AttemptId held = one.hold(KEY, COOLING);
+		LockKey earlier = LockKey.of("stock", 44);
+		AttemptId first = one.hold(earlier, StoreFixture.TTL);
+		AttemptId held = one.hold(KEY, StoreFixture.TTL);
+		// Opens the window lease, without which the release below would not be sent.
+		KeptKind.EXCLUSIVE.release(one.store, earlier, first, COOLING).join();
 		this.etcd.freeze();
 		try {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> coolDown(one, held, SHORT))

@@ -22,43 +22,49 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 enum KeptKind {
 
-EXCLUSIVE, PERMIT;
+	EXCLUSIVE, PERMIT;
 
-private static final Duration TTL = Duration.ofSeconds(10);
+	private static final Duration TTL = Duration.ofSeconds(10);
 
-private static final Duration TIMEOUT = Duration.ofSeconds(20);
+	private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-private static final int CONCURRENT = 200;
+	private static final int CONCURRENT = 200;
 
-/** Acquires a key and releases it with a window. */
-CompletableFuture<Void> keep(SharedLockStore store, LockKey key, Duration window) {
-AttemptId attempt = AttemptId.random();
-return acquire(store, key, attempt).thenCompose((reply) -> {
-assertThat(reply).isInstanceOf(AcquireReply.Granted.class);
-return release(store, key, attempt, window);
-});
-}
+	/** Acquires a key and releases it with a window. */
+	CompletableFuture<Void> keep(SharedLockStore store, LockKey key, Duration window) {
+		AttemptId attempt = AttemptId.random();
+		return acquire(store, key, attempt).thenCompose((reply) -> {
+			assertThat(reply).isInstanceOf(AcquireReply.Granted.class);
+			return release(store, key, attempt, window);
+		});
+	}
 
-CompletableFuture<AcquireReply> acquire(SharedLockStore store, LockKey key, AttemptId attempt) {
-return ((this == EXCLUSIVE) ? store.acquire(new AcquireCommand(key, attempt, TTL, 1, false, TIMEOUT))
-: store.acquireShared(new SharedAcquireCommand(key, attempt, new Share.Permits(1), TTL, false, TIMEOUT))).toCompletableFuture();
-}
+	CompletableFuture<AcquireReply> acquire(SharedLockStore store, LockKey key, AttemptId attempt) {
+		return ((this == EXCLUSIVE) ? store.acquire(new AcquireCommand(key, attempt, TTL, 1, false, TIMEOUT))
+				: store
+					.acquireShared(new SharedAcquireCommand(key, attempt, new Share.Permits(1), TTL, false, TIMEOUT)))
+			.toCompletableFuture();
+	}
 
-CompletableFuture<Void> release(SharedLockStore store, LockKey key, AttemptId attempt, Duration window) {
-ReleaseCommand command = new ReleaseCommand(key, attempt, window, TIMEOUT);
-return ((this == EXCLUSIVE) ? store.release(command) : store.releaseShared(command)).toCompletableFuture()
-.thenAccept((reply) -> assertThat(reply).isInstanceOf(ReleaseReply.Released.class));
-}
+	CompletableFuture<Void> release(SharedLockStore store, LockKey key, AttemptId attempt, Duration window) {
+		ReleaseCommand command = new ReleaseCommand(key, attempt, window, TIMEOUT);
+		return ((this == EXCLUSIVE) ? store.release(command) : store.releaseShared(command)).toCompletableFuture()
+			.thenAccept((reply) -> assertThat(reply).isInstanceOf(ReleaseReply.Released.class));
+	}
 
-boolean isGranted(SharedLockStore store, LockKey key) {
-return acquire(store, key, AttemptId.random()).join() instanceof AcquireReply.Granted;
-}
+	boolean isGranted(SharedLockStore store, LockKey key) {
+		return acquire(store, key, AttemptId.random()).join() instanceof AcquireReply.Granted;
+	}
 
-/** Runs a command for a range of numbered keys, many at a time. */
-static void forEach(int from, int to, IntFunction<CompletableFuture<?>> command) {
-for (int first = from; first < to; first += CONCURRENT) {
-CompletableFuture.allOf(IntStream.range(first, Math.min(to, first + CONCURRENT)).mapToObj(command).toArray(CompletableFuture<?>[]::new)).join();
-}
-}
+	/** Runs a command for a range of numbered keys, many at a time. */
+	static void forEach(int from, int to, IntFunction<CompletableFuture<?>> command) {
+		for (int first = from; first < to; first += CONCURRENT) {
+			CompletableFuture
+				.allOf(IntStream.range(first, Math.min(to, first + CONCURRENT))
+					.mapToObj(command)
+					.toArray(CompletableFuture<?>[]::new))
+				.join();
+		}
+	}
 
 }

@@ -5,8 +5,8 @@ import java.time.Duration;
 import io.distributedlock.store.etcd.client.RecentEntries;
 
 /**
- * Reservations, and windows that have no margin, and since when this JVM has seen them. One
- * that did not change while its time passed on this JVM's own monotonic clock may be
+ * Reservations, and windows that have no margin, and since when this JVM has seen them.
+ * One that did not change while its time passed on this JVM's own monotonic clock may be
  * taken away, if who should do that does not: no clocks of two hosts are ever compared.
  * If an entry is evicted, its time starts again, so nothing ends early.
  */
@@ -24,8 +24,8 @@ public final class Reservations {
 	public long left(String keyId, long revision, Duration time) {
 		long now = System.nanoTime();
 		Seen first = this.seen.merge(keyId, new Seen(revision, now, time.toNanos()),
-(before, current) -> (before.revision == revision) ? before : current);
-return first.at + first.time - now;
+				(before, current) -> (before.revision == revision) ? before : current);
+		return first.at + first.time - now;
 	}
 
 	public void forget(String keyId) {

@@ -105,12 +105,11 @@ public final class WindowLeases {
 	}
 
 	private void grant(OpenLease lease) {
-		lease.id.orTimeout(Sessions.OPENING * this.commandTimeout, TimeUnit.NANOSECONDS)
-			.whenComplete((id, failure) -> {
-				if (failure != null) {
-					close(lease);
-				}
-			});
+		lease.id.orTimeout(Sessions.OPENING * this.commandTimeout, TimeUnit.NANOSECONDS).whenComplete((id, failure) -> {
+			if (failure != null) {
+				close(lease);
+			}
+		});
 		Sessions
 			.call(() -> this.leases.grant(lease.seconds, Sessions.OPENING * this.commandTimeout, TimeUnit.NANOSECONDS))
 			.thenApply(LeaseGrantResponse::getID)

@@ -137,22 +137,22 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 		read((answer) -> {
 			LockView view = LockView.of(answer.getGetResponses().get(0), answer.getGetResponses().get(1));
 			withWindowEnds(view, List.of(), () -> looked(view));
-}, Op.get(record(), GetOption.DEFAULT), Op.get(ownEntry(), GetOption.DEFAULT));
+		}, Op.get(record(), GetOption.DEFAULT), Op.get(ownEntry(), GetOption.DEFAULT));
 	}
 
 	private void looked(LockView view) {
-boolean placed = this.enqueue && view.record() != null && !view.isShared()
-					&& view.entryOf(this.command.attempt()) != null && reservationLeft(view) > 0
-					&& !view.isHeldBy(this.command.attempt()) && !view.isReservedFor(this.command.attempt());
-			if (placed) {
-				keepPlace(view);
-			}
-			else {
-				decide(view);
-			}
+		boolean placed = this.enqueue && view.record() != null && !view.isShared()
+				&& view.entryOf(this.command.attempt()) != null && reservationLeft(view) > 0
+				&& !view.isHeldBy(this.command.attempt()) && !view.isReservedFor(this.command.attempt());
+		if (placed) {
+			keepPlace(view);
 		}
+		else {
+			decide(view);
+		}
+	}
 
-private void keepPlace(LockView view) {
+	private void keepPlace(LockView view) {
 		withSession(this.context.queueEntryTtl(), (session) -> {
 			if (this.tracked.refreshed(System.nanoTime() + this.context.queueEntryTtl().toNanos())) {
 				refuse(view, true);
@@ -167,10 +167,10 @@ private void keepPlace(LockView view) {
 	 * Follows what was found.
 	 */
 	private void decide(LockView view) {
-withWindowEnds(view, List.of(), () -> follow(view));
-}
+		withWindowEnds(view, List.of(), () -> follow(view));
+	}
 
-private void follow(LockView view) {
+	private void follow(LockView view) {
 		LockRecord found = view.record();
 		if (found == null) {
 			take(0);

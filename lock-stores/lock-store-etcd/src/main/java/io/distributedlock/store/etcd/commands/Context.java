@@ -75,11 +75,11 @@ public record Context(KeyLayout layout, String instance, Duration reservation, D
 	}
 
 	/**
-	 * Takes the record away, or passes the lock on, when a reservation has lasted long enough.
+	 * Takes the record away, or passes the lock on, when a reservation has lasted long
+	 * enough.
 	 */
 	void endLater(LockKey key, long revision, Duration time) {
-		this.attempts.wheel()
-			.watch(ScheduledExpiry.record(this, key, revision, System.nanoTime() + time.toNanos()));
+		this.attempts.wheel().watch(ScheduledExpiry.record(this, key, revision, System.nanoTime() + time.toNanos()));
 	}
 
 	/**
@@ -91,29 +91,31 @@ public record Context(KeyLayout layout, String instance, Duration reservation, D
 		ScheduledExpiry expiry = new ScheduledExpiry(this, System.nanoTime() + left, on,
 				() -> Scripts.advance(this, key));
 		if (share.isKept()) {
-this.windows.schedule(expiry);
-return;
-}
-if (on != null) {
-on.add(expiry);
-}
-this.attempts.wheel().watch(expiry);
-}
+			this.windows.schedule(expiry);
+			return;
+		}
+		if (on != null) {
+			on.add(expiry);
+		}
+		this.attempts.wheel().watch(expiry);
+	}
 
-/**
- * Returns the remaining nanoseconds of a lock that is reserved or kept, zero or less if it may be removed.
- */
-long left(LockKey key, LockView view, LockRecord record) {
-return record.hasMargin() ? this.windows.left(view.lease(), record.margin(), record.time())
-: this.reservations.left(key.id(), view.revision(), record.time());
-}
+	/**
+	 * Returns the remaining nanoseconds of a lock that is reserved or kept, zero or less
+	 * if it may be removed.
+	 */
+	long left(LockKey key, LockView view, LockRecord record) {
+		return record.hasMargin() ? this.windows.left(view.lease(), record.margin(), record.time())
+				: this.reservations.left(key.id(), view.revision(), record.time());
+	}
 
-/**
- * Returns the remaining nanoseconds of a share that is reserved or kept, zero or less if it may be removed.
- */
-long left(LockKey key, ShareRecord share) {
-return share.hasMargin() ? this.windows.left(share.lease(), share.margin(), share.time())
-: this.reservations.left(key.id() + "/" + share.attempt(), share.revision(), share.time());
-}
+	/**
+	 * Returns the remaining nanoseconds of a share that is reserved or kept, zero or less
+	 * if it may be removed.
+	 */
+	long left(LockKey key, ShareRecord share) {
+		return share.hasMargin() ? this.windows.left(share.lease(), share.margin(), share.time())
+				: this.reservations.left(key.id() + "/" + share.attempt(), share.revision(), share.time());
+	}
 
 }

@@ -65,12 +65,12 @@ final class Draft {
 	long lease;
 
 	/** The share that this command keeps. */
-@Nullable ShareRecord kept;
+	@Nullable ShareRecord kept;
 
-/** The window lease for the record if only kept shares remain, otherwise 0. */
-long windowLease;
+	/** The window lease for the record if only kept shares remain, otherwise 0. */
+	long windowLease;
 
-/** Keys of shares that no longer count are to be deleted too. */
+	/** Keys of shares that no longer count are to be deleted too. */
 	boolean cleans;
 
 	/** Who has lost what he held and is to be told so. */
@@ -102,15 +102,15 @@ long windowLease;
 			}
 		}
 		this.more |= base.stale().size() > MOST_CLEANED;
-		if (record != null && !base.lock().isShared() && (record.state() == LockRecord.State.HELD
-				|| context.left(key, base.lock(), record) > 0)) {
+		if (record != null && !base.lock().isShared()
+				&& (record.state() == LockRecord.State.HELD || context.left(key, base.lock(), record) > 0)) {
 			this.alone = record;
 		}
 	}
 
 	private long left(ShareRecord share) {
 		return this.context.left(this.key, share);
-}
+	}
 
 	/**
 	 * Returns keys of shares that no longer count, which are to be deleted by the way.
@@ -157,8 +157,8 @@ long windowLease;
 		LockRecord record = this.alone;
 		if (record != null) {
 			holder = record.instance().isEmpty() ? null : record.instance();
-			longest = (record.state() == LockRecord.State.HELD) ? record.time() : Duration.ofNanos(Math.max(1_000_000,
-					this.context.left(this.key, this.base.lock(), record)));
+			longest = (record.state() == LockRecord.State.HELD) ? record.time()
+					: Duration.ofNanos(Math.max(1_000_000, this.context.left(this.key, this.base.lock(), record)));
 		}
 		for (ShareRecord share : this.shares.values()) {
 			Duration left = share.isHeld() ? share.time() : Duration.ofNanos(Math.max(1_000_000, left(share)));
@@ -212,17 +212,17 @@ long windowLease;
 	 */
 	void keepShare(ShareRecord share, Duration keepFor) {
 		ShareRecord cooling = share.cooling(keepFor);
-this.shares.put(share.attempt(), cooling);
-this.kept = cooling;
-}
+		this.shares.put(share.attempt(), cooling);
+		this.kept = cooling;
+	}
 
-/**
- * Tells whether the last share that is held or reserved ends, and kept ones remain.
- */
-boolean leavesOnlyKeptShares() {
-return !this.shares.isEmpty() && this.shares.values().stream().allMatch(ShareRecord::isKept)
-&& !this.base.shares().stream().allMatch(ShareRecord::isKept);
-}
+	/**
+	 * Tells whether the last share that is held or reserved ends, and kept ones remain.
+	 */
+	boolean leavesOnlyKeptShares() {
+		return !this.shares.isEmpty() && this.shares.values().stream().allMatch(ShareRecord::isKept)
+				&& !this.base.shares().stream().allMatch(ShareRecord::isKept);
+	}
 
 	private ShareRecord part(AttemptId attempt, String instance, Share share, Duration time, long lease) {
 		return new ShareRecord(this.context.layout().share(this.key.id(), attempt), attempt, instance,

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * same. Then at any moment the record lives at least as long as every share has been
  * promised, and when all who share it are dead it ends by itself.
  * <p>
- * When only kept shares remain, the record moves to a window lease, so that etcd deletes it. It must not be
- * there while a share is held: a delayed write could put it on a lease that expires before a renewal does.
+ * When only kept shares remain, the record moves to a window lease, so that etcd deletes
+ * it. It must not be there while a share is held: a delayed write could put it on a lease
+ * that expires before a renewal does.
  */
 final class DraftWriter {
 
@@ -71,7 +72,9 @@ final class DraftWriter {
 	 * Tells whether the record of a shared lock has to be on a lease of this JVM.
 	 */
 	static boolean anchors(Draft draft) {
-		return draft.windowLease == 0 && (draft.kept != null || draft.shares.values().stream().anyMatch((share) -> share.lease() == ShareRecord.OWN || share.revision() == 0));
+		return draft.windowLease == 0 && (draft.kept != null || draft.shares.values()
+			.stream()
+			.anyMatch((share) -> share.lease() == ShareRecord.OWN || share.revision() == 0));
 	}
 
 	Session session(Duration time) {
@@ -115,7 +118,7 @@ final class DraftWriter {
 		boolean changed = !this.sharePuts.isEmpty() || !this.deletes.isEmpty() || !this.placePuts.isEmpty();
 		if (!this.draft.shares.isEmpty()) {
 			long unanchored = (this.draft.windowLease != 0) ? this.draft.windowLease : lease;
-this.recordLease = anchors(this.draft) ? session(this.draft.longest()).lease() : unanchored;
+			this.recordLease = anchors(this.draft) ? session(this.draft.longest()).lease() : unanchored;
 			if (changed || !this.draft.base.lock().isShared() || this.recordLease != lease) {
 				this.recordPut = LockRecord.shared(this.draft.context.instance(), this.draft.longest());
 			}

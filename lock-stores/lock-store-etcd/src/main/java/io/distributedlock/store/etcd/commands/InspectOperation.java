@@ -33,10 +33,9 @@ public final class InspectOperation extends Operation<Optional<StoredLock>> {
 	void step() {
 		long askedAt = System.nanoTime();
 		read((answer) -> {
-WholeLock lock = WholeLock.of(answer, askedAt);
-withWindowEnds(lock.lock(), lock.shares(), () -> succeed(describe(lock)));
-},
-				WholeLock.questions(this.context.layout(), this.key));
+			WholeLock lock = WholeLock.of(answer, askedAt);
+			withWindowEnds(lock.lock(), lock.shares(), () -> succeed(describe(lock)));
+		}, WholeLock.questions(this.context.layout(), this.key));
 	}
 
 	private Optional<StoredLock> describe(WholeLock lock) {

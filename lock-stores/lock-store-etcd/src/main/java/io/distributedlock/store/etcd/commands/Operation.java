@@ -38,7 +38,7 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	private volatile @Nullable Request request;
 
-private volatile boolean usesWindowLease;
+	private volatile boolean usesWindowLease;
 
 	Operation(Context context, LockKey key, Duration timeout) {
 		this.context = context;
@@ -160,11 +160,11 @@ private volatile boolean usesWindowLease;
 			// It stays the latest request: if the timeout meets the answer, it was sent.
 			attempt(() -> accept(answer, onAnswer));
 		}, (failure) -> {
-if (this.usesWindowLease) {
-this.context.windows().leases().writeFailed(failure);
-}
-failed(failure);
-});
+			if (this.usesWindowLease) {
+				this.context.windows().leases().writeFailed(failure);
+			}
+			failed(failure);
+		});
 	}
 
 	private static void accept(Request.Answer answer, Consumer<Request.Answer> onAnswer) {
@@ -195,35 +195,37 @@ failed(failure);
 	}
 
 	/**
- * Continues with a lease for a window that starts now.
- */
-final void withWindowLease(Duration window, Consumer<WindowLeases.Placement> next) {
-this.usesWindowLease = true;
-after(this.context.windows().leases().place(window), next);
-}
+	 * Continues with a lease for a window that starts now.
+	 */
+	final void withWindowLease(Duration window, Consumer<WindowLeases.Placement> next) {
+		this.usesWindowLease = true;
+		after(this.context.windows().leases().place(window), next);
+	}
 
-/**
- * Continues when it is known how long the windows of a lock last.
- */
-final void withWindowEnds(LockView lock, List<ShareRecord> shares, Runnable next) {
-KeptWindows windows = this.context.windows();
-List<Long> unknown = windows.unknownLeases(lock, shares);
-if (unknown.isEmpty()) {
-next.run();
-return;
-}
-after(CompletableFuture.allOf(unknown.stream().map(windows.leases()::query).toArray(CompletableFuture<?>[]::new)), (known) -> next.run());
-}
+	/**
+	 * Continues when it is known how long the windows of a lock last.
+	 */
+	final void withWindowEnds(LockView lock, List<ShareRecord> shares, Runnable next) {
+		KeptWindows windows = this.context.windows();
+		List<Long> unknown = windows.unknownLeases(lock, shares);
+		if (unknown.isEmpty()) {
+			next.run();
+			return;
+		}
+		after(CompletableFuture
+			.allOf(unknown.stream().map(windows.leases()::query).toArray(CompletableFuture<?>[]::new)),
+				(known) -> next.run());
+	}
 
-final void read(Consumer<TxnResponse> next, Op... reads) {
-after(this.context.transactions().read(reads), next);
-}
+	final void read(Consumer<TxnResponse> next, Op... reads) {
+		after(this.context.transactions().read(reads), next);
+	}
 
-/**
- * Continues after a call that does not change the lock.
- */
-private <T> void after(CompletableFuture<T> call, Consumer<T> next) {
-call.whenComplete((answer, failure) -> attempt(() -> {
+	/**
+	 * Continues after a call that does not change the lock.
+	 */
+	private <T> void after(CompletableFuture<T> call, Consumer<T> next) {
+		call.whenComplete((answer, failure) -> attempt(() -> {
 			if (failure != null) {
 				throw this.context.errors().translateRead(failure);
 			}

@@ -61,7 +61,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 		}
 		else if (view.record() != null && view.record().isCoolingAfter(this.command.attempt())) {
 			// This very command has done it, and its answer was lost.
-cooled(view.revision(), System.nanoTime() + this.context.left(this.key, view, view.record()));
+			cooled(view.revision(), System.nanoTime() + this.context.left(this.key, view, view.record()));
 		}
 		else {
 			if (this.tracked != null && !this.tracked.isUnsure() && this.tracked.doubtful() == null) {
@@ -157,25 +157,25 @@ cooled(view.revision(), System.nanoTime() + this.context.left(this.key, view, vi
 	 */
 	private void coolDown(long revision) {
 		withWindowLease(this.command.keepFor(), (placement) -> {
-LockRecord kept = LockRecord.cooling(this.command.attempt(), this.command.keepFor(), placement.margin());
-submit(request((answer) -> {
-if (answer.succeeded()) {
-cooled(answer.revision(), placement.end());
-}
-else {
-found(answer.view());
-}
-}).ifUnchanged(record(), revision)
-.put(record(), kept.encode(), placement.lease())
-.elseRead(record())
-.elseReadQueue(queue()));
-});
-}
+			LockRecord kept = LockRecord.cooling(this.command.attempt(), this.command.keepFor(), placement.margin());
+			submit(request((answer) -> {
+				if (answer.succeeded()) {
+					cooled(answer.revision(), placement.end());
+				}
+				else {
+					found(answer.view());
+				}
+			}).ifUnchanged(record(), revision)
+				.put(record(), kept.encode(), placement.lease())
+				.elseRead(record())
+				.elseReadQueue(queue()));
+		});
+	}
 
-private void cooled(long revision, long end) {
-ended();
-this.context.windows().schedule(ScheduledExpiry.record(this.context, this.key, revision, end));
-succeed(new ReleaseReply.Released(false));
+	private void cooled(long revision, long end) {
+		ended();
+		this.context.windows().schedule(ScheduledExpiry.record(this.context, this.key, revision, end));
+		succeed(new ReleaseReply.Released(false));
 	}
 
 	/**

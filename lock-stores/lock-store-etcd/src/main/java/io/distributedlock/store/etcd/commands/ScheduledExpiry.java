@@ -11,8 +11,8 @@ import io.distributedlock.store.etcd.client.Session;
 
 /**
  * Ends a reservation or a cooling that this JVM has written, when its time is over. It is
- * tried until etcd answers, since other locks keep the lease of a reservation alive. If this
- * JVM is dead then, those who ask see to it.
+ * tried until etcd answers, since other locks keep the lease of a reservation alive. If
+ * this JVM is dead then, those who ask see to it.
  */
 final class ScheduledExpiry extends TimerWheel.Entry implements Session.User {
 
@@ -45,8 +45,7 @@ final class ScheduledExpiry extends TimerWheel.Entry implements Session.User {
 	 * @param revision of its record
 	 */
 	static ScheduledExpiry record(Context context, LockKey key, long revision, long endsAt) {
-return new ScheduledExpiry(context, endsAt, null,
-				() -> new RemoveOperation(context, key, revision, TIMEOUT));
+		return new ScheduledExpiry(context, endsAt, null, () -> new RemoveOperation(context, key, revision, TIMEOUT));
 	}
 
 	@Override

@@ -128,34 +128,34 @@ public final class Script<R> extends Operation<R> {
 	private void run(WholeLock lock) {
 		this.latest = lock;
 		withWindowEnds(lock.lock(), lock.shares(), () -> decide(lock));
-}
+	}
 
-private void decide(WholeLock lock) {
-Draft draft = new Draft(this.context, this.key, lock);
-Decision<R> decision = this.rules.apply(draft);
-ShareRecord kept = draft.kept;
-if (kept == null) {
-placeRecord(draft, decision);
-return;
-}
-withWindowLease(kept.time(), (placement) -> {
-draft.shares.put(kept.attempt(), kept.on(placement.lease(), placement.margin()));
-placeRecord(draft, decision);
-});
-}
+	private void decide(WholeLock lock) {
+		Draft draft = new Draft(this.context, this.key, lock);
+		Decision<R> decision = this.rules.apply(draft);
+		ShareRecord kept = draft.kept;
+		if (kept == null) {
+			placeRecord(draft, decision);
+			return;
+		}
+		withWindowLease(kept.time(), (placement) -> {
+			draft.shares.put(kept.attempt(), kept.on(placement.lease(), placement.margin()));
+			placeRecord(draft, decision);
+		});
+	}
 
-private void placeRecord(Draft draft, Decision<R> decision) {
-if (decision.isQuiet() || !draft.leavesOnlyKeptShares()) {
-prepare(draft, decision);
-return;
-}
-withWindowLease(draft.longest(), (placement) -> {
-draft.windowLease = placement.lease();
-prepare(draft, decision);
-});
-}
+	private void placeRecord(Draft draft, Decision<R> decision) {
+		if (decision.isQuiet() || !draft.leavesOnlyKeptShares()) {
+			prepare(draft, decision);
+			return;
+		}
+		withWindowLease(draft.longest(), (placement) -> {
+			draft.windowLease = placement.lease();
+			prepare(draft, decision);
+		});
+	}
 
-private void prepare(Draft draft, Decision<R> decision) {
+	private void prepare(Draft draft, Decision<R> decision) {
 		List<Duration> needs = new ArrayList<>(draft.needs);
 		if (DraftWriter.anchors(draft)) {
 			needs.add(draft.longest());

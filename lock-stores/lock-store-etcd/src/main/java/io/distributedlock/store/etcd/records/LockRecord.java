@@ -27,13 +27,14 @@ import io.distributedlock.spi.StoreException;
  * @param firstTokens size of the first block
  * @param lastRevision revision that gave the latest block of tokens
  * @param lastTokens size of the latest block
- * @param margin milliseconds by which the lease of a kept lock outlives its window, or {@link #NO_MARGIN}
+ * @param margin milliseconds by which the lease of a kept lock outlives its window, or
+ * {@link #NO_MARGIN}
  */
 public record LockRecord(State state, @Nullable AttemptId attempt, String instance, Duration time, boolean contended,
 		long firstRevision, int firstTokens, long lastRevision, int lastTokens, long margin) {
 
-/** The margin of a record that is not on a window lease. */
-public static final long NO_MARGIN = -1;
+	/** The margin of a record that is not on a window lease. */
+	public static final long NO_MARGIN = -1;
 
 	/** How many tokens one write can give. */
 	public static final int TOKENS_OF_A_REVISION = 1024;
@@ -43,11 +44,12 @@ public static final long NO_MARGIN = -1;
 	private static final String NOBODY = "-";
 
 	public LockRecord(State state, @Nullable AttemptId attempt, String instance, Duration time, boolean contended,
-long firstRevision, int firstTokens, long lastRevision, int lastTokens) {
-this(state, attempt, instance, time, contended, firstRevision, firstTokens, lastRevision, lastTokens, NO_MARGIN);
-}
+			long firstRevision, int firstTokens, long lastRevision, int lastTokens) {
+		this(state, attempt, instance, time, contended, firstRevision, firstTokens, lastRevision, lastTokens,
+				NO_MARGIN);
+	}
 
-public static LockRecord held(AttemptId attempt, String instance, Duration ttl, int tokens) {
+	public static LockRecord held(AttemptId attempt, String instance, Duration ttl, int tokens) {
 		return new LockRecord(State.HELD, attempt, instance, ttl, false, 0, tokens, 0, tokens);
 	}
 
@@ -117,10 +119,10 @@ public static LockRecord held(AttemptId attempt, String instance, Duration ttl, 
 	}
 
 	public boolean hasMargin() {
-return this.state == State.COOLING && this.margin >= 0;
-}
+		return this.state == State.COOLING && this.margin >= 0;
+	}
 
-public long firstToken() {
+	public long firstToken() {
 		return this.firstRevision * TOKENS_OF_A_REVISION;
 	}
 
@@ -141,7 +143,8 @@ public long firstToken() {
 				(this.attempt != null) ? this.attempt.toString() : NOBODY,
 				this.instance.isEmpty() ? NOBODY : this.instance, Long.toString(Math.max(1, this.time.toMillis())),
 				this.contended ? "1" : "0", Long.toString(this.firstRevision), Integer.toString(this.firstTokens),
-				Long.toString(this.lastRevision), Integer.toString(this.lastTokens)) + (hasMargin() ? " " + this.margin : ""));
+				Long.toString(this.lastRevision), Integer.toString(this.lastTokens))
+				+ (hasMargin() ? " " + this.margin : ""));
 	}
 
 	/**
@@ -157,7 +160,8 @@ public long firstToken() {
 						parts[2].equals(NOBODY) ? null : AttemptId.parse(parts[2]),
 						parts[3].equals(NOBODY) ? "" : parts[3], Duration.ofMillis(Long.parseLong(parts[4])),
 						parts[5].equals("1"), Long.parseLong(parts[6]), Integer.parseInt(parts[7]),
-						Long.parseLong(parts[8]), Integer.parseInt(parts[9]), (parts.length > 10) ? Long.parseLong(parts[10]) : NO_MARGIN)
+						Long.parseLong(parts[8]), Integer.parseInt(parts[9]),
+						(parts.length > 10) ? Long.parseLong(parts[10]) : NO_MARGIN)
 					.written(stored.getModRevision());
 			}
 		}

@@ -26,7 +26,8 @@ import io.distributedlock.spi.Share;
  * @param granted revision that gave its token
  * @param revision of its latest write
  * @param lease that it ends with, {@link #OWN} if it is to be on one of this JVM
- * @param margin milliseconds by which the lease of a kept share outlives its window, or {@link LockRecord#NO_MARGIN}
+ * @param margin milliseconds by which the lease of a kept share outlives its window, or
+ * {@link LockRecord#NO_MARGIN}
  */
 public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, LockRecord.State state, Share share,
 		Duration time, long granted, long revision, long lease, long margin) {
@@ -38,8 +39,8 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 	public ByteSequence encode() {
 		int limit = (this.share instanceof Share.Permits permits) ? permits.limit() : 0;
 		return KeyLayout.bytes(String.join(" ", FORMAT, this.state.name(), this.attempt.toString(), this.instance,
-				Long.toString(Math.max(1, this.time.toMillis())), Integer.toString(limit),
-				Long.toString(this.granted)) + (hasMargin() ? " " + this.margin : ""));
+				Long.toString(Math.max(1, this.time.toMillis())), Integer.toString(limit), Long.toString(this.granted))
+				+ (hasMargin() ? " " + this.margin : ""));
 	}
 
 	public static ShareRecord decode(KeyValue stored) {
@@ -53,7 +54,8 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 				return new ShareRecord(stored.getKey(), AttemptId.parse(parts[2]), parts[3], state,
 						(limit > 0) ? new Share.Permits(limit) : Share.READERS,
 						Duration.ofMillis(Long.parseLong(parts[4])), (granted != 0) ? granted : stored.getModRevision(),
-						stored.getModRevision(), stored.getLease(), (parts.length > 7) ? Long.parseLong(parts[7]) : LockRecord.NO_MARGIN);
+						stored.getModRevision(), stored.getLease(),
+						(parts.length > 7) ? Long.parseLong(parts[7]) : LockRecord.NO_MARGIN);
 			}
 		}
 		catch (IllegalArgumentException ex) {
@@ -81,10 +83,10 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 	}
 
 	public ShareRecord on(long lease) {
-return on(lease, LockRecord.NO_MARGIN);
-}
+		return on(lease, LockRecord.NO_MARGIN);
+	}
 
-public ShareRecord on(long lease, long margin) {
+	public ShareRecord on(long lease, long margin) {
 		return new ShareRecord(this.key, this.attempt, this.instance, this.state, this.share, this.time, this.granted,
 				this.revision, lease, margin);
 	}
@@ -94,14 +96,14 @@ public ShareRecord on(long lease, long margin) {
 	}
 
 	public boolean isKept() {
-return this.state == LockRecord.State.COOLING;
-}
+		return this.state == LockRecord.State.COOLING;
+	}
 
-public boolean hasMargin() {
-return isKept() && this.margin >= 0;
-}
+	public boolean hasMargin() {
+		return isKept() && this.margin >= 0;
+	}
 
-public boolean isReserved() {
+	public boolean isReserved() {
 		return this.state == LockRecord.State.RESERVED;
 	}
 

@@ -96,7 +96,8 @@ class CleanupTests {
 		Housekeeping housekeeping = new Housekeeping(Duration.ofSeconds(1));
 		return new Context(this.layout, "jvm", Duration.ofSeconds(1), Duration.ofSeconds(1), this.errors, this.timers,
 				this.transactions, this.sessions, new TrackedAttempts(housekeeping), new Reservations(),
-new KeptWindows(new WindowLeases(client.getLeaseClient(), this.transactions, this.errors, this.timers, Duration.ofSeconds(1)), this.timers),
+				new KeptWindows(new WindowLeases(client.getLeaseClient(), this.transactions, this.errors, this.timers,
+						Duration.ofSeconds(1)), this.timers),
 				new Mailbox(client.getWatchClient(), this.transactions, this.errors, this.layout, "none", this.timers,
 						housekeeping),
 				new Scripts(), ConcurrentHashMap.newKeySet());

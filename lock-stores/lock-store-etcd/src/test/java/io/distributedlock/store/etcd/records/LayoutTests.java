@@ -71,7 +71,7 @@ class LayoutTests {
 		assertThat(reserved.isReservedFor(this.attempt)).isTrue();
 		assertThat(reserved.hasToken(0)).isFalse();
 		LockRecord cooling = written(LockRecord.cooling(this.attempt, Duration.ofSeconds(5), 1500), 9);
-assertThat(cooling.margin()).isEqualTo(1500);
+		assertThat(cooling.margin()).isEqualTo(1500);
 		assertThat(cooling.state()).isEqualTo(LockRecord.State.COOLING);
 		assertThat(cooling.instance()).isEmpty();
 		assertThat(cooling.isCoolingAfter(this.attempt)).isTrue();

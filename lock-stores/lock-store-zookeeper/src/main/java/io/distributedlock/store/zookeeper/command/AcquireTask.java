@@ -136,7 +136,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 
 	private CompletableFuture<AcquireReply> decide(Session session, KeyView view) {
 		this.context.buckets().seen(id(), view);
-this.context.buckets().checkRoom(id(), view);
+		this.context.buckets().checkRoom(id(), view);
 		if (reply().isDone()) {
 			return CompletableFuture.failedFuture(this.context.failures().timedOut(true));
 		}

@@ -39,17 +39,17 @@ public final class FenceReader {
 	}
 
 	private void read(String keyId, Session session, CompletableFuture<Fence> result, boolean first) {
-session.buckets().read(Layout.bucket(keyId), (rc, fence) -> {
-Code code = Code.get(rc);
-if (fence != null && first && fence.keys() == null && fence.records() <= Fence.MAX_NAMES) {
-// The bucket is now known to be small, so the next read lists it.
-read(keyId, session, result, false);
-}
-else if (fence != null) {
-this.context.buckets().seen(keyId, KeyView.unused(fence));
-result.complete(fence);
-}
-else if (code == Code.NONODE) {
+		session.buckets().read(Layout.bucket(keyId), (rc, fence) -> {
+			Code code = Code.get(rc);
+			if (fence != null && first && fence.keys() == null && fence.records() <= Fence.MAX_NAMES) {
+				// The bucket is now known to be small, so the next read lists it.
+				read(keyId, session, result, false);
+			}
+			else if (fence != null) {
+				this.context.buckets().seen(keyId, KeyView.unused(fence));
+				result.complete(fence);
+			}
+			else if (code == Code.NONODE) {
 				this.context.buckets().makeBucket(keyId, session).whenComplete((made, failure) -> {
 					if (failure != null) {
 						result.completeExceptionally(failure);
@@ -63,6 +63,6 @@ else if (code == Code.NONODE) {
 				result.completeExceptionally(this.context.failures().of((code != null) ? code : Code.SYSTEMERROR));
 			}
 		});
-}
+	}
 
 }

@@ -23,22 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Leftovers {
 
-	
-
 	private static final int MOST_SWEPT = 1000;
 
 	private final StoreContext context;
 
 	private final Sessions sessions;
 
-private final RecordSweep records;
+	private final RecordSweep records;
 
 	private final AtomicInteger swept = new AtomicInteger(ThreadLocalRandom.current().nextInt(Layout.BUCKETS));
 
 	public Leftovers(StoreContext context, Sessions sessions) {
 		this.context = context;
 		this.sessions = sessions;
-this.records = new RecordSweep(context);
+		this.records = new RecordSweep(context);
 	}
 
 	/** Looks each minute from now on. */

@@ -66,8 +66,9 @@ final class RecordSweep {
 		int bucket = this.nextBucket;
 		this.nextBucket = (bucket + 1) % Layout.BUCKETS;
 		session.zk()
-			.getChildren(this.context.layout().waitBucket(bucket), false, (rc, path, ctx, nodes) -> sweepRecords(session,
-					(rc == Code.OK.intValue()) ? nodes : List.of(), 0, () -> sweepBuckets(session, remaining - 1)),
+			.getChildren(this.context.layout().waitBucket(bucket), false,
+					(rc, path, ctx, nodes) -> sweepRecords(session, (rc == Code.OK.intValue()) ? nodes : List.of(), 0,
+							() -> sweepBuckets(session, remaining - 1)),
 					null);
 	}
 

@@ -125,7 +125,7 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 		this.guess = false;
 		return load(session, this.keeper).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
-this.context.buckets().checkRoom(id(), view);
+			this.context.buckets().checkRoom(id(), view);
 			return decide(session, view);
 		});
 	}

@@ -45,19 +45,20 @@ public final class Buckets {
 	}
 
 	/**
- * Rejects an unused key if its bucket could not be listed with one more record. This is checked on
- * acquisition: a release that failed instead would lose the window of work that is already done.
- * @throws io.distributedlock.spi.StoreException if the bucket is full
- */
-public void checkRoom(String keyId, KeyView view) {
-Fence fence = view.fence();
-if (fence != null && view.waiting() == null && view.held() == null
-&& (fence.records() + 1L) * (Integer.BYTES + Layout.node(keyId).length()) > MOST_BYTES) {
-throw this.context.failures().tooManyRecords(keyId, fence.records());
-}
-}
+	 * Rejects an unused key if its bucket could not be listed with one more record. This
+	 * is checked on acquisition: a release that failed instead would lose the window of
+	 * work that is already done.
+	 * @throws io.distributedlock.spi.StoreException if the bucket is full
+	 */
+	public void checkRoom(String keyId, KeyView view) {
+		Fence fence = view.fence();
+		if (fence != null && view.waiting() == null && view.held() == null
+				&& (fence.records() + 1L) * (Integer.BYTES + Layout.node(keyId).length()) > MOST_BYTES) {
+			throw this.context.failures().tooManyRecords(keyId, fence.records());
+		}
+	}
 
-/** Remembers what was read. */
+	/** Remembers what was read. */
 	public void seen(String keyId, KeyView view) {
 		this.fences.accumulateAndGet(Layout.bucket(keyId), view.fence(), (known, read) -> {
 			if (known == null || read == null) {
@@ -121,11 +122,11 @@ throw this.context.failures().tooManyRecords(keyId, fence.records());
 				return known;
 			}
 			Set<String> listed = known.keys();
-if (listed == null) {
-return new Fence(made ? version + 1 : version, null, known.records());
-}
-Set<String> names = new HashSet<>(listed);
-if (made) {
+			if (listed == null) {
+				return new Fence(made ? version + 1 : version, null, known.records());
+			}
+			Set<String> names = new HashSet<>(listed);
+			if (made) {
 				names.add(Layout.node(keyId));
 			}
 			else {

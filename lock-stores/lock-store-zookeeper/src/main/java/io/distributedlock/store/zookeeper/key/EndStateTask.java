@@ -46,13 +46,14 @@ final class EndStateTask extends KeyTask<Boolean> {
 		return session.load(id()).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
 			WaitRecord waiting = view.waitingOrEmpty();
-			Set<String> ended = Stream.concat(waiting.reservations().keySet().stream(), waiting.windows().keySet().stream())
-.filter((found) -> WindowStamp.id(found).equals(WindowStamp.id(this.stamp)))
-.collect(Collectors.toSet());
-if (view.fence() == null || ended.isEmpty()) {
-return done(true);
-}
-return new KeyTransaction(this.context, this.key, this.keeper, session, view)
+			Set<String> ended = Stream
+				.concat(waiting.reservations().keySet().stream(), waiting.windows().keySet().stream())
+				.filter((found) -> WindowStamp.id(found).equals(WindowStamp.id(this.stamp)))
+				.collect(Collectors.toSet());
+			if (view.fence() == null || ended.isEmpty()) {
+				return done(true);
+			}
+			return new KeyTransaction(this.context, this.key, this.keeper, session, view)
 				.write(this.context.living(id(), waiting.withoutStamps(ended)))
 				.thenCompose((result) -> result.outcome().succeeded() ? done(true) : end(session));
 		});

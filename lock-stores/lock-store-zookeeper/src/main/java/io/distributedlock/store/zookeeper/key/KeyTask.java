@@ -276,9 +276,9 @@ public abstract class KeyTask<R> {
 		return session.load(id()).thenCompose((view) -> {
 			HeldRecord held = view.held();
 			if (held == null) {
-return this.context.windows().withoutElapsed(session, view);
-}
-if (!held.isLasting() || local().grant(held.attempt()) != null) {
+				return this.context.windows().withoutElapsed(session, view);
+			}
+			if (!held.isLasting() || local().grant(held.attempt()) != null) {
 				return done(view);
 			}
 			return this.context.endedSessions().isLeftOver(session, held).thenCompose((over) -> {

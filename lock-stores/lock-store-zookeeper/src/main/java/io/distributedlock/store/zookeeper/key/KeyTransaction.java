@@ -129,7 +129,8 @@ public final class KeyTransaction {
 		}
 		boolean made = this.view.waiting() == null;
 		Stat stat = outcome.stat(this.first.size() + 1);
-		return new KeyView(new KeyView.Fence(before.version() + (made ? 1 : 0), before.keys(), before.records()), record.asRead(stat), made ? 0 : stat.getVersion(), null, stat.getMtime());
+		return new KeyView(new KeyView.Fence(before.version() + (made ? 1 : 0), before.keys(), before.records()),
+				record.asRead(stat), made ? 0 : stat.getVersion(), null, stat.getMtime());
 	}
 
 	/**

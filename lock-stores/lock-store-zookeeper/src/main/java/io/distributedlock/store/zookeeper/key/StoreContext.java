@@ -42,7 +42,7 @@ public final class StoreContext {
 
 	private final EndedSessions endedSessions;
 
-private final KeptWindows windows;
+	private final KeptWindows windows;
 
 	private final Grants grants = new Grants(this);
 
@@ -60,7 +60,7 @@ private final KeptWindows windows;
 		this.buckets = new Buckets(base);
 		this.endedSessions = new EndedSessions(base.settings().tickTime());
 		this.windows = new KeptWindows(base.timer(), base.settings().tickTime());
-base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
+		base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
 	}
 
 	public StoreSettings settings() {
@@ -100,10 +100,10 @@ base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.S
 	}
 
 	public KeptWindows windows() {
-return this.windows;
-}
+		return this.windows;
+	}
 
-public Grants grants() {
+	public Grants grants() {
 		return this.grants;
 	}
 
@@ -182,12 +182,12 @@ public Grants grants() {
 
 	private Set<String> over(String keyId, WaitRecord record) {
 		Set<String> over = new HashSet<>(this.observations.over(keyId, record.reservations()));
-record.windows().forEach((stamp, window) -> {
-if (this.windows.isObservedFor(stamp, window)) {
-over.add(stamp);
-}
-});
-return over;
+		record.windows().forEach((stamp, window) -> {
+			if (this.windows.isObservedFor(stamp, window)) {
+				over.add(stamp);
+			}
+		});
+		return over;
 	}
 
 	/**
@@ -195,14 +195,14 @@ return over;
 	 */
 	void statesMade(LockKey key, SessionKeeper keeper, WaitRecord before, WaitRecord after) {
 		Map<String, Duration> known = before.reservations();
-Map<String, Duration> kept = before.windows();
+		Map<String, Duration> kept = before.windows();
 		over(key.id(), after);
 		after.windows().forEach((stamp, window) -> {
-if (!kept.containsKey(stamp)) {
-this.windows.schedule(window, () -> submit(new EndStateTask(this, key, keeper, stamp)));
-}
-});
-after.reservations().forEach((stamp, time) -> {
+			if (!kept.containsKey(stamp)) {
+				this.windows.schedule(window, () -> submit(new EndStateTask(this, key, keeper, stamp)));
+			}
+		});
+		after.reservations().forEach((stamp, time) -> {
 			if (!known.containsKey(stamp)) {
 				timer().schedule(() -> submit(new EndStateTask(this, key, keeper, stamp)), time.toNanos(),
 						TimeUnit.NANOSECONDS);

@@ -16,18 +16,20 @@ import org.jspecify.annotations.Nullable;
  * @param waiting who waits, or null if nobody does and nothing else is to be known
  * @param version version under which that was read
  * @param held who holds it, or null
- * @param modified when the record was last written, by the leader's clock; 0 if there is none
+ * @param modified when the record was last written, by the leader's clock; 0 if there is
+ * none
  */
-public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int version, @Nullable HeldRecord held, long modified) {
+public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int version, @Nullable HeldRecord held,
+		long modified) {
 
-/** Returns the view of a key that has no record and no holder. */
-public static KeyView unused(@Nullable Fence fence) {
-return new KeyView(fence, null, -1, null, 0);
-}
+	/** Returns the view of a key that has no record and no holder. */
+	public static KeyView unused(@Nullable Fence fence) {
+		return new KeyView(fence, null, -1, null, 0);
+	}
 
-public KeyView with(WaitRecord record) {
-return new KeyView(this.fence, record, this.version, this.held, this.modified);
-}
+	public KeyView with(WaitRecord record) {
+		return new KeyView(this.fence, record, this.version, this.held, this.modified);
+	}
 
 	public WaitRecord waitingOrEmpty() {
 		return (this.waiting != null) ? this.waiting : WaitRecord.EMPTY;
@@ -59,29 +61,29 @@ return new KeyView(this.fence, record, this.version, this.held, this.modified);
 	 *
 	 * @param version the version
 	 * @param keys names of nodes, or null if they were not listed or are too many
- * @param records how many records the bucket had when it was read
- */
-public record Fence(int version, @Nullable Set<String> keys, int records) {
+	 * @param records how many records the bucket had when it was read
+	 */
+	public record Fence(int version, @Nullable Set<String> keys, int records) {
 
-/** How many names of a bucket are remembered at most. */
-public static final int MAX_NAMES = 32;
+		/** How many names of a bucket are remembered at most. */
+		public static final int MAX_NAMES = 32;
 
-/** Returns the names to remember, or null if they are too many. */
-public static @Nullable Set<String> limited(Collection<String> names) {
-return (names.size() <= MAX_NAMES) ? Set.copyOf(names) : null;
-}
+		/** Returns the names to remember, or null if they are too many. */
+		public static @Nullable Set<String> limited(Collection<String> names) {
+			return (names.size() <= MAX_NAMES) ? Set.copyOf(names) : null;
+		}
 
-/** Tells whether a key may have a record. */
-public boolean names(String keyId) {
-return this.keys == null || lists(keyId);
-}
+		/** Tells whether a key may have a record. */
+		public boolean names(String keyId) {
+			return this.keys == null || lists(keyId);
+		}
 
-/** Tells whether a key was seen to have a record. */
-public boolean lists(String keyId) {
-return this.keys != null && this.keys.contains(Layout.node(keyId));
-}
+		/** Tells whether a key was seen to have a record. */
+		public boolean lists(String keyId) {
+			return this.keys != null && this.keys.contains(Layout.node(keyId));
+		}
 
-}
+	}
 
 	/**
 	 * Puts the answers together. They come one after the other.
@@ -98,7 +100,7 @@ return this.keys != null && this.keys.contains(Layout.node(keyId));
 
 		private int version = -1;
 
-private long modified;
+		private long modified;
 
 		private @Nullable HeldRecord held;
 
@@ -116,17 +118,17 @@ private long modified;
 		}
 
 		public void bucket(int rc, @Nullable Fence read) {
-failed(rc);
-this.fence = read;
-}
+			failed(rc);
+			this.fence = read;
+		}
 
-public void waiting(int rc, byte @Nullable [] data, @Nullable Stat stat) {
+		public void waiting(int rc, byte @Nullable [] data, @Nullable Stat stat) {
 			failed(rc);
 			if (data != null && stat != null) {
 				try {
 					this.waiting = WaitRecord.parse(data, stat);
 					this.version = stat.getVersion();
-this.modified = stat.getMtime();
+					this.modified = stat.getMtime();
 				}
 				catch (RuntimeException ex) {
 					this.broken = ex;

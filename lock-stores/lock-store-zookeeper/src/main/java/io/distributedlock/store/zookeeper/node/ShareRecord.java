@@ -49,7 +49,8 @@ public record ShareRecord(LockKind kind, State state, String instance, AttemptId
 
 	/** Returns what keeps the room of this share taken, by nobody. */
 	public ShareRecord cooling(Duration time) {
-		return new ShareRecord(this.kind, State.COOLING, this.instance, AttemptId.random(), this.session, 0, time, WindowStamp.create());
+		return new ShareRecord(this.kind, State.COOLING, this.instance, AttemptId.random(), this.session, 0, time,
+				WindowStamp.create());
 	}
 
 	/** Returns the share as one that goes with another session. */
@@ -73,9 +74,10 @@ public record ShareRecord(LockKind kind, State state, String instance, AttemptId
 
 	/** Returns the share with what was not known when it was written. */
 	ShareRecord filled(Stat stat) {
-if (this.state == State.COOLING) {
-return new ShareRecord(this.kind, this.state, this.instance, this.attempt, this.session, this.token, this.time, WindowStamp.filled(this.stamp, stat.getMtime()));
-}
+		if (this.state == State.COOLING) {
+			return new ShareRecord(this.kind, this.state, this.instance, this.attempt, this.session, this.token,
+					this.time, WindowStamp.filled(this.stamp, stat.getMtime()));
+		}
 		if (!isHeld() || (this.token != 0 && !this.stamp.equals(NOW))) {
 			return this;
 		}

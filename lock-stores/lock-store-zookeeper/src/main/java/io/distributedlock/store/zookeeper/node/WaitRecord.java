@@ -209,31 +209,31 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 	}
 
 	/** Returns the stamps and durations of the reservations. */
-public Map<String, Duration> reservations() {
-return times(State.RESERVED, ShareRecord.State.RESERVED);
-}
+	public Map<String, Duration> reservations() {
+		return times(State.RESERVED, ShareRecord.State.RESERVED);
+	}
 
-/** Returns the stamps and durations of the kept lock or the kept shares. */
-public Map<String, Duration> windows() {
-return times(State.COOLING, ShareRecord.State.COOLING);
-}
+	/** Returns the stamps and durations of the kept lock or the kept shares. */
+	public Map<String, Duration> windows() {
+		return times(State.COOLING, ShareRecord.State.COOLING);
+	}
 
-private Map<String, Duration> times(State ofLock, ShareRecord.State ofShare) {
-Map<String, Duration> times = new LinkedHashMap<>();
-if (this.state == ofLock) {
-times.put(this.stamp, this.time);
-}
-this.shares.stream()
-.filter((share) -> share.state() == ofShare)
-.forEach((share) -> times.put(share.stamp(), share.time()));
-return times;
-}
+	private Map<String, Duration> times(State ofLock, ShareRecord.State ofShare) {
+		Map<String, Duration> times = new LinkedHashMap<>();
+		if (this.state == ofLock) {
+			times.put(this.stamp, this.time);
+		}
+		this.shares.stream()
+			.filter((share) -> share.state() == ofShare)
+			.forEach((share) -> times.put(share.stamp(), share.time()));
+		return times;
+	}
 
-/** Returns the record without the given reservations and windows. */
-public WaitRecord withoutStamps(Set<String> stamps) {
-return (stamps.contains(this.stamp) ? released() : this)
-.keepShares((share) -> share.isHeld() || !stamps.contains(share.stamp()));
-}
+	/** Returns the record without the given reservations and windows. */
+	public WaitRecord withoutStamps(Set<String> stamps) {
+		return (stamps.contains(this.stamp) ? released() : this)
+			.keepShares((share) -> share.isHeld() || !stamps.contains(share.stamp()));
+	}
 
 	// Text
 
@@ -275,7 +275,8 @@ return (stamps.contains(this.stamp) ? released() : this)
 				}
 			}
 			Entry whom = (state == State.RESERVED) ? entries.remove(0) : null;
-			return new WaitRecord(state, whom, Duration.ofMillis(Long.parseLong(head[2])), WindowStamp.filled(head[3], stat.getMtime()), entries, shares);
+			return new WaitRecord(state, whom, Duration.ofMillis(Long.parseLong(head[2])),
+					WindowStamp.filled(head[3], stat.getMtime()), entries, shares);
 		}
 		catch (IllegalArgumentException | IndexOutOfBoundsException ex) {
 			throw NodeText.foreign(ex);
@@ -288,8 +289,8 @@ return (stamps.contains(this.stamp) ? released() : this)
 	 */
 	public WaitRecord asRead(Stat stat) {
 		return new WaitRecord(this.state, this.whom, this.time, WindowStamp.filled(this.stamp, stat.getMtime()),
-this.queue.stream().map((entry) -> entry.filled(stat.getMtime())).toList(),
-this.shares.stream().map((share) -> share.filled(stat)).toList());
+				this.queue.stream().map((entry) -> entry.filled(stat.getMtime())).toList(),
+				this.shares.stream().map((share) -> share.filled(stat)).toList());
 	}
 
 	/**

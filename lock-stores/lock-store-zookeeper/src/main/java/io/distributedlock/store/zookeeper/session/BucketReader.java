@@ -37,14 +37,16 @@ public final class BucketReader {
 	public void read(int bucket, BiConsumer<Integer, @Nullable Fence> receiver) {
 		String path = this.layout.waitBucket(bucket);
 		if (this.small.get(bucket) == 1) {
-			this.zk.getChildren(path, false,
-					(AsyncCallback.Children2Callback) (rc, asked, context, children, stat) -> receiver.accept(rc,
-							(stat != null) ? fence(bucket, stat, Fence.limited(children)) : null),
+			this.zk.getChildren(path, false, (AsyncCallback.Children2Callback) (rc, asked, context, children,
+					stat) -> receiver.accept(rc, (stat != null) ? fence(bucket, stat, Fence.limited(children)) : null),
 					null);
 		}
 		else {
-			this.zk.exists(path, false, (rc, asked, context, stat) -> receiver.accept(rc,
-					(stat != null) ? fence(bucket, stat, (stat.getNumChildren() == 0) ? Set.of() : null) : null), null);
+			this.zk.exists(path, false,
+					(rc, asked, context,
+							stat) -> receiver.accept(rc, (stat != null)
+									? fence(bucket, stat, (stat.getNumChildren() == 0) ? Set.of() : null) : null),
+					null);
 		}
 	}
 

@@ -62,13 +62,13 @@ public final class Failures {
 	}
 
 	public StoreException tooManyRecords(String keyId, int records) {
-return refused("The lock '" + keyId + "' was not acquired because ZooKeeper holds too many kept keys: its"
-+ " bucket, one of 256, has " + records + " records and could not be listed with more. Held locks and"
-+ " kept keys are not affected. Shorten keepFor and minHold or the keys, move these locks to another store,"
-+ " or raise the system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
-}
+		return refused("The lock '" + keyId + "' was not acquired because ZooKeeper holds too many kept keys: its"
+				+ " bucket, one of 256, has " + records + " records and could not be listed with more. Held locks and"
+				+ " kept keys are not affected. Shorten keepFor and minHold or the keys, move these locks to another store,"
+				+ " or raise the system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
+	}
 
-public StoreException unexpected(Throwable thrown) {
+	public StoreException unexpected(Throwable thrown) {
 		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
 				: thrown;
 		if (cause instanceof StoreException known) {

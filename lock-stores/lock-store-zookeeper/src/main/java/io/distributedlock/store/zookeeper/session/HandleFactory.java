@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class HandleFactory implements ZookeeperFactory {
 
 	/**
- * The client closes its connection if a response exceeds its limit. A bucket is limited by the length of
- * the key that is added, and earlier keys may be longer. In the worst order of lengths from 1 to 512,
- * its listing is less than six times {@code jute.maxbuffer}.
- */
-private static final int RESPONSE_FACTOR = 8;
+	 * The client closes its connection if a response exceeds its limit. A bucket is
+	 * limited by the length of the key that is added, and earlier keys may be longer. In
+	 * the worst order of lengths from 1 to 512, its listing is less than six times
+	 * {@code jute.maxbuffer}.
+	 */
+	private static final int RESPONSE_FACTOR = 8;
 
-private final BiConsumer<ZooKeeper, WatchedEvent> receiver;
+	private final BiConsumer<ZooKeeper, WatchedEvent> receiver;
 
 	HandleFactory(BiConsumer<ZooKeeper, WatchedEvent> receiver) {
 		this.receiver = receiver;
@@ -36,9 +37,9 @@ private final BiConsumer<ZooKeeper, WatchedEvent> receiver;
 			throws Exception {
 		Events events = new Events(watcher);
 		ZKClientConfig config = new ZKClientConfig();
-long responseLimit = Math.min(Integer.MAX_VALUE, (long) RESPONSE_FACTOR * BinaryInputArchive.maxBuffer);
-config.setProperty(ZKConfig.JUTE_MAXBUFFER, Long.toString(responseLimit));
-ZooKeeper handle = new ZooKeeper(connectString, sessionTimeout, events, canBeReadOnly, config);
+		long responseLimit = Math.min(Integer.MAX_VALUE, (long) RESPONSE_FACTOR * BinaryInputArchive.maxBuffer);
+		config.setProperty(ZKConfig.JUTE_MAXBUFFER, Long.toString(responseLimit));
+		ZooKeeper handle = new ZooKeeper(connectString, sessionTimeout, events, canBeReadOnly, config);
 		events.from(handle);
 		return handle;
 	}

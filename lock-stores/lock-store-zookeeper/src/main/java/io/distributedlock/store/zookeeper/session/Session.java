@@ -55,7 +55,7 @@ public final class Session {
 
 	private final Batcher batcher;
 
-private final BucketReader buckets;
+	private final BucketReader buckets;
 
 	private volatile boolean connected;
 
@@ -76,7 +76,7 @@ private final BucketReader buckets;
 		this.lifetime = new SessionLifetime(tick, this.timeout);
 		this.silence = new SilenceDetector(tick, this.timeout.minus(tick.multipliedBy(2)));
 		this.batcher = new Batcher(this);
-this.buckets = new BucketReader(zk, layout);
+		this.buckets = new BucketReader(zk, layout);
 		this.lifetime.connected(connectingSince);
 		this.tick = tick;
 		this.disconnectedAt = connectingSince;
@@ -99,10 +99,10 @@ this.buckets = new BucketReader(zk, layout);
 	}
 
 	public BucketReader buckets() {
-return this.buckets;
-}
+		return this.buckets;
+	}
 
-public boolean isConnected() {
+	public boolean isConnected() {
 		return this.connected && !this.ended;
 	}
 
@@ -283,7 +283,7 @@ public boolean isConnected() {
 		String bucket = this.layout.waitBucket(Layout.bucket(keyId));
 		this.zk.sync(bucket, (rc, path, context) -> reader.failed(rc), null);
 		this.buckets.read(Layout.bucket(keyId), reader::bucket);
-this.zk.getData(this.layout.wait(keyId), false,
+		this.zk.getData(this.layout.wait(keyId), false,
 				(rc, path, context, data, stat) -> reader.waiting(rc, data, stat), null);
 		this.zk.getData(this.layout.held(keyId), false, (rc, path, context, data, stat) -> {
 			try {
