@@ -5,6 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
+import javax.management.JMException;
+import javax.management.ObjectName;
+
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
@@ -16,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Measures the heap that a kept key retains, in the instance that keeps it and in one
@@ -37,7 +41,9 @@ class KeptKeysHeapTests {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.start()) {
 			Cluster cluster = new Cluster(server.connectString());
 			try {
-				measure(cluster.store("keeper"), cluster.store("other"));
+				ZooKeeperLockStore keeper = cluster.store("keeper");
+				measure(keeper, cluster.store("other"));
+				assertThatAShortWindowStillGetsATimer(keeper);
 			}
 			finally {
 				cluster.close();
@@ -62,6 +68,12 @@ class KeptKeysHeapTests {
 				(rejected - kept) / KEYS);
 		assertThat((kept - before) / KEYS).as("bytes per kept key").isLessThan(80);
 		assertThat((rejected - kept) / KEYS).as("bytes per rejected key").isLessThan(80);
+	}
+
+	private static void assertThatAShortWindowStillGetsATimer(ZooKeeperLockStore keeper) {
+		LockKey brief = LockKey.of("brief");
+		KeptKind.EXCLUSIVE.keep(keeper, brief, Duration.ofMillis(100)).join();
+		await().until(() -> keeper.sessions().main().current().load(brief.id()).join().waiting() == null);
 	}
 
 	private static KeptKind kind(int number) {
