@@ -66,6 +66,7 @@
 		<curator.version>5.9.0</curator.version>
 		<codemonstur-embedded-redis.version>1.4.4</codemonstur-embedded-redis.version>
 		<signal-embedded-redis.version>0.9.1</signal-embedded-redis.version>
+		<druid.version>1.2.27</druid.version>
 		<japicmp.version>0.27.0</japicmp.version>
 		<jetcd.version>0.8.7</jetcd.version>
 		<shedlock.version>7.10.1</shedlock.version>

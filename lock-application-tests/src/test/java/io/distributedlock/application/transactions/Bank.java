@@ -15,7 +15,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.application.Servers;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManagerFactory;
 
@@ -61,7 +60,7 @@ final class Bank implements AutoCloseable {
 	Bank(Manager manager, String... properties) {
 		this.outsideConnection = new SingleConnectionDataSource(connect(), true);
 		this.outside = new JdbcTemplate(this.outsideConnection);
-		this.outside.execute("CREATE TABLE IF NOT EXISTS rule_account (id TEXT PRIMARY KEY, balance INT NOT NULL)");
+		this.outside.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
 		List<String> arguments = new ArrayList<>(
 				List.of("--bank.manager=" + manager, "--bank.pool=4", "--spring.main.web-application-type=none",
 						"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
@@ -78,7 +77,7 @@ final class Bank implements AutoCloseable {
 
 	private static Connection connect() {
 		try {
-			return new DriverManagerDataSource(Servers.POSTGRES.url()).getConnection();
+			return new DriverManagerDataSource(TransactionDatabase.url()).getConnection();
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException(ex);
@@ -233,7 +232,7 @@ final class Bank implements AutoCloseable {
 
 		private static HikariDataSource pool(int size) {
 			HikariDataSource pool = new HikariDataSource();
-			pool.setJdbcUrl(Servers.POSTGRES.url());
+			pool.setJdbcUrl(TransactionDatabase.url());
 			pool.setMaximumPoolSize(size);
 			pool.setConnectionTimeout(10_000);
 			return pool;

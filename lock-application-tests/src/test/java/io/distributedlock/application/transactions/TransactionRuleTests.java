@@ -169,7 +169,7 @@ class TransactionRuleTests {
 	void failedRollbackFreesTheKey() {
 		LockRequest payment = payment(jdbc.openAccount());
 		assertThatException().isThrownBy(() -> jdbc.locks.executeWithoutResult(payment, (lease) -> jdbc.transaction()
-			.executeWithoutResult((status) -> jdbc.sql.execute("SELECT pg_terminate_backend(pg_backend_pid())"))));
+			.executeWithoutResult((status) -> jdbc.sql.execute(TransactionDatabase.disconnect()))));
 		assertThat(jdbc.locks.acquire(payment).release()).isTrue();
 	}
 

@@ -23,10 +23,11 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * The database of a store, as it showed itself at first sight.
  *
  * @param sessions connections to it
+ * @param severalStatements whether one call may contain several statements
  * @param joinsStatements whether the driver sends several statements as one transaction
  * @param tables names of the tables, with the schema in which they were found
  */
-record Database(Sessions sessions, boolean joinsStatements, TableNames tables) {
+record Database(Sessions sessions, boolean severalStatements, boolean joinsStatements, TableNames tables) {
 
 	private static final int MOST_LOOKS = 3;
 
@@ -60,9 +61,10 @@ record Database(Sessions sessions, boolean joinsStatements, TableNames tables) {
 			Dialect dialect = Dialect.of(meta.getDatabaseProductName());
 			Sessions sessions = new Sessions(source, dialect, JdbcErrors.address(meta.getURL()));
 			sessions.learn(connection);
-			Database found = new Database(sessions,
-					dialect == Dialect.POSTGRESQL && PostgresDriver.joinsStatements(connection),
-					find(connection, dialect, names));
+			boolean postgres = dialect == Dialect.POSTGRESQL;
+			boolean joins = postgres && PostgresDriver.joinsStatements(connection);
+			boolean several = joins || (postgres && PostgresDriver.acceptsSeveralStatements(connection));
+			Database found = new Database(sessions, several, joins, find(connection, dialect, names));
 			if (autoCommit) {
 				return found;
 			}

@@ -6,10 +6,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
-import javax.sql.DataSource;
-
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Session;
+import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.operation.Dispatcher;
 
 /**
@@ -28,6 +27,8 @@ final class IdleConnections implements AutoCloseable {
 	/** For a connection that is there, and little for those who want the other one. */
 	private static final Duration PATIENCE = Duration.ofMillis(100);
 
+	private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(1);
+
 	/** A pool without a second one is not asked for it again soon. */
 	private static final int ROUNDS_WITHOUT = 10;
 
@@ -37,7 +38,7 @@ final class IdleConnections implements AutoCloseable {
 	private static final Runnable NOTHING = () -> {
 	};
 
-	private final DataSource source;
+	private final Sessions sessions;
 
 	private final Duration after;
 
@@ -55,8 +56,8 @@ final class IdleConnections implements AutoCloseable {
 
 	private volatile boolean suspended;
 
-	IdleConnections(DataSource source, Duration after, String store) {
-		this.source = source;
+	IdleConnections(Sessions sessions, Duration after, String store) {
+		this.sessions = sessions;
 		this.after = after;
 		this.thread = new Thread(this::run, "distributed-lock-" + store + "-idle");
 		this.thread.setDaemon(true);
@@ -91,9 +92,9 @@ final class IdleConnections implements AutoCloseable {
 
 	private boolean use(AtomicBoolean underWay, Runnable meanwhile) {
 		underWay.set(true);
-		try (Connection connection = this.source.getConnection()) {
+		try (Connection connection = this.sessions.source().getConnection()) {
 			boolean autoCommit = Session.settle(connection);
-			if (connection.isValid(1)) {
+			if (connection.isValid(1) && !isReadOnly(connection)) {
 				if (!autoCommit) {
 					// Drivers may have begun a transaction to find out.
 					connection.commit();
@@ -111,6 +112,20 @@ final class IdleConnections implements AutoCloseable {
 		}
 		finally {
 			underWay.set(false);
+		}
+	}
+
+	/**
+	 * A connection to a read-only former primary is valid, but would fail the next
+	 * command.
+	 */
+	private boolean isReadOnly(Connection connection) throws SQLException {
+		int networkTimeout = this.sessions.limit(connection, System.nanoTime() + CHECK_TIMEOUT.toNanos());
+		try {
+			return this.sessions.isReadOnly(connection);
+		}
+		finally {
+			Sessions.restoreLimit(connection, networkTimeout);
 		}
 	}
 

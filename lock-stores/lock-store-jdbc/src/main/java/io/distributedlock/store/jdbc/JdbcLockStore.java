@@ -28,6 +28,7 @@ import io.distributedlock.store.jdbc.signal.Poller;
 import io.distributedlock.store.jdbc.signal.PostgresListener;
 import io.distributedlock.store.jdbc.signal.Signals;
 import io.distributedlock.store.jdbc.sql.CleanUp;
+import io.distributedlock.store.jdbc.sql.LockReader;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.MessageTable;
 import io.distributedlock.store.jdbc.sql.PostgresLockStatements;
@@ -83,12 +84,12 @@ public final class JdbcLockStore extends JdbcCommands
 		this.sessions = database.sessions();
 		LockTables tables = new LockTables(this.sessions.dialect(), database.tables());
 		this.signals = new Signals(tables, this.options.queueEntryTtl());
-		LockTransaction transaction = new LockTransaction(tables, this.clock, this.options, this.signals);
+		LockTransaction transaction = new LockTransaction(tables, LockReader.of(tables, database.severalStatements()), this.clock, this.options, this.signals);
 		PostgresLockStatements fast = database.joinsStatements()
 				? new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId()) : null;
 		Duration idle = builder.intervals.idle();
 		this.dispatcher = new Dispatcher(this.sessions, transaction, fast, idle, builder.parallelism, this.name);
-		this.idle = new IdleConnections(builder.source, idle, this.name);
+		this.idle = new IdleConnections(this.sessions, idle, this.name);
 		PostgresListener listener = listener(builder, database.tables());
 		this.listener = listener;
 		this.poller = new Poller(this.sessions, tables, this.signals, this.options, this.name, idle,

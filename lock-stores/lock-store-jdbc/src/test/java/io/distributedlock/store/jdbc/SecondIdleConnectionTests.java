@@ -9,6 +9,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.distributedlock.store.jdbc.database.Dialect;
+import io.distributedlock.store.jdbc.database.Sessions;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,7 +35,7 @@ class SecondIdleConnectionTests {
 				return super.getConnection();
 			}
 
-		}; IdleConnections idle = new IdleConnections(pool, Duration.ofMillis(200), "test")) {
+		}; IdleConnections idle = new IdleConnections(new Sessions(pool, Dialect.H2, "test"), Duration.ofMillis(200), "test")) {
 			pool.setJdbcUrl("jdbc:h2:mem:second-idle");
 			idle.start();
 			await().atMost(Duration.ofMinutes(1)).until(() -> Collections.frequency(asked, "second") > 1);

@@ -22,6 +22,9 @@ import io.distributedlock.store.jdbc.JdbcLockStore;
  * A MariaDB server. It takes seconds to start, so that tests of a JVM share one, each
  * with a database of its own, unless they change the server's settings. It ends with the
  * JVM.
+ * <p>
+ * With {@code -Dlock.test.mysql.port=PORT}, the shared server is a MySQL server that
+ * already runs on 127.0.0.1, with a database {@code test} and no password for root.
  */
 final class MariaDbServer {
 
@@ -41,7 +44,8 @@ final class MariaDbServer {
 	 */
 	static synchronized MariaDbServer shared() {
 		if (shared == null) {
-			shared = start();
+			Integer mySqlPort = Integer.getInteger("lock.test.mysql.port");
+			shared = (mySqlPort != null) ? new MariaDbServer(mySqlPort) : start();
 		}
 		return shared;
 	}
@@ -193,8 +197,8 @@ final class MariaDbServer {
 		}
 	}
 
-	private String newDatabase() {
-		String name = "lock" + DATABASES.incrementAndGet();
+	String newDatabase() {
+		String name = "lock" + ProcessHandle.current().pid() + "_" + DATABASES.incrementAndGet();
 		execute("CREATE DATABASE " + name);
 		return name;
 	}
@@ -214,7 +218,7 @@ final class MariaDbServer {
 		}
 	}
 
-	private String url(String driver, String database) {
+	String url(String driver, String database) {
 		return "jdbc:" + driver + "://127.0.0.1:" + this.port + "/" + database + "?user=root";
 	}
 

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 /**
- * The contract of all stores, with MySQL's driver and dialect. The server is MariaDB.
+ * The contract of all stores, with MySQL's driver and dialect. The server is MariaDB,
+ * unless {@link MariaDbServer} is given a MySQL server.
  */
 @Tag("all")
 class MySqlDriverContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,

@@ -33,7 +33,7 @@ final class Proxies {
 		});
 	}
 
-	private static <T> T of(Class<T> type, InvocationHandler handler) {
+	static <T> T of(Class<T> type, InvocationHandler handler) {
 		return type.cast(Proxy.newProxyInstance(Proxies.class.getClassLoader(), new Class<?>[] { type }, handler));
 	}
 

@@ -20,7 +20,16 @@ import org.jspecify.annotations.Nullable;
 public enum Dialect {
 
 	/** PostgreSQL 12 or later. */
-	POSTGRESQL("SELECT (EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000)::BIGINT", "", "FOR UPDATE") {
+	POSTGRESQL("SELECT (EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000)::BIGINT,"
+			+ " current_setting('transaction_read_only'), inet_server_addr(), inet_server_port()", "", "FOR UPDATE") {
+
+		@Override
+		public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
+			if (!isOn(result.getString(2))) {
+				return null;
+			}
+			return (result.getString(3) != null) ? result.getString(3) + ":" + result.getString(4) : "PostgreSQL";
+		}
 
 		@Override
 		public String schemaOfTable() {
@@ -32,14 +41,23 @@ public enum Dialect {
 
 	},
 
-	/** MySQL 8 or later. The time zone of a session has no effect on this clock. */
-	MYSQL("SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)),"
-			+ " CONCAT(@@hostname, ':', @@port), @@read_only, @@innodb_read_only", "FORCE INDEX (PRIMARY)",
-			"FOR UPDATE") {
+	/**
+	 * MySQL 8 or later. The time zone of a session has no effect on this clock. The query
+	 * starts with a variable, so that the ProxySQL rule for the driver's own queries of
+	 * variables also matches it.
+	 */
+	MYSQL("SELECT @@read_only, @@innodb_read_only, @@hostname, @@port,"
+			+ " TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))", "FORCE INDEX (PRIMARY)", "FOR UPDATE") {
+
+		@Override
+		public long readClock(ResultSet result) throws SQLException {
+			return result.getLong(5);
+		}
 
 		@Override
 		public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
-			return (isOn(result.getString(3)) || isOn(result.getString(4))) ? result.getString(2) : null;
+			return (isOn(result.getString(1)) || isOn(result.getString(2)))
+					? result.getString(3) + ":" + result.getString(4) : null;
 		}
 
 		@Override
@@ -51,6 +69,11 @@ public enum Dialect {
 
 	/** MariaDB 10.6 or later. */
 	MARIADB(MYSQL.clock, MYSQL.lockHint, MYSQL.lockClause) {
+
+		@Override
+		public long readClock(ResultSet result) throws SQLException {
+			return MYSQL.readClock(result);
+		}
 
 		@Override
 		public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
@@ -116,6 +139,13 @@ public enum Dialect {
 		@Override
 		public String lookHint() {
 			return "WITH (NOLOCK)";
+		}
+
+		@Override
+		public String pollHint() {
+			// Without READ_COMMITTED_SNAPSHOT a plain query waits for a row that is being
+			// written. With that option, READPAST requires READCOMMITTEDLOCK.
+			return "WITH (READPAST, READCOMMITTEDLOCK)";
 		}
 
 	};
@@ -228,6 +258,14 @@ public enum Dialect {
 
 	/** Goes behind a table that is looked at without waiting for anybody. */
 	public String lookHint() {
+		return "";
+	}
+
+	/**
+	 * Returns the table hint for a query that reads only committed rows and must not wait
+	 * for a locked row. The query may omit such a row.
+	 */
+	public String pollHint() {
 		return "";
 	}
 

@@ -57,6 +57,12 @@ public enum JdbcErrors {
 					+ " it, such as PgBouncer in transaction pooling: put prepareThreshold=0 into the URL, or let"
 					+ " PgBouncer (1.21 or later) keep prepared statements with max_prepared_statements."),
 
+	/** A SQL firewall, a proxy or the database rejected a statement. */
+	REJECTED(false,
+			"The connection works, but a statement of the lock store was rejected. If the pool or a proxy has a SQL"
+					+ " firewall, such as Druid's wall filter, allow the statement there. Alternatively, define a"
+					+ " DataSource without the firewall and mark it with @LockDataSource."),
+
 	/** There was no connection to be had. */
 	NO_CONNECTION(true,
 			"There is no connection to the database at the moment. Is it running, and is the pool large" + " enough?"),
@@ -87,6 +93,9 @@ public enum JdbcErrors {
 
 	/** What Oracle's messages begin with, once for each error. */
 	private static final Pattern ORACLE = Pattern.compile("ORA-(\\d{5})");
+
+	/** Druid's SQL firewall reports neither a state nor a code. */
+	private static final String DRUID_FIREWALL = "sql injection violation";
 
 	private final boolean retryable;
 
@@ -119,6 +128,10 @@ public enum JdbcErrors {
 	}
 
 	private static @Nullable JdbcErrors of(SQLException error) {
+		if (error instanceof Session.RejectedException
+				|| (error.getMessage() != null && error.getMessage().startsWith(DRUID_FIREWALL))) {
+			return REJECTED;
+		}
 		JdbcErrors known = of(error, (error.getSQLState() != null) ? error.getSQLState() : "", error.getErrorCode());
 		// The driver has the code of the first, which may only say where it went wrong,
 		// as ORA-00604 does. The reason follows.
@@ -176,7 +189,7 @@ public enum JdbcErrors {
 	/** Whether the database answered, so that it has not done what was asked. */
 	public boolean isAnswer() {
 		return this == CONFLICT || this == BUSY || this == NO_TABLE || this == DENIED || this == READ_ONLY
-				|| this == BINARY_LOG || this == UNPREPARED;
+				|| this == BINARY_LOG || this == UNPREPARED || this == REJECTED;
 	}
 
 	/**

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +86,24 @@ public final class PostgresDriver {
 			if (!autoCommit) {
 				connection.setAutoCommit(false);
 			}
+		}
+	}
+
+	/**
+	 * Returns whether one call may contain several statements. Druid's SQL firewall
+	 * rejects such a call by default.
+	 */
+	public static boolean acceptsSeveralStatements(Connection connection) throws SQLException {
+		try (Statement statement = connection.createStatement()) {
+			statement.execute("SELECT 1; SELECT 2");
+			return true;
+		}
+		catch (SQLException ex) {
+			logger.debug("Several statements in one call are rejected, so they are sent separately", ex);
+			if (!connection.getAutoCommit()) {
+				connection.rollback();
+			}
+			return false;
 		}
 	}
 

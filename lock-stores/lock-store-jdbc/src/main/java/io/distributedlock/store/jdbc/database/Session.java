@@ -6,6 +6,7 @@ import java.sql.Statement;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,9 +19,6 @@ public final class Session implements AutoCloseable {
 
 	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.jdbc.Session");
 
-	/** How long a server waits for the next statement of a transaction. */
-	private static final int IDLE_SECONDS = 2;
-
 	private final Connection connection;
 
 	private final boolean autoCommit;
@@ -32,7 +30,7 @@ public final class Session implements AutoCloseable {
 	/** Whether there is a transaction that was neither committed nor rolled back. */
 	private boolean undecided;
 
-	private boolean limited;
+	private @Nullable MySqlSettings settings;
 
 	/** Whether the driver was kept from asking first. */
 	private boolean askedFirst;
@@ -71,9 +69,7 @@ public final class Session implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException | Error ex) {
-			Session failed = new Session(connection, before, isolation, networkTimeout);
-			failed.broken = true;
-			failed.close();
+			new Session(connection, before, isolation, networkTimeout).discard(ex);
 			throw ex;
 		}
 		Session session = new Session(connection, before, isolation, networkTimeout);
@@ -81,7 +77,7 @@ public final class Session implements AutoCloseable {
 			session.askAtOnce();
 		}
 		if (!autoCommit) {
-			session.begin(sessions, deadline);
+			session.begin(sessions);
 		}
 		session.phase = Phase.WORKING;
 		session.undecided = !autoCommit;
@@ -123,8 +119,7 @@ public final class Session implements AutoCloseable {
 			this.askedFirst = true;
 		}
 		catch (SQLException | RuntimeException ex) {
-			this.broken = true;
-			close();
+			discard(ex);
 			throw ex;
 		}
 	}
@@ -134,26 +129,46 @@ public final class Session implements AutoCloseable {
 	 * for this client for long ends the connection, and with it the transaction, so that
 	 * a host that was lost in the middle leaves no rows locked.
 	 */
-	private void begin(Sessions sessions, long deadline) throws SQLException {
-		boolean isolate = sessions.isolationToSet() && sessions.isolationIsOfTransaction();
-		if (!isolate && !sessions.isMySql()) {
+	private void begin(Sessions sessions) throws SQLException {
+		if (!sessions.isMySql() && !(sessions.isolationToSet() && sessions.isolationIsOfTransaction())) {
 			return;
 		}
 		try (Statement statement = this.connection.createStatement()) {
 			if (sessions.isMySql()) {
-				statement.execute("SET @distributed_lock_idle = @@SESSION.wait_timeout,"
-						+ " @distributed_lock_row = @@SESSION.innodb_lock_wait_timeout, SESSION wait_timeout = "
-						+ IDLE_SECONDS + ", SESSION innodb_lock_wait_timeout = " + Sessions.seconds(deadline));
-				this.limited = true;
+				this.settings = MySqlSettings.prepare(statement, sessions.isolationVariable());
 			}
-			if (isolate) {
+			else {
 				statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
 			}
 		}
 		catch (SQLException | RuntimeException | Error ex) {
-			this.broken = true;
-			close();
+			discard(ex);
 			throw ex;
+		}
+	}
+
+	/**
+	 * Discards a connection that could not be set up.
+	 * @throws RejectedException if the error is unknown and the connection still works,
+	 * so that the failure is not reported as a missing connection
+	 */
+	private void discard(Throwable failure) throws RejectedException {
+		boolean rejected = failure instanceof SQLException && JdbcErrors.of(failure, Phase.WORKING) == JdbcErrors.OTHER
+				&& isValid();
+		this.broken = true;
+		close();
+		if (rejected) {
+			throw new RejectedException(failure);
+		}
+	}
+
+	private boolean isValid() {
+		try {
+			return this.connection.isValid(1);
+		}
+		catch (SQLException | RuntimeException ex) {
+			logger.debug("A connection could not be validated", ex);
+			return false;
 		}
 	}
 
@@ -240,10 +255,9 @@ public final class Session implements AutoCloseable {
 
 	private void restore() {
 		try {
-			if (this.limited) {
+			if (this.settings != null) {
 				try (Statement statement = this.connection.createStatement()) {
-					statement.execute("SET SESSION wait_timeout = @distributed_lock_idle,"
-							+ " SESSION innodb_lock_wait_timeout = @distributed_lock_row");
+					this.settings.apply(statement);
 				}
 			}
 			if (this.connection.getAutoCommit() != this.autoCommit) {
@@ -261,6 +275,19 @@ public final class Session implements AutoCloseable {
 			this.broken = true;
 			logger.debug("A connection could not be restored and is cut", ex);
 		}
+	}
+
+	/**
+	 * A working connection rejected a statement that sets up a transaction.
+	 */
+	static final class RejectedException extends SQLException {
+
+		private static final long serialVersionUID = 1L;
+
+		RejectedException(Throwable cause) {
+			super(cause.getMessage(), cause);
+		}
+
 	}
 
 	/**

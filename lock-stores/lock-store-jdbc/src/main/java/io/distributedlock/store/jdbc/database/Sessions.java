@@ -1,8 +1,10 @@
 package io.distributedlock.store.jdbc.database;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
 
 import javax.sql.DataSource;
 
@@ -35,6 +37,8 @@ public final class Sessions {
 
 	private volatile boolean asksFirst;
 
+	private volatile String isolationVariable = "transaction_isolation";
+
 	private volatile boolean networkTimeouts = true;
 
 	private volatile boolean told;
@@ -56,6 +60,9 @@ public final class Sessions {
 	public void learn(Connection connection) throws SQLException {
 		this.asksFirst = this.dialect == Dialect.POSTGRESQL && PostgresDriver.asksFirst(connection);
 		this.otherIsolation = connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
+		if (isMySql()) {
+			this.isolationVariable = MySqlSettings.isolationVariable(connection);
+		}
 	}
 
 	/**
@@ -65,6 +72,20 @@ public final class Sessions {
 	 */
 	public Session open(boolean autoCommit, long deadline) throws SQLException {
 		return Session.open(this, autoCommit, deadline);
+	}
+
+	/**
+	 * Returns whether a connection leads to a read-only server, such as a former primary.
+	 * Always false for H2 and Oracle.
+	 */
+	public boolean isReadOnly(Connection connection) throws SQLException {
+		if (this.dialect == Dialect.H2 || this.dialect == Dialect.ORACLE) {
+			return false;
+		}
+		try (Statement statement = connection.createStatement();
+				ResultSet result = statement.executeQuery(this.dialect.clock())) {
+			return result.next() && this.dialect.readOnlyServer(result) != null;
+		}
 	}
 
 	public DataSource source() {
@@ -92,12 +113,17 @@ public final class Sessions {
 		return Boolean.TRUE.equals(this.otherIsolation);
 	}
 
+	String isolationVariable() {
+		return this.isolationVariable;
+	}
+
 	/**
-	 * MySQL, MariaDB and PostgreSQL can set the isolation for one transaction only, with
-	 * nothing to restore: behind a pooler, what is set for a session may stay with
-	 * another client. Single statements have that of the connection. In PostgreSQL a
-	 * strict one makes some of them fail, which are then tried again; in MySQL it would
-	 * lock the gaps between rows too.
+	 * Whether the isolation is set only for explicit transactions, by a statement instead
+	 * of through the driver. PostgreSQL sets it for one transaction, because a pooler may
+	 * pass the session to another client. MySQL and MariaDB use {@link MySqlSettings}.
+	 * Single statements have the isolation of the connection. In PostgreSQL a strict one
+	 * makes some of them fail, which are then tried again; in MySQL it would lock the
+	 * gaps between rows too.
 	 */
 	boolean isolationIsOfTransaction() {
 		return isMySql() || this.dialect == Dialect.POSTGRESQL;
@@ -110,7 +136,7 @@ public final class Sessions {
 	/**
 	 * What is left until a deadline, in whole seconds, which is what databases take.
 	 */
-	static int seconds(long deadline) {
+	public static int seconds(long deadline) {
 		long left = (deadline - System.nanoTime()) / 1_000_000;
 		return (int) Math.max(1, (left + 999) / 1000);
 	}

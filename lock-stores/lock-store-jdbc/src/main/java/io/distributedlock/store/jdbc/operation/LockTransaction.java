@@ -12,6 +12,7 @@ import java.util.Set;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.Session;
+import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
 import io.distributedlock.store.jdbc.row.Signal;
@@ -56,12 +57,12 @@ public final class LockTransaction {
 
 	private final LockReader reader;
 
-	public LockTransaction(LockTables tables, ServerClock clock, StoreOptions options, Signals signals) {
+	public LockTransaction(LockTables tables, LockReader reader, ServerClock clock, StoreOptions options, Signals signals) {
 		this.tables = tables;
 		this.clock = clock;
 		this.options = options;
 		this.signals = signals;
-		this.reader = LockReader.of(tables);
+		this.reader = reader;
 	}
 
 	/**
@@ -108,7 +109,7 @@ public final class LockTransaction {
 			}
 		}
 		touched.forEach(LockRow::end);
-		finish(session, List.copyOf(touched), urgent, reading.now());
+		finish(session, List.copyOf(touched), urgent, reading.now(), deadline);
 		return answers;
 	}
 
@@ -120,7 +121,7 @@ public final class LockTransaction {
 	/**
 	 * Writes what changed, if anything did, and tells the JVMs that it concerns.
 	 */
-	private void finish(Session session, List<LockRow> changed, List<Operation<?>> urgent, long now)
+	private void finish(Session session, List<LockRow> changed, List<Operation<?>> urgent, long now, long deadline)
 			throws SQLException {
 		if (changed.stream().noneMatch(LockRow::needsWrite)) {
 			session.rollback();
@@ -128,8 +129,11 @@ public final class LockTransaction {
 			return;
 		}
 		List<Signal> news = changed.stream().flatMap((row) -> row.signals().stream()).toList();
-		this.tables.write(session.connection(), changed);
-		this.signals.leave(session.connection(), news, now);
+		// MySQL and MariaDB would continue to wait for a row after the client has
+		// disconnected, and keep the other rows of this transaction locked.
+		int timeoutSeconds = this.tables.dialect().isMySql() ? Sessions.seconds(deadline) : 0;
+		this.tables.write(session.connection(), changed, timeoutSeconds);
+		this.signals.leave(session.connection(), news, now, timeoutSeconds);
 		if (urgent.stream().anyMatch(Operation::isLate)) {
 			throw new TooLateException();
 		}

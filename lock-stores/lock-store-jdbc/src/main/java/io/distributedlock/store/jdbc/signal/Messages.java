@@ -22,6 +22,7 @@ import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.OwnThread;
+import io.distributedlock.store.jdbc.database.PollingSessions;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.sql.LockTables;
@@ -67,7 +68,7 @@ public final class Messages implements AutoCloseable {
 	/** How many may wait to be sent; what is above that is dropped. */
 	private static final int MOST = 256;
 
-	private final Sessions sessions;
+	private final PollingSessions sessions;
 
 	private final LockTables tables;
 
@@ -113,7 +114,7 @@ public final class Messages implements AutoCloseable {
 	 */
 	public Messages(Sessions sessions, LockTables tables, ServerClock clock, StoreOptions options, String store,
 			Duration idle, BooleanSupplier notified) {
-		this.sessions = sessions;
+		this.sessions = new PollingSessions(sessions);
 		this.tables = tables;
 		this.table = new MessageTable(tables.names());
 		this.clock = clock;
@@ -245,7 +246,7 @@ public final class Messages implements AutoCloseable {
 	 * Sends, reads, and removes own messages that are older than some time.
 	 */
 	private void visit(List<Message> messages, boolean polls, Duration age) {
-		try (Session session = this.sessions.open(true, System.nanoTime() + this.options.commandTimeout().toNanos())) {
+		try (Session session = this.sessions.open(System.nanoTime() + this.options.commandTimeout().toNanos())) {
 			Connection connection = session.connection();
 			if (!messages.isEmpty()) {
 				send(connection, messages);

@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.jdbc.database.OwnThread;
+import io.distributedlock.store.jdbc.database.PollingSessions;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.sql.LockTables;
@@ -39,7 +40,7 @@ public final class Poller implements AutoCloseable {
 	/** Keys in one query. */
 	private static final int MOST_KEYS = 256;
 
-	private final Sessions sessions;
+	private final PollingSessions sessions;
 
 	private final LockTables tables;
 
@@ -72,7 +73,7 @@ public final class Poller implements AutoCloseable {
 	 */
 	public Poller(Sessions sessions, LockTables tables, Signals signals, StoreOptions options, String store,
 			Duration idle, BooleanSupplier needless) {
-		this.sessions = sessions;
+		this.sessions = new PollingSessions(sessions);
 		this.tables = tables;
 		this.signals = signals;
 		this.instance = options.instanceId();
@@ -138,7 +139,7 @@ public final class Poller implements AutoCloseable {
 
 	private boolean lookFor(List<String> keys) {
 		Set<Reservation> found = new HashSet<>();
-		try (Session session = this.sessions.open(true, System.nanoTime() + this.timeout)) {
+		try (Session session = this.sessions.open(System.nanoTime() + this.timeout)) {
 			for (int i = 0; i < keys.size(); i += MOST_KEYS) {
 				found.addAll(this.tables.reservations(session.connection(), this.instance,
 						keys.subList(i, Math.min(keys.size(), i + MOST_KEYS))));
@@ -160,7 +161,7 @@ public final class Poller implements AutoCloseable {
 
 	private void readWord() {
 		List<String> attempts;
-		try (Session session = this.sessions.open(true, System.nanoTime() + this.timeout)) {
+		try (Session session = this.sessions.open(System.nanoTime() + this.timeout)) {
 			attempts = this.tables.readWord(session.connection(), this.instance);
 		}
 		catch (SQLException | RuntimeException ex) {

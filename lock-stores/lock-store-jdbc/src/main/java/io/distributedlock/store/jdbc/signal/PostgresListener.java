@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
+import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
@@ -70,6 +71,8 @@ public final class PostgresListener implements AutoCloseable {
 
 	private final Thread thread;
 
+	private final ListenerServerCheck server;
+
 	private final CountDownLatch settled = new CountDownLatch(1);
 
 	private volatile boolean listening;
@@ -106,6 +109,7 @@ public final class PostgresListener implements AutoCloseable {
 		this.turn = turn;
 		this.thread = new Thread(this::run, "distributed-lock-" + store + "-listen");
 		this.thread.setDaemon(true);
+		this.server = new ListenerServerCheck(sessions, this.timeout, this.thread.getName() + "-other");
 	}
 
 	/**
@@ -172,6 +176,7 @@ public final class PostgresListener implements AutoCloseable {
 			}
 			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
 			connection.setAutoCommit(true);
+			this.server.requireWritable(connection);
 			String obstacle = (known || hearsItself(connection)) ? null : pooled(connection);
 			if (obstacle == null) {
 				hear(connection);
@@ -183,6 +188,10 @@ public final class PostgresListener implements AutoCloseable {
 		}
 		catch (SQLException | RuntimeException ex) {
 			abort(connection);
+			if (JdbcErrors.of(ex, Session.Phase.WORKING) == JdbcErrors.REJECTED) {
+				return refused("A SQL firewall rejects LISTEN at " + this.address + ", so this instance polls for"
+						+ " released locks. Set distributed-lock.jdbc.listen=false to accept that.");
+			}
 			throw ex;
 		}
 		finally {
@@ -313,8 +322,8 @@ public final class PostgresListener implements AutoCloseable {
 	private void receive(Connection connection, Duration quiet) throws SQLException {
 		List<String> texts = PostgresDriver.notifications(connection, quiet);
 		deliver(texts);
-		if (texts.isEmpty() && isWanted() && !connection.isValid((int) Math.max(1, this.timeout.toSeconds()))) {
-			throw new SQLException("The connection that listens is dead", "08006");
+		if (texts.isEmpty() && isWanted()) {
+			this.server.requireServerOfPool(connection);
 		}
 	}
 

@@ -170,10 +170,10 @@ public final class Signals {
 	 * Puts signals for those who poll into a transaction. They see a reservation in the
 	 * lock's row.
 	 */
-	public void leave(Connection connection, List<Signal> signals, long now) throws SQLException {
+	public void leave(Connection connection, List<Signal> signals, long now, int timeoutSeconds) throws SQLException {
 		List<Signal> revoked = signals.stream().filter((signal) -> signal.kind() == Signal.REVOKED).toList();
 		if (!revoked.isEmpty()) {
-			this.tables.leaveWord(connection, revoked, now, WORD_LIFE);
+			this.tables.leaveWord(connection, revoked, now, WORD_LIFE, timeoutSeconds);
 		}
 	}
 

@@ -126,7 +126,7 @@ final class ClaimTables {
 	/**
 	 * Writes what changed.
 	 */
-	void write(Connection connection, List<LockRow> rows) throws SQLException {
+	void write(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
 		Batch waiters = new Batch();
 		Batch claims = new Batch();
 		Set<String> stale = new LinkedHashSet<>();
@@ -152,13 +152,13 @@ final class ClaimTables {
 				of(claim, waiters, claims).updates.add(values(row, claim));
 			}
 		}
-		LockTables.batch(connection, this.deleteWaiter, waiters.deletes);
-		LockTables.batch(connection, this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList());
-		LockTables.batch(connection, this.deleteClaim, claims.deletes);
-		LockTables.batch(connection, this.insertWaiter, waiters.inserts);
-		LockTables.batch(connection, this.insertClaim, claims.inserts);
-		LockTables.batch(connection, this.updateWaiter, waiters.updates);
-		LockTables.batch(connection, this.updateClaim, claims.updates);
+		LockTables.batch(connection, this.deleteWaiter, waiters.deletes, timeoutSeconds);
+		LockTables.batch(connection, this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList(), timeoutSeconds);
+		LockTables.batch(connection, this.deleteClaim, claims.deletes, timeoutSeconds);
+		LockTables.batch(connection, this.insertWaiter, waiters.inserts, timeoutSeconds);
+		LockTables.batch(connection, this.insertClaim, claims.inserts, timeoutSeconds);
+		LockTables.batch(connection, this.updateWaiter, waiters.updates, timeoutSeconds);
+		LockTables.batch(connection, this.updateClaim, claims.updates, timeoutSeconds);
 	}
 
 	private static Batch of(Claim claim, Batch waiters, Batch claims) {

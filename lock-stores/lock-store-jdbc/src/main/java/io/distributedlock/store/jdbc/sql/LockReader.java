@@ -16,9 +16,13 @@ public interface LockReader {
 
 	/**
 	 * Returns what reads the tables of a database.
+	 * @param severalStatements whether one call may contain several statements
 	 */
-	static LockReader of(LockTables tables) {
-		return (tables.dialect() == Dialect.POSTGRESQL) ? new PostgresReader(tables) : new PlainReader(tables);
+	static LockReader of(LockTables tables, boolean severalStatements) {
+		if (tables.dialect() != Dialect.POSTGRESQL) {
+			return new PlainReader(tables);
+		}
+		return severalStatements ? new PostgresReader(tables) : PostgresReader.withSeparateStatements(tables);
 	}
 
 	/**

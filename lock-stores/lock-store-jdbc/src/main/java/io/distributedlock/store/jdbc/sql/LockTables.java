@@ -96,9 +96,7 @@ public final class LockTables {
 				+ this.dialect.lockClause(skip);
 		Map<String, LockRow> rows = new LinkedHashMap<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
-			if (timeoutSeconds > 0) {
-				statement.setQueryTimeout(timeoutSeconds);
-			}
+			limit(statement, timeoutSeconds);
 			bind(statement, keys);
 			try (ResultSet result = statement.executeQuery()) {
 				while (result.next()) {
@@ -135,19 +133,20 @@ public final class LockTables {
 
 	/**
 	 * Writes what changed.
+	 * @param timeoutSeconds limit for each statement that may wait for a row, 0 for none
 	 * @throws ConflictException if somebody else made or changed one of the rows first
 	 */
-	public void write(Connection connection, List<LockRow> rows) throws SQLException {
+	public void write(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
 		List<LockRow> added = rows.stream().filter((row) -> row.isChanged() && !row.read().stored()).toList();
 		if (this.dialect.isMySql()) {
-			insertAndCount(connection, added);
+			insertAndCount(connection, added, timeoutSeconds);
 		}
 		else {
 			write(connection, this.insertRow, added, true);
 		}
 		write(connection, this.updateRow,
 				rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList(), false);
-		this.claims.write(connection, rows);
+		this.claims.write(connection, rows, timeoutSeconds);
 	}
 
 	private void write(Connection connection, String sql, List<LockRow> rows, boolean insert) throws SQLException {
@@ -177,13 +176,14 @@ public final class LockTables {
 	 * error but a change, which counts twice and is undone with the transaction. One
 	 * statement for many rows, since a batch may come back without counts.
 	 */
-	private void insertAndCount(Connection connection, List<LockRow> rows) throws SQLException {
+	private void insertAndCount(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
 		int done = 0;
 		while (done < rows.size()) {
 			List<LockRow> next = rows.subList(done, done + Integer.highestOneBit(rows.size() - done));
 			String sql = "INSERT INTO " + this.names.locks() + " (" + COLUMNS + ") VALUES "
 					+ (VALUES + ", ").repeat(next.size() - 1) + VALUES + " ON DUPLICATE KEY UPDATE waited = waited + 1";
 			try (PreparedStatement statement = connection.prepareStatement(sql)) {
+				limit(statement, timeoutSeconds);
 				int at = 1;
 				for (LockRow row : next) {
 					statement.setString(at, row.key());
@@ -217,11 +217,22 @@ public final class LockTables {
 		}
 	}
 
+	private static void limit(Statement statement, int timeoutSeconds) throws SQLException {
+		if (timeoutSeconds > 0) {
+			statement.setQueryTimeout(timeoutSeconds);
+		}
+	}
+
 	static int[] batch(Connection connection, String sql, List<Object[]> all) throws SQLException {
+		return batch(connection, sql, all, 0);
+	}
+
+	static int[] batch(Connection connection, String sql, List<Object[]> all, int timeoutSeconds) throws SQLException {
 		if (all.isEmpty()) {
 			return new int[0];
 		}
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
+			limit(statement, timeoutSeconds);
 			for (Object[] values : all) {
 				for (int i = 0; i < values.length; i++) {
 					if (values[i] instanceof Long number) {
@@ -241,13 +252,13 @@ public final class LockTables {
 	 * Leaves word for instances that poll: that a grant was ended by force. A reservation
 	 * they see for themselves.
 	 */
-	public void leaveWord(Connection connection, List<Signal> revoked, long now, long life) throws SQLException {
+	public void leaveWord(Connection connection, List<Signal> revoked, long now, long life, int timeoutSeconds) throws SQLException {
 		List<Object[]> words = new ArrayList<>();
 		for (Signal signal : revoked) {
 			words
 				.add(new Object[] { signal.attempt(), now, now + life, MAILBOX + signal.instance(), signal.attempt() });
 		}
-		batch(connection, this.claims.insertWaiter(), words);
+		batch(connection, this.claims.insertWaiter(), words, timeoutSeconds);
 	}
 
 	/**
@@ -255,7 +266,7 @@ public final class LockTables {
 	 * @return attempts whose grants were ended by force
 	 */
 	public List<String> readWord(Connection connection, String instance) throws SQLException {
-		String sql = "SELECT attempt FROM " + this.names.waiters() + " WHERE lock_key = " + this.names.key();
+		String sql = "SELECT attempt FROM " + this.names.waiters() + " " + this.dialect.pollHint() + " WHERE lock_key = " + this.names.key();
 		List<String> attempts = new ArrayList<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
 			statement.setString(1, MAILBOX + instance);
@@ -275,10 +286,10 @@ public final class LockTables {
 	 */
 	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys)
 			throws SQLException {
-		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " WHERE lock_key IN "
+		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.pollHint() + " WHERE lock_key IN "
 				+ this.names.placeholders(keys)
 				+ " AND lock_state = 'R' AND instance = ? UNION ALL SELECT lock_key, attempt FROM "
-				+ this.names.claims() + " WHERE lock_key IN " + this.names.placeholders(keys)
+				+ this.names.claims() + " " + this.dialect.pollHint() + " WHERE lock_key IN " + this.names.placeholders(keys)
 				+ " AND claim_state = 'R' AND instance = ?";
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {

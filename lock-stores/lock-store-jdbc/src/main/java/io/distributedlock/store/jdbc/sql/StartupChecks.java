@@ -112,7 +112,7 @@ public final class StartupChecks {
 		row.enqueue(Kind.ALONE, AttemptId.random().toString(), 0);
 		row.enqueue(Kind.FAIR, caller, 0);
 		row.end();
-		this.tables.write(session.connection(), List.of(row));
+		this.tables.write(session.connection(), List.of(row), 0);
 	}
 
 	/**

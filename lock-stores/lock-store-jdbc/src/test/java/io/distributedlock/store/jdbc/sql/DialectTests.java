@@ -75,7 +75,7 @@ class DialectTests {
 				new SharedCommands(shared).acquire("reader", Share.READERS, Duration.ofSeconds(1), true);
 				new SharedCommands(shared).acquire("permit-" + now, new Share.Permits(2), Duration.ofSeconds(1), true);
 				shared.end();
-				tables.write(connection, List.of(row, shared));
+				tables.write(connection, List.of(row, shared), 0);
 				connection.commit();
 			}
 			assertThat(tables.stored(connection, keys)).containsExactlyInAnyOrder("b", "c");
@@ -89,9 +89,10 @@ class DialectTests {
 			new ExclusiveCommands(row).release("attempt-1000", Duration.ZERO);
 			assertThat(row.signals()).singleElement().extracting(Signal::attempt).isEqualTo("attempt-2000");
 			row.end();
-			tables.write(connection, List.of(row));
+			tables.write(connection, List.of(row), 0);
 			assertThat(tables.reservations(connection, "jvm-1", keys))
 				.containsExactly(new Reservation("b", "attempt-2000"));
+			assertThat(tables.readWord(connection, "jvm-1")).isEmpty();
 			OldRows old = new OldRows(tables.names());
 			assertThat(old.deleteOldWaiters(connection, 0, 10)).isZero();
 			assertThat(old.oldRows(connection, Long.MAX_VALUE, 10)).containsExactly("b");
@@ -104,6 +105,11 @@ class DialectTests {
 				.noneMatch((sql) -> sql.matches("(?s).*lock_key (= |IN \\()\\?.*"));
 			assertThat(statements).as("refused where readers see snapshots")
 				.noneMatch((sql) -> sql.contains("READPAST") && !sql.contains("READCOMMITTEDLOCK"));
+			assertThat(statements).as("the poller must not wait for a locked row")
+				.filteredOn((sql) -> sql.contains("_state = 'R'") || sql.startsWith("SELECT attempt FROM"))
+				.hasSize(2)
+				.noneMatch((sql) -> sql.matches(".*FROM \\w+ +WHERE.*"))
+				.allMatch((sql) -> sql.contains("READPAST"));
 		}
 	}
 

@@ -49,20 +49,20 @@ class LockTablesTests {
 	void aRowThatSomebodyElseMadeFirstIsAConflictAlsoAmongOthersInAJoinedInsert() throws SQLException {
 		try (Connection connection = DriverManager.getConnection(PostgresServer.rewriting(server.url()), "postgres",
 				"")) {
-			this.tables.write(connection, List.of(made("stock:1")));
+			this.tables.write(connection, List.of(made("stock:1")), 0);
 			assertThatExceptionOfType(ConflictException.class)
-				.isThrownBy(() -> this.tables.write(connection, List.of(made("stock:1"), made("stock:2"))));
+				.isThrownBy(() -> this.tables.write(connection, List.of(made("stock:1"), made("stock:2")), 0));
 		}
 	}
 
 	@Test
 	void aRowThatIsNotAsItWasReadIsAConflict() throws SQLException {
 		try (Connection connection = DriverManager.getConnection(server.url(), "postgres", "")) {
-			this.tables.write(connection, List.of(made("stock:3")));
+			this.tables.write(connection, List.of(made("stock:3")), 0);
 			LockRow stale = new LockRow("stock:3", "H", "attempt", "instance", 1, 1, NOW - 1, 0);
 			stale.begin(NOW, RULES);
 			assertThatExceptionOfType(ConflictException.class)
-				.isThrownBy(() -> this.tables.write(connection, List.of(stale)));
+				.isThrownBy(() -> this.tables.write(connection, List.of(stale), 0));
 		}
 	}
 
