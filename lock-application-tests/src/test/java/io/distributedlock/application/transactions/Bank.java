@@ -60,11 +60,12 @@ final class Bank implements AutoCloseable {
 	Bank(Manager manager, String... properties) {
 		this.outsideConnection = new SingleConnectionDataSource(connect(), true);
 		this.outside = new JdbcTemplate(this.outsideConnection);
-		this.outside.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
-		List<String> arguments = new ArrayList<>(
-				List.of("--bank.manager=" + manager, "--bank.pool=4", "--spring.main.web-application-type=none",
-						"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
-						"--spring.data.jpa.repositories.enabled=false"));
+		this.outside
+			.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
+		List<String> arguments = new ArrayList<>(List.of("--bank.manager=" + manager, "--bank.pool=4",
+				"--bank.isolation=TRANSACTION_READ_COMMITTED", "--spring.main.web-application-type=none",
+				"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
+				"--spring.data.jpa.repositories.enabled=false"));
 		for (String property : properties) {
 			arguments.removeIf((earlier) -> earlier.startsWith("--" + property.split("=")[0] + "="));
 			arguments.add("--" + property);
@@ -202,13 +203,13 @@ final class Bank implements AutoCloseable {
 	static class Application {
 
 		@Bean
-		HikariDataSource mainPool(@Value("${bank.pool}") int size) {
-			return pool(size);
+		HikariDataSource mainPool(@Value("${bank.pool}") int size, @Value("${bank.isolation}") String isolation) {
+			return pool(size, isolation);
 		}
 
 		@Bean
-		HikariDataSource auditPool(@Value("${bank.pool}") int size) {
-			return pool(size);
+		HikariDataSource auditPool(@Value("${bank.pool}") int size, @Value("${bank.isolation}") String isolation) {
+			return pool(size, isolation);
 		}
 
 		@Bean(destroyMethod = "")
@@ -230,10 +231,11 @@ final class Bank implements AutoCloseable {
 			return new JdbcTransactionManager(pool);
 		}
 
-		private static HikariDataSource pool(int size) {
+		private static HikariDataSource pool(int size, String isolation) {
 			HikariDataSource pool = new HikariDataSource();
 			pool.setJdbcUrl(TransactionDatabase.url());
 			pool.setMaximumPoolSize(size);
+			pool.setTransactionIsolation(isolation.isEmpty() ? null : isolation);
 			pool.setConnectionTimeout(10_000);
 			return pool;
 		}

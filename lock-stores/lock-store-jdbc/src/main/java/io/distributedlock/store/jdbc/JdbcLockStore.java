@@ -84,7 +84,8 @@ public final class JdbcLockStore extends JdbcCommands
 		this.sessions = database.sessions();
 		LockTables tables = new LockTables(this.sessions.dialect(), database.tables());
 		this.signals = new Signals(tables, this.options.queueEntryTtl());
-		LockTransaction transaction = new LockTransaction(tables, LockReader.of(tables, database.severalStatements()), this.clock, this.options, this.signals);
+		LockTransaction transaction = new LockTransaction(tables, LockReader.of(tables, database.severalStatements()),
+				this.clock, this.options, this.signals);
 		PostgresLockStatements fast = database.joinsStatements()
 				? new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId()) : null;
 		Duration idle = builder.intervals.idle();

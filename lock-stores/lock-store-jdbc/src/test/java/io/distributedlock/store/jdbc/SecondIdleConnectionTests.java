@@ -35,7 +35,9 @@ class SecondIdleConnectionTests {
 				return super.getConnection();
 			}
 
-		}; IdleConnections idle = new IdleConnections(new Sessions(pool, Dialect.H2, "test"), Duration.ofMillis(200), "test")) {
+		};
+				IdleConnections idle = new IdleConnections(new Sessions(pool, Dialect.H2, "test"),
+						Duration.ofMillis(200), "test")) {
 			pool.setJdbcUrl("jdbc:h2:mem:second-idle");
 			idle.start();
 			await().atMost(Duration.ofMinutes(1)).until(() -> Collections.frequency(asked, "second") > 1);

@@ -100,8 +100,9 @@ class SessionStateTests {
 			blocker.setAutoCommit(false);
 			// Locks the gap of the empty table, so that only inserts are blocked.
 			statement.execute("SELECT * FROM " + table + " FOR UPDATE");
-			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> Commands
-				.get(commands.store.acquireOrEnqueue(Commands.command(KEY, AttemptId.random(), Duration.ofSeconds(2)))))
+			assertThatExceptionOfType(StoreException.class)
+				.isThrownBy(() -> Commands.get(commands.store
+					.acquireOrEnqueue(Commands.command(KEY, AttemptId.random(), Duration.ofSeconds(2)))))
 				.matches(StoreException::isRetryable);
 			await().atMost(Duration.ofSeconds(20))
 				.until(() -> query(pool, "SELECT id, info FROM information_schema.processlist WHERE db = DATABASE()"

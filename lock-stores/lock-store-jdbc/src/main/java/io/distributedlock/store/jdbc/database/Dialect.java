@@ -20,8 +20,10 @@ import org.jspecify.annotations.Nullable;
 public enum Dialect {
 
 	/** PostgreSQL 12 or later. */
-	POSTGRESQL("SELECT (EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000)::BIGINT,"
-			+ " current_setting('transaction_read_only'), inet_server_addr(), inet_server_port()", "", "FOR UPDATE") {
+	POSTGRESQL(
+			"SELECT (EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000)::BIGINT,"
+					+ " current_setting('transaction_read_only'), inet_server_addr(), inet_server_port()",
+			"", "FOR UPDATE") {
 
 		@Override
 		public @Nullable String readOnlyServer(ResultSet result) throws SQLException {

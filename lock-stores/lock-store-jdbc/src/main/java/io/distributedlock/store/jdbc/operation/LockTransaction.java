@@ -57,7 +57,8 @@ public final class LockTransaction {
 
 	private final LockReader reader;
 
-	public LockTransaction(LockTables tables, LockReader reader, ServerClock clock, StoreOptions options, Signals signals) {
+	public LockTransaction(LockTables tables, LockReader reader, ServerClock clock, StoreOptions options,
+			Signals signals) {
 		this.tables = tables;
 		this.clock = clock;
 		this.options = options;

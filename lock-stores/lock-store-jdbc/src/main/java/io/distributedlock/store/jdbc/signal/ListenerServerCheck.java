@@ -65,11 +65,10 @@ final class ListenerServerCheck {
 		}
 		if (!this.reported.equals(Set.of(own, other))) {
 			this.reported = Set.of(own, other);
-			logger.warn(
-					"Connections to {} lead to two different PostgreSQL servers that both accept writes. Each server"
-							+ " grants locks independently, so a lock can have two holders. If a failover has"
-							+ " happened, stop the former primary or make it read-only.",
-					this.sessions.address());
+			logger
+				.warn("Connections to {} lead to two different PostgreSQL servers that both accept writes. Each server"
+						+ " grants locks independently, so a lock can have two holders. If a failover has"
+						+ " happened, stop the former primary or make it read-only.", this.sessions.address());
 		}
 		throw new SQLException("The pool now connects to a different server.");
 	}

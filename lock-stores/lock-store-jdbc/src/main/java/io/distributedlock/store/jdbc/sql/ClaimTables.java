@@ -153,7 +153,8 @@ final class ClaimTables {
 			}
 		}
 		LockTables.batch(connection, this.deleteWaiter, waiters.deletes, timeoutSeconds);
-		LockTables.batch(connection, this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList(), timeoutSeconds);
+		LockTables.batch(connection, this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList(),
+				timeoutSeconds);
 		LockTables.batch(connection, this.deleteClaim, claims.deletes, timeoutSeconds);
 		LockTables.batch(connection, this.insertWaiter, waiters.inserts, timeoutSeconds);
 		LockTables.batch(connection, this.insertClaim, claims.inserts, timeoutSeconds);

@@ -252,7 +252,8 @@ public final class LockTables {
 	 * Leaves word for instances that poll: that a grant was ended by force. A reservation
 	 * they see for themselves.
 	 */
-	public void leaveWord(Connection connection, List<Signal> revoked, long now, long life, int timeoutSeconds) throws SQLException {
+	public void leaveWord(Connection connection, List<Signal> revoked, long now, long life, int timeoutSeconds)
+			throws SQLException {
 		List<Object[]> words = new ArrayList<>();
 		for (Signal signal : revoked) {
 			words
@@ -266,7 +267,8 @@ public final class LockTables {
 	 * @return attempts whose grants were ended by force
 	 */
 	public List<String> readWord(Connection connection, String instance) throws SQLException {
-		String sql = "SELECT attempt FROM " + this.names.waiters() + " " + this.dialect.pollHint() + " WHERE lock_key = " + this.names.key();
+		String sql = "SELECT attempt FROM " + this.names.waiters() + " " + this.dialect.pollHint()
+				+ " WHERE lock_key = " + this.names.key();
 		List<String> attempts = new ArrayList<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
 			statement.setString(1, MAILBOX + instance);
@@ -286,11 +288,11 @@ public final class LockTables {
 	 */
 	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys)
 			throws SQLException {
-		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.pollHint() + " WHERE lock_key IN "
-				+ this.names.placeholders(keys)
+		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.pollHint()
+				+ " WHERE lock_key IN " + this.names.placeholders(keys)
 				+ " AND lock_state = 'R' AND instance = ? UNION ALL SELECT lock_key, attempt FROM "
-				+ this.names.claims() + " " + this.dialect.pollHint() + " WHERE lock_key IN " + this.names.placeholders(keys)
-				+ " AND claim_state = 'R' AND instance = ?";
+				+ this.names.claims() + " " + this.dialect.pollHint() + " WHERE lock_key IN "
+				+ this.names.placeholders(keys) + " AND claim_state = 'R' AND instance = ?";
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
 			int next = bind(statement, 1, keys);

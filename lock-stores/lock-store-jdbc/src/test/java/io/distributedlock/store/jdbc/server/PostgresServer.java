@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -51,6 +52,32 @@ public final class PostgresServer implements AutoCloseable {
 		try {
 			Path directory = Files.createTempDirectory("lock-postgres");
 			return new PostgresServer(directory, launch(directory, 0));
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
+	/**
+	 * Starts a streaming standby from a copy of this server's files. This server is
+	 * restarted, so that the files do not change while they are copied.
+	 * @return the standby, which {@code SELECT pg_promote()} promotes
+	 */
+	public PostgresServer startStandby() {
+		try {
+			Path copy = Files.createTempDirectory("lock-postgres");
+			Path data = this.directory.resolve("data");
+			this.process.close();
+			try (Stream<Path> files = Files.walk(data)) {
+				for (Path file : files.toList()) {
+					Files.copy(file, copy.resolve(this.directory.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
+				}
+			}
+			restart();
+			Files.createFile(copy.resolve("data/standby.signal"));
+			Files.writeString(copy.resolve("data/postgresql.auto.conf"),
+					"primary_conninfo = 'host=127.0.0.1 port=" + this.port + " user=postgres'\n");
+			return new PostgresServer(copy, launch(copy, 0));
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);

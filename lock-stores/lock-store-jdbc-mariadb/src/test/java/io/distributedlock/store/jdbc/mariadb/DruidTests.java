@@ -1,0 +1,76 @@
+package io.distributedlock.store.jdbc.mariadb;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+
+import com.alibaba.druid.pool.DruidDataSource;
+import com.alibaba.druid.wall.WallFilter;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireReply.Granted;
+import io.distributedlock.spi.AcquireReply.Refused;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.RenewReply;
+import io.distributedlock.store.jdbc.JdbcLockStore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * The store on a Druid pool with {@code filters=stat,wall}.
+ */
+@Tag("all")
+class DruidTests {
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+	@ParameterizedTest
+	@ValueSource(strings = { "mariadb", "mysql" })
+	void firewallRejectsNoStatementOfTheStore(String driver) throws SQLException {
+		try (DruidDataSource pool = pool(driver); Commands holder = commands(pool); Commands waiter = commands(pool)) {
+			assertThat(holder.store.check()).isEmpty();
+			LockKey key = LockKey.of("stock", 1);
+			AttemptId held = AttemptId.random();
+			AttemptId waiting = AttemptId.random();
+			assertThat(holder.acquire(key, held)).isInstanceOf(Granted.class);
+			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Refused.class);
+			// The poller and the clean-up only log their failures.
+			await().atMost(Duration.ofSeconds(20))
+				.until(() -> hasRun(pool, "UNION ALL") && hasRun(pool, "SELECT attempt") && hasRun(pool, "NOT EXISTS"));
+			assertThat(holder.renew(key, held)).isEqualTo(RenewReply.RENEWED);
+			holder.release(key, held);
+			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Granted.class);
+			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
+		}
+	}
+
+	private static boolean hasRun(DruidDataSource pool, String text) {
+		return pool.getSqlStatMap().keySet().stream().anyMatch((sql) -> sql.contains(text));
+	}
+
+	private static Commands commands(DruidDataSource pool) {
+		return new Commands(
+				JdbcLockStore.builder(pool).commandTimeout(TIMEOUT).cleanUpAfter(Duration.ofSeconds(1)).build(),
+				TIMEOUT);
+	}
+
+	private static DruidDataSource pool(String driver) throws SQLException {
+		DruidDataSource pool = new DruidDataSource();
+		pool.setUrl(MariaDbServer.shared().url(driver, MariaDbServer.shared().newDatabase()));
+		pool.setFilters("stat,wall");
+		List<String> schema = JdbcLockStore.schemaStatements(pool, "distributed_lock");
+		try (Connection connection = pool.getConnection(); Statement statement = connection.createStatement()) {
+			for (String sql : schema) {
+				statement.execute(sql);
+			}
+		}
+		return pool;
+	}
+
+}
