@@ -84,7 +84,8 @@ run_tests() {
   mkdir -p "$target"
   # The suffix keeps these reports apart from those of the same classes on the embedded servers.
   find . -path "*/target/surefire-reports/*-$server*" -delete
-  mvn -B -q -T 2 test -fae -Dspring-javaformat.skip -pl "$modules" -am "$option" "-Dtest=$(IFS=,; echo "$*")" \
+  # With the phase "test", a module would inherit the JUnit settings of the modules whose test jars it uses.
+  mvn -B -q -T 2 package -fae -Dspring-javaformat.skip -pl "$modules" -am "$option" "-Dtest=$(IFS=,; echo "$*")" \
     -Dsurefire.failIfNoSpecifiedTests=false "-Dsurefire.reportNameSuffix=$server" || fail "the tests on $server"
   find . -path "*/target/surefire-reports/*-$server*" -print0 >"$work/found"
   xargs -0 -I {} mv {} "$target" <"$work/found"

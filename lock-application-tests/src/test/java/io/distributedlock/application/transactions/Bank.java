@@ -60,8 +60,7 @@ final class Bank implements AutoCloseable {
 	Bank(Manager manager, String... properties) {
 		this.outsideConnection = new SingleConnectionDataSource(connect(), true);
 		this.outside = new JdbcTemplate(this.outsideConnection);
-		this.outside
-			.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
+		createTable(this.outside);
 		List<String> arguments = new ArrayList<>(List.of("--bank.manager=" + manager, "--bank.pool=4",
 				"--bank.isolation=TRANSACTION_READ_COMMITTED", "--spring.main.web-application-type=none",
 				"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
@@ -74,6 +73,11 @@ final class Bank implements AutoCloseable {
 		this.locks = this.context.getBean(LockTemplate.class);
 		this.teller = this.context.getBean(Teller.class);
 		this.sql = new JdbcTemplate(this.context.getBean(DataSource.class));
+	}
+
+	/** Test classes start concurrently, and PostgreSQL rejects a concurrent creation. */
+	private static synchronized void createTable(JdbcTemplate sql) {
+		sql.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
 	}
 
 	private static Connection connect() {

@@ -81,9 +81,20 @@ final class ListenerServerCheck {
 		return server;
 	}
 
+	/**
+	 * Uses the pool directly. A session would record a borrow that is interrupted after
+	 * the short timeout as the reason for the next outage.
+	 */
 	private Server serverOfPool() {
-		try (Session session = this.sessions.open(true, System.nanoTime() + this.timeout.toNanos())) {
-			return server(session.connection());
+		try (Connection connection = this.sessions.source().getConnection()) {
+			boolean autoCommit = Session.settle(connection);
+			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
+			Server server = server(connection);
+			if (!autoCommit) {
+				connection.commit();
+			}
+			Sessions.restoreLimit(connection, networkTimeout);
+			return server;
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException("Could not identify the server of the pool", ex);
