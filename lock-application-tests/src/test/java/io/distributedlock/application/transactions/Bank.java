@@ -15,7 +15,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.application.Servers;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManagerFactory;
 
@@ -61,11 +60,11 @@ final class Bank implements AutoCloseable {
 	Bank(Manager manager, String... properties) {
 		this.outsideConnection = new SingleConnectionDataSource(connect(), true);
 		this.outside = new JdbcTemplate(this.outsideConnection);
-		this.outside.execute("CREATE TABLE IF NOT EXISTS rule_account (id TEXT PRIMARY KEY, balance INT NOT NULL)");
-		List<String> arguments = new ArrayList<>(
-				List.of("--bank.manager=" + manager, "--bank.pool=4", "--spring.main.web-application-type=none",
-						"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
-						"--spring.data.jpa.repositories.enabled=false"));
+		createTable(this.outside);
+		List<String> arguments = new ArrayList<>(List.of("--bank.manager=" + manager, "--bank.pool=4",
+				"--bank.isolation=TRANSACTION_READ_COMMITTED", "--spring.main.web-application-type=none",
+				"--distributed-lock.store=memory", "--spring.main.banner-mode=off", "--logging.level.root=warn",
+				"--spring.data.jpa.repositories.enabled=false"));
 		for (String property : properties) {
 			arguments.removeIf((earlier) -> earlier.startsWith("--" + property.split("=")[0] + "="));
 			arguments.add("--" + property);
@@ -76,9 +75,14 @@ final class Bank implements AutoCloseable {
 		this.sql = new JdbcTemplate(this.context.getBean(DataSource.class));
 	}
 
+	/** Test classes start concurrently, and PostgreSQL rejects a concurrent creation. */
+	private static synchronized void createTable(JdbcTemplate sql) {
+		sql.execute("CREATE TABLE IF NOT EXISTS rule_account (id VARCHAR(36) PRIMARY KEY, balance INT NOT NULL)");
+	}
+
 	private static Connection connect() {
 		try {
-			return new DriverManagerDataSource(Servers.POSTGRES.url()).getConnection();
+			return new DriverManagerDataSource(TransactionDatabase.url()).getConnection();
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException(ex);
@@ -203,13 +207,13 @@ final class Bank implements AutoCloseable {
 	static class Application {
 
 		@Bean
-		HikariDataSource mainPool(@Value("${bank.pool}") int size) {
-			return pool(size);
+		HikariDataSource mainPool(@Value("${bank.pool}") int size, @Value("${bank.isolation}") String isolation) {
+			return pool(size, isolation);
 		}
 
 		@Bean
-		HikariDataSource auditPool(@Value("${bank.pool}") int size) {
-			return pool(size);
+		HikariDataSource auditPool(@Value("${bank.pool}") int size, @Value("${bank.isolation}") String isolation) {
+			return pool(size, isolation);
 		}
 
 		@Bean(destroyMethod = "")
@@ -231,10 +235,11 @@ final class Bank implements AutoCloseable {
 			return new JdbcTransactionManager(pool);
 		}
 
-		private static HikariDataSource pool(int size) {
+		private static HikariDataSource pool(int size, String isolation) {
 			HikariDataSource pool = new HikariDataSource();
-			pool.setJdbcUrl(Servers.POSTGRES.url());
+			pool.setJdbcUrl(TransactionDatabase.url());
 			pool.setMaximumPoolSize(size);
+			pool.setTransactionIsolation(isolation.isEmpty() ? null : isolation);
 			pool.setConnectionTimeout(10_000);
 			return pool;
 		}
