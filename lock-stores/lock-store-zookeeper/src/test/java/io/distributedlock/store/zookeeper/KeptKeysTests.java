@@ -151,7 +151,7 @@ class KeptKeysTests {
 		byte[] elapsed = "1 COOLING 1 filler@1\n".getBytes(StandardCharsets.US_ASCII);
 		KeptKind.forEach(0, 2200, (number) -> this.session
 			.commit(List.of(Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
-					Op.create(this.layout.wait(filler(number)), elapsed, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
+					Op.create(this.layout.wait(filler(490, number)), elapsed, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
 		for (KeptKind kind : KeptKind.values()) {
 			assertThat(kind.acquire(this.keeper, keys.get(2), AttemptId.random())).failsWithin(Cluster.TIMEOUT)
 				.withThrowableThat()
@@ -168,9 +168,26 @@ class KeptKeysTests {
 		assertThat(KeptKind.EXCLUSIVE.isGranted(this.keeper, keys.get(2))).isTrue();
 	}
 
-	/** Returns a long key id of bucket 0. */
-	private static String filler(int number) {
-		String prefix = "x".repeat(490) + number + "-";
+	@Test
+	void longIdIsAcceptedInABucketWithManyShortOnes() {
+		LockKey key = IntStream.iterate(0, (number) -> number + 1)
+			.mapToObj((number) -> LockKey.of("payment", "x".repeat(480) + number))
+			.filter((candidate) -> Layout.bucket(candidate.id()) == 0)
+			.findFirst()
+			.orElseThrow();
+		AttemptId holder = AttemptId.random();
+		KeptKind.EXCLUSIVE.acquire(this.keeper, key, holder).join();
+		KeptKind.EXCLUSIVE.release(this.keeper, key, holder, Duration.ZERO).join();
+		byte[] kept = "1 COOLING 86400000 filler@0\n".getBytes(StandardCharsets.US_ASCII);
+		KeptKind.forEach(0, 2200, (number) -> this.session
+			.commit(List.of(Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
+					Op.create(this.layout.wait(filler(10, number)), kept, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
+		assertThat(KeptKind.EXCLUSIVE.isGranted(this.other, key)).isTrue();
+	}
+
+	/** Returns a key id of bucket 0. */
+	private static String filler(int length, int number) {
+		String prefix = "x".repeat(length) + number + "-";
 		return IntStream.iterate(0, (suffix) -> suffix + 1)
 			.mapToObj((suffix) -> prefix + suffix)
 			.filter((id) -> Layout.bucket(id) == 0)

@@ -135,6 +135,11 @@ public final class LockTransaction {
 		int timeoutSeconds = this.tables.dialect().isMySql() ? Sessions.seconds(deadline) : 0;
 		this.tables.write(session.connection(), changed, timeoutSeconds);
 		this.signals.leave(session.connection(), news, now, timeoutSeconds);
+		if (timeoutSeconds > 0 && System.nanoTime() - deadline >= 0) {
+			// The driver may already be cancelling a statement that has just succeeded,
+			// which would hit the next user of the connection.
+			session.broken();
+		}
 		if (urgent.stream().anyMatch(Operation::isLate)) {
 			throw new TooLateException();
 		}

@@ -89,12 +89,16 @@ final class ListenerServerCheck {
 		try (Connection connection = this.sessions.source().getConnection()) {
 			boolean autoCommit = Session.settle(connection);
 			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
-			Server server = server(connection);
-			if (!autoCommit) {
-				connection.commit();
+			try {
+				Server server = server(connection);
+				if (!autoCommit) {
+					connection.commit();
+				}
+				return server;
 			}
-			Sessions.restoreLimit(connection, networkTimeout);
-			return server;
+			finally {
+				Sessions.restoreLimit(connection, networkTimeout);
+			}
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException("Could not identify the server of the pool", ex);

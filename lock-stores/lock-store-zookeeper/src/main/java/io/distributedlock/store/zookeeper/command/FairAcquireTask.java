@@ -80,9 +80,8 @@ public final class FairAcquireTask extends KeyTask<List<AcquireReply>> {
 	}
 
 	private CompletableFuture<List<AcquireReply>> look(Session session) {
-		return load(session, this.keeper).thenCompose((view) -> {
+		return load(session, this.keeper).thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view)).thenCompose((view) -> {
 			this.context.buckets().seen(id(), view);
-			this.context.buckets().checkRoom(id(), view);
 			return decide(session, view);
 		});
 	}

@@ -30,7 +30,7 @@ public final class Buckets {
 	 * a larger one, but ends the connection, and all that is under way with it. What is
 	 * left is for what the next writer adds to each entry.
 	 */
-	private static final int MOST_BYTES = BinaryInputArchive.maxBuffer / 8 * 7;
+	static final int MOST_BYTES = BinaryInputArchive.maxBuffer / 8 * 7;
 
 	private final SessionContext context;
 
@@ -42,20 +42,6 @@ public final class Buckets {
 
 	public @Nullable Fence fence(String keyId) {
 		return this.fences.get(Layout.bucket(keyId));
-	}
-
-	/**
-	 * Rejects an unused key if its bucket could not be listed with one more record. This
-	 * is checked on acquisition: a release that failed instead would lose the window of
-	 * work that is already done.
-	 * @throws io.distributedlock.spi.StoreException if the bucket is full
-	 */
-	public void checkRoom(String keyId, KeyView view) {
-		Fence fence = view.fence();
-		if (fence != null && view.waiting() == null && view.held() == null
-				&& (fence.records() + 1L) * (Integer.BYTES + Layout.node(keyId).length()) > MOST_BYTES) {
-			throw this.context.failures().tooManyRecords(keyId, fence.records());
-		}
 	}
 
 	/** Remembers what was read. */

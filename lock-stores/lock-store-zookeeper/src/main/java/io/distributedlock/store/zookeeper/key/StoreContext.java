@@ -40,6 +40,8 @@ public final class StoreContext {
 
 	private final Buckets buckets;
 
+	private final BucketCapacity capacity;
+
 	private final EndedSessions endedSessions;
 
 	private final KeptWindows windows;
@@ -58,6 +60,7 @@ public final class StoreContext {
 		this.base = base;
 		this.holders = new HolderNodes(base.layout(), base.acl());
 		this.buckets = new Buckets(base);
+		this.capacity = new BucketCapacity(base);
 		this.endedSessions = new EndedSessions(base.settings().tickTime());
 		this.windows = new KeptWindows(base.timer(), base.settings().tickTime());
 		base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
@@ -93,6 +96,10 @@ public final class StoreContext {
 
 	public Buckets buckets() {
 		return this.buckets;
+	}
+
+	public BucketCapacity capacity() {
+		return this.capacity;
 	}
 
 	public EndedSessions endedSessions() {

@@ -19,10 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class HandleFactory implements ZookeeperFactory {
 
 	/**
-	 * The client closes its connection if a response exceeds its limit. A bucket is
-	 * limited by the length of the key that is added, and earlier keys may be longer. In
-	 * the worst order of lengths from 1 to 512, its listing is less than six times
-	 * {@code jute.maxbuffer}.
+	 * The client closes its connection if a response exceeds its limit. The size of a
+	 * bucket is only estimated, and older versions do not limit it at all.
 	 */
 	private static final int RESPONSE_FACTOR = 8;
 
