@@ -24,7 +24,7 @@ class ArchitectureTests {
 
 	/** Each may know those before it. */
 	private static final List<String> UPWARDS = Stream
-		.of(".protocol", ".client", ".replica", ".dispatch", ".operation", ".startup", ".redlock", "")
+		.of(".protocol", ".client", ".sentinel", ".replica", ".dispatch", ".operation", ".startup", ".redlock", "")
 		.map(ROOT::concat)
 		.toList();
 
@@ -77,7 +77,7 @@ class ArchitectureTests {
 	void clientsAreNeededOnlyWhereTheyAreSpokenTo() {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
-					+ "|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+					+ "|SilenceGuard|Sentinel|Resolver|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()

@@ -1,5 +1,8 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
+import java.util.Set;
+
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
@@ -33,9 +36,10 @@ interface BlockingClient extends AutoCloseable {
 	int parallelism();
 
 	/**
-	 * Connects anew: where the connections lead has become a replica.
+	 * Implements {@link RedisTransport#resolve()}.
 	 */
-	default void renew() {
+	default Set<InetAddress> resolve() {
+		return Set.of();
 	}
 
 	@Override

@@ -1,22 +1,24 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.data.redis.connection.RedisClusterConnection;
-import org.springframework.data.redis.connection.RedisConnection;
-import org.springframework.data.redis.connection.ReturnType;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.data.redis.connection.RedisClusterConnection;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.ReturnType;
 
 /**
  * Carries scripts over connections that block, on a few threads of its own. Commands may
@@ -153,11 +155,8 @@ public final class BlockingTransport implements RedisTransport {
 	}
 
 	@Override
-	public void demoted() {
-		this.client.renew();
-		if (this.replicaCalls != null) {
-			this.replicaCalls.suspect();
-		}
+	public Set<InetAddress> resolve() {
+		return this.client.resolve();
 	}
 
 	@Override

@@ -1,10 +1,13 @@
 package io.distributedlock.store.redis.client;
 
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Set;
 import java.util.function.Supplier;
 
 import io.distributedlock.store.redis.protocol.RedisErrors;
@@ -14,6 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisNode;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfigBuilderCustomizer;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
@@ -30,8 +35,6 @@ public final class JedisClient implements BlockingClient {
 
 	private static final int PARALLELISM = 8;
 
-	private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(1);
-
 	/** The heartbeat keeps one connection in use, and the others are soon made. */
 	private static final Duration LONGEST_IDLE = Heartbeat.PERIOD.plusSeconds(2);
 
@@ -46,43 +49,49 @@ public final class JedisClient implements BlockingClient {
 
 	private final boolean cluster;
 
-	private final boolean standalone;
+	/** The server, or null in a Cluster. */
+	private final @Nullable RedisStandaloneConfiguration server;
 
-	private final ReentrantLock mutex = new ReentrantLock();
-
-	private long renewedAt = System.nanoTime() - RENEWAL_PAUSE.toNanos();
-
-	private boolean closed;
+	private final JedisConnectionFactory connections;
 
 	private volatile boolean sharesLogin;
 
-	private volatile JedisConnectionFactory connections;
-
-	public JedisClient(RedisConnectionFactory application, Duration timeout) {
-		this(application, timeout, false);
-	}
-
-	private JedisClient(RedisConnectionFactory application, Duration timeout, boolean single) {
+	private JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server,
+			Duration timeout, boolean single) {
 		JedisConnectionFactory theirs = (JedisConnectionFactory) application;
 		this.address = address(application);
 		this.cluster = isCluster(application);
-		this.standalone = !this.cluster && theirs.getSentinelConfiguration() == null;
+		this.server = server;
 		this.opener = () -> open(theirs, own(theirs.getClientConfiguration(), timeout), single);
 		this.connections = this.opener.get();
 	}
 
+	/**
+	 * Creates a client.
+	 * @param server the result of {@link #server}
+	 */
+	public JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server,
+			Duration timeout) {
+		this(application, server, timeout, false);
+	}
+
+	/**
+	 * Returns the server to connect to, or null for a Cluster.
+	 * @param primary the server that the Sentinels name, or null without Sentinels
+	 */
+	public static @Nullable RedisStandaloneConfiguration server(RedisConnectionFactory application,
+			@Nullable RedisNode primary) {
+		JedisConnectionFactory theirs = (JedisConnectionFactory) application;
+		if (primary != null) {
+			return Servers.primary(Objects.requireNonNull(theirs.getSentinelConfiguration()), primary);
+		}
+		return isCluster(application) ? null : theirs.getStandaloneConfiguration();
+	}
+
 	private JedisConnectionFactory open(JedisConnectionFactory theirs, JedisClientConfiguration settings,
 			boolean single) {
-		JedisConnectionFactory ours;
-		if (theirs.getClusterConfiguration() != null) {
-			ours = new JedisConnectionFactory(theirs.getClusterConfiguration(), settings);
-		}
-		else if (theirs.getSentinelConfiguration() != null) {
-			ours = new JedisConnectionFactory(theirs.getSentinelConfiguration(), settings);
-		}
-		else {
-			ours = new JedisConnectionFactory(Objects.requireNonNull(theirs.getStandaloneConfiguration()), settings);
-		}
+		JedisConnectionFactory ours = (this.server != null) ? new JedisConnectionFactory(this.server, settings)
+				: new JedisConnectionFactory(Objects.requireNonNull(theirs.getClusterConfiguration()), settings);
 		if (single && !this.cluster) {
 			withoutSharedClient(ours);
 		}
@@ -109,8 +118,9 @@ public final class JedisClient implements BlockingClient {
 	 * Makes a client each of whose connections stays with one server and is for one user
 	 * at a time. In a Cluster only those of a node are so.
 	 */
-	public static JedisClient ofSingleConnections(RedisConnectionFactory application, Duration timeout) {
-		return new JedisClient(application, timeout, true);
+	public static JedisClient ofSingleConnections(RedisConnectionFactory application,
+			@Nullable RedisStandaloneConfiguration server, Duration timeout) {
+		return new JedisClient(application, server, timeout, true);
 	}
 
 	public static boolean handles(RedisConnectionFactory application) {
@@ -158,7 +168,11 @@ public final class JedisClient implements BlockingClient {
 
 	@Override
 	public Listening listening(byte[] channel, RedisTransport.Subscriber subscriber) {
-		return new JedisListening(this.opener, this::end, channel, subscriber);
+		return listening(new byte[][] { channel }, subscriber);
+	}
+
+	Listening listening(byte[][] channels, RedisTransport.Subscriber subscriber) {
+		return new JedisListening(this.opener, this::end, channels, subscriber);
 	}
 
 	@Override
@@ -176,42 +190,21 @@ public final class JedisClient implements BlockingClient {
 		return PARALLELISM;
 	}
 
-	/**
-	 * Sentinel and Cluster tell the client where the primary is; for a single server only
-	 * a new connection finds out. What is under way ends on the old ones.
-	 */
 	@Override
-	public void renew() {
-		this.mutex.lock();
+	public Set<InetAddress> resolve() {
 		try {
-			long now = System.nanoTime();
-			if (!this.standalone || this.closed || now - this.renewedAt < RENEWAL_PAUSE.toNanos()) {
-				return;
-			}
-			this.renewedAt = now;
-			JedisConnectionFactory old = this.connections;
-			this.connections = this.opener.get();
-			end(old);
-			logger.info("Replaced the connections to Redis at {}, which were to a replica", this.address);
+			return (this.server != null) ? Set.copyOf(List.of(InetAddress.getAllByName(this.server.getHostName())))
+					: Set.of();
 		}
-		catch (RuntimeException ex) {
-			logger.debug("The connections to Redis at {} stay as they are", this.address, ex);
-		}
-		finally {
-			this.mutex.unlock();
+		catch (UnknownHostException ex) {
+			logger.debug("Could not resolve the host name of Redis at {}", this.address, ex);
+			return Set.of();
 		}
 	}
 
 	@Override
 	public void close() {
-		this.mutex.lock();
-		try {
-			this.closed = true;
-			end(this.connections);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		end(this.connections);
 	}
 
 	/**

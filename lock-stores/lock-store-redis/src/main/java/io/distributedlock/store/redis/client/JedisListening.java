@@ -33,7 +33,7 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 
 	private final Consumer<JedisConnectionFactory> ender;
 
-	private final byte[] channel;
+	private final byte[][] channels;
 
 	private final RedisTransport.Subscriber subscriber;
 
@@ -52,11 +52,11 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 	 * @param opener makes a pool
 	 * @param ender ends one
 	 */
-	JedisListening(Supplier<JedisConnectionFactory> opener, Consumer<JedisConnectionFactory> ender, byte[] channel,
+	JedisListening(Supplier<JedisConnectionFactory> opener, Consumer<JedisConnectionFactory> ender, byte[][] channels,
 			RedisTransport.Subscriber subscriber) {
 		this.opener = opener;
 		this.ender = ender;
-		this.channel = channel;
+		this.channels = channels;
 		this.subscriber = subscriber;
 	}
 
@@ -71,10 +71,10 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 		try (RedisConnection connection = pool.getConnection()) {
 			Object client = connection.getNativeConnection();
 			if (client instanceof UnifiedJedis shared) {
-				shared.subscribe(this, this.channel);
+				shared.subscribe(this, this.channels);
 			}
 			else {
-				((Jedis) client).subscribe(this, this.channel);
+				((Jedis) client).subscribe(this, this.channels);
 			}
 		}
 		catch (RuntimeException ex) {

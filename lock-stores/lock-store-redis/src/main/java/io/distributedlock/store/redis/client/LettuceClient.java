@@ -1,7 +1,10 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -33,8 +36,10 @@ import io.lettuce.core.resource.Delay;
 import io.lettuce.core.resource.EventLoopGroupProvider;
 import io.lettuce.core.resource.NettyCustomizer;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
@@ -80,19 +85,32 @@ public final class LettuceClient implements AutoCloseable {
 
 	private final AtomicBoolean refreshing = new AtomicBoolean();
 
-	public LettuceClient(LettuceConnectionFactory application, Duration timeout) {
-		this(application, timeout, true);
+	private final RedisConfiguration servers;
+
+	private final LettuceResolver resolver;
+
+	/**
+	 * Creates a client.
+	 * @param primary the server that the Sentinels name, or null without Sentinels
+	 */
+	public LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout) {
+		this(application, primary, timeout, true);
 	}
 
-	private LettuceClient(LettuceConnectionFactory application, Duration timeout, boolean reconnect) {
-		RedisConfiguration servers = servers(application);
+	private LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
+			boolean reconnect) {
+		RedisConfiguration servers = (primary != null)
+				? Servers.primary(Objects.requireNonNull(application.getSentinelConfiguration()), primary)
+				: servers(application);
 		LettuceClientConfiguration theirs = application.getClientConfiguration();
+		this.servers = servers;
+		this.resolver = new LettuceResolver(theirs.getClientResources().orElse(null));
 		// With one thread, a signal and the command that answers it need no switch of
 		// threads between them.
 		this.loops = new DefaultEventLoopGroupProvider(
 				(servers instanceof RedisConfiguration.ClusterConfiguration) ? CLUSTER_IO_THREADS : 1);
-		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, timeout);
-		this.address = ServerNames.address(servers);
+		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, this.resolver, timeout);
+		this.address = address(application);
 		ClientOptions options = options(theirs, timeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);
 		LettuceClientConfiguration ours = own(theirs, this.resources, timeout, options);
@@ -133,8 +151,9 @@ public final class LettuceClient implements AutoCloseable {
 	 * Makes a client whose connections end when they are lost, instead of going on with
 	 * another server.
 	 */
-	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, Duration timeout) {
-		return new LettuceClient(application, timeout, false);
+	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, @Nullable RedisNode primary,
+			Duration timeout) {
+		return new LettuceClient(application, primary, timeout, false);
 	}
 
 	private static RedisClient plainClient(ClientResources resources, ClientOptions options) {
@@ -181,14 +200,12 @@ public final class LettuceClient implements AutoCloseable {
 	 * that is silent.
 	 */
 	private static ClientResources resources(@Nullable ClientResources theirs, EventLoopGroupProvider loops,
-			Duration timeout) {
+			NettyCustomizer customizer, Duration timeout) {
 		DefaultClientResources.Builder builder = DefaultClientResources.builder()
 			.eventLoopGroupProvider(loops)
 			.computationThreadPoolSize(2)
 			.reconnectDelay(Delay.exponential(FIRST_RECONNECT, SLOWEST_RECONNECT, 2, TimeUnit.MILLISECONDS))
-			.nettyCustomizer(new LettuceSilenceGuard.Customizer(
-					(theirs != null) ? theirs.nettyCustomizer() : new NettyCustomizer() {
-					}, longestSilence(timeout)));
+			.nettyCustomizer(new LettuceSilenceGuard.Customizer(customizer, longestSilence(timeout)));
 		if (theirs != null) {
 			// Not their tracing: each renewal would become a trace of its own.
 			builder.socketAddressResolver(theirs.socketAddressResolver())
@@ -289,8 +306,16 @@ public final class LettuceClient implements AutoCloseable {
 	 * Connects to one node of a Cluster.
 	 */
 	public CompletionStage<StatefulConnection<byte[], byte[]>> connectTo(RedisURI node) {
-		return ((RedisClient) this.client).connectAsync(ByteArrayCodec.INSTANCE, node)
-			.thenApply((connection) -> connection);
+		return nonCluster().connectAsync(ByteArrayCodec.INSTANCE, node).thenApply((connection) -> connection);
+	}
+
+	RedisClient nonCluster() {
+		return (RedisClient) this.client;
+	}
+
+	Set<InetAddress> resolve() {
+		return (this.servers instanceof RedisStandaloneConfiguration server)
+				? this.resolver.resolve(this.resources, server) : Set.of();
 	}
 
 	/**

@@ -1,11 +1,16 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.store.redis.protocol.ScriptText;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisServerAsyncCommands;
@@ -23,10 +28,6 @@ import io.lettuce.core.protocol.CommandType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.protocol.ScriptText;
 
 /**
  * The fast path: one command connection for all, which keeps commands in order, and one
@@ -259,15 +260,6 @@ public final class LettuceTransport implements RedisTransport {
 	 */
 	@Override
 	public void suspect() {
-		replace("did not answer any more");
-	}
-
-	@Override
-	public void demoted() {
-		replace("was to a replica");
-	}
-
-	private void replace(String why) {
 		if (this.replicaCalls != null) {
 			this.replicaCalls.suspect();
 		}
@@ -284,13 +276,18 @@ public final class LettuceTransport implements RedisTransport {
 			else {
 				StatefulConnection<byte[], byte[]> old = this.connection;
 				this.connection = opened;
-				logger.info("Replaced the connection to Redis at {}, which {}", address(), why);
+				logger.info("Replaced the connection to Redis at {}, which did not answer any more", address());
 				this.client.later(() -> {
 					old.closeAsync();
 					this.replacing.set(false);
 				});
 			}
 		});
+	}
+
+	@Override
+	public Set<InetAddress> resolve() {
+		return this.client.resolve();
 	}
 
 	@Override

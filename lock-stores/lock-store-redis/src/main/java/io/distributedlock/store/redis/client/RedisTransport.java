@@ -1,7 +1,9 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -123,6 +125,15 @@ public interface RedisTransport extends AutoCloseable {
 	 * to the primary: behind a name or a proxy the old one stays where it is.
 	 */
 	default void demoted() {
+	}
+
+	/**
+	 * Resolves the host name of the server in the same way as for a new connection. May
+	 * block.
+	 * @return the addresses; empty if there is no single host name, or the lookup failed
+	 */
+	default Set<InetAddress> resolve() {
+		return Set.of();
 	}
 
 	/**

@@ -17,9 +17,10 @@ public interface ReplicaCalls extends AutoCloseable {
 			RedisTransport.ReplicatedAnswer answer);
 
 	/**
-	 * The server has not answered for a while, or is a replica now.
+	 * The server has not answered for a while.
 	 */
-	void suspect();
+	default void suspect() {
+	}
 
 	@Override
 	void close();

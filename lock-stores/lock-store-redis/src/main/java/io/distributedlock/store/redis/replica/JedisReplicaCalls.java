@@ -304,11 +304,6 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 	}
 
 	@Override
-	public void suspect() {
-		this.client.renew();
-	}
-
-	@Override
 	public void close() {
 		this.executor.shutdownNow();
 		this.renewals.shutdownNow();

@@ -1,22 +1,33 @@
 package io.distributedlock.store.redis.startup;
 
 import java.time.Duration;
-
-import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.util.ClassUtils;
+import java.util.function.Function;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.BlockingTransport;
+import io.distributedlock.store.redis.client.FailoverTransport;
 import io.distributedlock.store.redis.client.ForeignClient;
 import io.distributedlock.store.redis.client.JedisClient;
+import io.distributedlock.store.redis.client.JedisSentinel;
 import io.distributedlock.store.redis.client.LettuceClient;
+import io.distributedlock.store.redis.client.LettuceSentinel;
 import io.distributedlock.store.redis.client.LettuceTransport;
+import io.distributedlock.store.redis.client.PrimarySource;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.replica.JedisReplicaCalls;
 import io.distributedlock.store.redis.replica.LettuceReplicaCalls;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import io.distributedlock.store.redis.sentinel.SentinelPrimarySource;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisNode;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.util.ClassUtils;
 
 /**
  * Finds the transport for a connection factory. Neither client has to be on the
@@ -59,16 +70,20 @@ public final class Transports {
 
 	public static SuspendableTransport open(RedisConnectionFactory application, Duration timeout,
 			ReplicaRule replicas) {
-		return new SuspendableTransport(() -> connect(application, timeout, replicas), timeout);
+		PrimaryTracker tracker = new PrimaryTracker();
+		return new SuspendableTransport(() -> connect(application, timeout, replicas, tracker), timeout);
 	}
 
-	private static RedisTransport connect(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
+	private static RedisTransport connect(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas,
+			PrimaryTracker tracker) {
 		try {
 			if (LETTUCE && Lettuce.handles(application)) {
-				return Lettuce.open(application, timeout, replicas);
+				return follow(application, Lettuce.sentinels(application, timeout), tracker, timeout,
+						(primary) -> Lettuce.open(application, primary, timeout, replicas));
 			}
 			if (JEDIS && JedisClient.handles(application)) {
-				return Jedis.open(application, timeout, replicas);
+				return follow(application, Jedis.sentinels(application, timeout), tracker, timeout,
+						(primary) -> Jedis.open(application, primary, timeout, replicas));
 			}
 			if (replicas.isOn()) {
 				throw new StoreException(
@@ -88,6 +103,18 @@ public final class Transports {
 	}
 
 	/**
+	 * Opens a transport that follows the primary. In a Cluster, the client does that.
+	 */
+	private static RedisTransport follow(RedisConnectionFactory application, Sentinel.@Nullable Group sentinels,
+			PrimaryTracker tracker, Duration timeout, Function<@Nullable RedisNode, RedisTransport> opener) {
+		if (isCluster(application)) {
+			return opener.apply(null);
+		}
+		return FailoverTransport.open((sentinels != null) ? new SentinelPrimarySource(sentinels, tracker, timeout)
+				: PrimarySource.configured(), opener, timeout);
+	}
+
+	/**
 	 * Apart, so that nothing of Jedis is loaded without it.
 	 */
 	private static final class Jedis {
@@ -95,10 +122,16 @@ public final class Transports {
 		private Jedis() {
 		}
 
-		static RedisTransport open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
-			JedisClient client = new JedisClient(application, timeout);
+		static Sentinel.@Nullable Group sentinels(RedisConnectionFactory application, Duration timeout) {
+			return JedisSentinel.isUsedBy(application) ? JedisSentinel.group(application, timeout) : null;
+		}
+
+		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
+				ReplicaRule replicas) {
+			RedisStandaloneConfiguration server = JedisClient.server(application, primary);
+			JedisClient client = new JedisClient(application, server, timeout);
 			return new BlockingTransport(client, timeout, replicas.isOn()
-					? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, timeout), replicas) : null);
+					? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, timeout), replicas) : null);
 		}
 
 	}
@@ -123,11 +156,17 @@ public final class Transports {
 			return LettuceClient.address((LettuceConnectionFactory) application);
 		}
 
-		static RedisTransport open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
+		static Sentinel.@Nullable Group sentinels(RedisConnectionFactory application, Duration timeout) {
 			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
-			LettuceClient client = new LettuceClient(factory, timeout);
+			return (factory.getSentinelConfiguration() != null) ? LettuceSentinel.group(factory, timeout) : null;
+		}
+
+		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
+				ReplicaRule replicas) {
+			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
+			LettuceClient client = new LettuceClient(factory, primary, timeout);
 			LettuceReplicaCalls replicaCalls = replicas.isOn()
-					? new LettuceReplicaCalls(client, LettuceClient.withoutReconnect(factory, timeout), replicas)
+					? new LettuceReplicaCalls(client, LettuceClient.withoutReconnect(factory, primary, timeout), replicas)
 					: null;
 			return new LettuceTransport(client, timeout, replicaCalls);
 		}

@@ -181,6 +181,14 @@ public final class RedisGroup implements AutoCloseable {
 	}
 
 	/**
+	 * Returns the Sentinels.
+	 * @return the Sentinels, empty if the group has none
+	 */
+	public List<RedisServerProcess> sentinels() {
+		return this.sentinels;
+	}
+
+	/**
 	 * Returns how an application reaches the first primary.
 	 * @param client {@code lettuce} or {@code jedis}
 	 * @return a connection factory

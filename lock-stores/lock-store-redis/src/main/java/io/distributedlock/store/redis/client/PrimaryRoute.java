@@ -1,0 +1,90 @@
+package io.distributedlock.store.redis.client;
+
+import java.util.List;
+import java.util.function.BiConsumer;
+
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.client.PrimarySource.Term;
+import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connections to the primary of one term. A reply that arrives after the term has
+ * ended is replaced by an error with an unknown outcome, because the next primary may or
+ * may not have what the command wrote.
+ *
+ * @param transport the connections
+ * @param term the term
+ * @param source knows the current term
+ */
+record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
+
+	/**
+	 * Tells whether the server is the primary, and is not being replaced.
+	 */
+	boolean isUsable() {
+		return this.source.current() == this.term && !this.term.paused();
+	}
+
+	BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> guard(
+			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		return (reply, error) -> {
+			if (isUsable()) {
+				answer.accept(reply, error);
+			}
+			else {
+				answer.accept(null, termEnded());
+			}
+		};
+	}
+
+	ReplicatedAnswer guard(ReplicatedAnswer answer) {
+		return new GuardedAnswer(this, answer);
+	}
+
+	private StoreException termEnded() {
+		return new StoreException("A Sentinel failover began while the command was running on " + this.term.primary()
+				+ ", so the reply of that server was discarded. The error is temporary; retry. [server "
+				+ this.transport.address() + "]", true, true, null);
+	}
+
+	private record GuardedAnswer(PrimaryRoute route, ReplicatedAnswer answer) implements ReplicatedAnswer {
+
+		@Override
+		public boolean wanted() {
+			return this.answer.wanted();
+		}
+
+		@Override
+		public byte[] replicasKey() {
+			return this.answer.replicasKey();
+		}
+
+		@Override
+		public long deadline() {
+			return this.answer.deadline();
+		}
+
+		@Override
+		public void script(@Nullable List<byte[]> reply, @Nullable Throwable error) {
+			this.route.guard(this.answer::script).accept(reply, error);
+		}
+
+		@Override
+		public void replicas(int acknowledged, int demanded) {
+			if (this.route.isUsable()) {
+				this.answer.replicas(acknowledged, demanded);
+			}
+			else {
+				this.answer.unknown(this.route.termEnded());
+			}
+		}
+
+		@Override
+		public void unknown(Throwable error) {
+			this.answer.unknown(this.route.isUsable() ? error : this.route.termEnded());
+		}
+
+	}
+
+}

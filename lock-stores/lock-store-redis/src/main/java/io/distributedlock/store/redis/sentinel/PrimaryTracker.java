@@ -1,0 +1,136 @@
+package io.distributedlock.store.redis.sentinel;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+
+import io.distributedlock.store.redis.client.PrimarySource.Term;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisNode;
+
+/**
+ * Decides which server is the primary when Sentinels disagree (rule R15). One tracker
+ * lives as long as the store, so a store that is suspended and resumed does not return to
+ * a former primary either.
+ * <p>
+ * Safe because every transition happens in {@link #update} under the mutex. The result is
+ * published in one volatile field.
+ */
+public final class PrimaryTracker {
+
+	/**
+	 * A promotion takes about a second. If it is stuck, the Sentinel needs minutes to
+	 * abort it, and the server remains the primary.
+	 */
+	static final Duration LONGEST_PAUSE = Duration.ofSeconds(3);
+
+	/** Sentinels exchange their configuration every two seconds. */
+	static final Duration LONGEST_DISAGREEMENT = Duration.ofSeconds(5);
+
+	private final ReentrantLock mutex = new ReentrantLock();
+
+	/** The last report of each Sentinel that responds. */
+	private final Map<String, SentinelReport> reports = new HashMap<>();
+
+	/**
+	 * When each Sentinel began to promote a replica of the current primary. The entry of
+	 * a Sentinel that stops responding remains, because the promotion may continue.
+	 */
+	private final Map<String, Long> promotions = new HashMap<>();
+
+	private long epoch = SentinelReport.NO_EPOCH;
+
+	/** When a Sentinel last named the current primary. */
+	private long confirmedAt;
+
+	private volatile Term term = new Term(null, true);
+
+	Term current() {
+		return this.term;
+	}
+
+	/**
+	 * Processes the outcome of a query.
+	 * @param sentinel which Sentinel was queried
+	 * @param report its report, or null if it has none
+	 * @param sentinels how many Sentinels are configured
+	 * @param now the value of {@link System#nanoTime()}
+	 * @return the previous term if this call has ended it, otherwise null
+	 */
+	@Nullable Term update(String sentinel, @Nullable SentinelReport report, int sentinels, long now) {
+		this.mutex.lock();
+		try {
+			Term before = this.term;
+			RedisNode primary = before.primary();
+			SentinelReport previous = this.reports.remove(sentinel);
+			if (report != null) {
+				this.reports.put(sentinel, report);
+				if (primary == null || (!report.primary().equals(primary) && (report.epoch() > this.epoch
+						|| hasSwitched(previous, report, primary) || isUndisputed(report, sentinels, now)))) {
+					primary = report.primary();
+					this.epoch = report.epoch();
+					this.promotions.clear();
+				}
+				if (report.primary().equals(primary)) {
+					confirm(sentinel, report, now);
+				}
+			}
+			if (primary == null) {
+				return null;
+			}
+			boolean paused = this.promotions.values().stream().anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
+			if (primary.equals(before.primary()) && paused == before.paused()) {
+				return null;
+			}
+			this.term = new Term(primary, paused);
+			return before;
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	/**
+	 * Detects a failover without comparing with the known epoch, which may be unreadable
+	 * or may stem from Sentinels that have since been set up again.
+	 */
+	private boolean hasSwitched(@Nullable SentinelReport previous, SentinelReport report, RedisNode primary) {
+		return previous != null && previous.primary().equals(primary) && previous.epoch() <= report.epoch()
+				&& this.reports.values().stream().allMatch((other) -> other.epoch() <= report.epoch());
+	}
+
+	/**
+	 * Detects Sentinels that were set up again with another primary and a lower epoch.
+	 */
+	private boolean isUndisputed(SentinelReport report, int sentinels, long now) {
+		return now - this.confirmedAt >= LONGEST_DISAGREEMENT.toNanos() && this.reports.size() > sentinels / 2
+				&& this.reports.values().stream().allMatch((other) -> other.primary().equals(report.primary()));
+	}
+
+	private void confirm(String sentinel, SentinelReport report, long now) {
+		this.epoch = Math.max(this.epoch, report.epoch());
+		this.confirmedAt = now;
+		if (report.promoting()) {
+			this.promotions.putIfAbsent(sentinel, now);
+		}
+		else {
+			this.promotions.remove(sentinel);
+		}
+	}
+
+	/**
+	 * Discards the reports, because the Sentinels are no longer queried.
+	 */
+	void discardReports() {
+		this.mutex.lock();
+		try {
+			this.reports.clear();
+			this.promotions.clear();
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+}

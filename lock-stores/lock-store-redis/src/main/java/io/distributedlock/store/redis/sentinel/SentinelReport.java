@@ -1,0 +1,39 @@
+package io.distributedlock.store.redis.sentinel;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.springframework.data.redis.connection.RedisNode;
+
+/**
+ * What one Sentinel reports about the primary.
+ *
+ * @param primary the server that it names
+ * @param epoch the configuration epoch, which every failover increases, or
+ * {@link #NO_EPOCH}
+ * @param promoting whether this Sentinel leads a failover and has not yet seen the
+ * replica become the primary
+ */
+record SentinelReport(RedisNode primary, long epoch, boolean promoting) {
+
+	/** The epoch if the user may not run {@code SENTINEL MASTER}. */
+	static final long NO_EPOCH = -1;
+
+	/** Not {@code wait_start}: a Sentinel in that state may never be elected. */
+	private static final Set<String> PROMOTING = Set.of("select_slave", "send_slaveof_noone", "wait_promotion");
+
+	/**
+	 * Creates a report. The address in the description is ignored, because the leader of
+	 * a failover shows the former address with the new epoch until the failover ends.
+	 * @param description the reply to {@code SENTINEL MASTER}
+	 * @param address the reply to a later {@code SENTINEL GET-MASTER-ADDR-BY-NAME}
+	 */
+	static SentinelReport of(Map<String, String> description, List<String> address) {
+		String epoch = description.get("config-epoch");
+		return new SentinelReport(new RedisNode(address.get(0), Integer.parseInt(address.get(1))),
+				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH,
+				PROMOTING.contains(description.getOrDefault("failover-state", "none")));
+	}
+
+}
