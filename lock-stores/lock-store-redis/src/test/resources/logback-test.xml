@@ -10,8 +10,8 @@
 	<logger name="io.distributedlock.store.redis.EngineOnRedisTests" level="INFO" />
 	<logger name="io.distributedlock.store.redis.redlock.RedlockEngineTests" level="INFO" />
 	<logger name="io.distributedlock.store.redis.replica.RedisFailoverTests" level="INFO" />
-	<logger name="io.distributedlock.store.redis.sentinel.SentinelFailoverDrill" level="INFO" />
-	<logger name="io.distributedlock.store.redis.cluster.ClusterFailoverDrill" level="INFO" />
+	<logger name="io.distributedlock.store.redis.failover.SentinelFailoverDrill" level="INFO" />
+	<logger name="io.distributedlock.store.redis.failover.ClusterFailoverDrill" level="INFO" />
 	<logger name="io.distributedlock.test.DeadlockContractTests" level="INFO"/>
 	<root level="WARN">
 		<appender-ref ref="out"/>

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes what it is given, and answers when the test says so.
  */
-public final class RecordingTransport implements RedisTransport {
+public class RecordingTransport implements RedisTransport {
 
 	private final List<BiConsumer<@Nullable List<byte[]>, @Nullable Throwable>> answers = new CopyOnWriteArrayList<>();
 

@@ -82,7 +82,7 @@ public final class RedisCertificate implements AutoCloseable {
 		return this.directory.resolve("certificate.pem");
 	}
 
-	private Path keyFile() {
+	public Path keyFile() {
 		return this.directory.resolve("key.pem");
 	}
 

@@ -30,6 +30,8 @@ public final class RedisServerProcess implements AutoCloseable {
 
 	private static final long START_SECONDS = 10;
 
+	private final String address;
+
 	private final int port;
 
 	private final List<String> arguments;
@@ -40,7 +42,8 @@ public final class RedisServerProcess implements AutoCloseable {
 
 	private @Nullable Process process;
 
-	private RedisServerProcess(int port, Map<String, String> environment, List<String> arguments) {
+	private RedisServerProcess(String address, int port, Map<String, String> environment, List<String> arguments) {
+		this.address = address;
 		this.port = port;
 		this.arguments = List.copyOf(arguments);
 		this.environment = environment;
@@ -86,7 +89,19 @@ public final class RedisServerProcess implements AutoCloseable {
 	 * @return the running server
 	 */
 	public static RedisServerProcess startWith(int port, Map<String, String> environment, String... arguments) {
-		RedisServerProcess server = new RedisServerProcess(port, environment, List.of(arguments));
+		RedisServerProcess server = new RedisServerProcess("127.0.0.1", port, environment, List.of(arguments));
+		server.restart();
+		return server;
+	}
+
+	/**
+	 * Starts a server on another loopback address.
+	 * @param address the address, such as {@code 127.0.0.2}
+	 * @param port the port
+	 * @return the running server
+	 */
+	public static RedisServerProcess startAt(String address, int port) {
+		RedisServerProcess server = new RedisServerProcess(address, port, Map.of(), List.of());
 		server.restart();
 		return server;
 	}
@@ -130,7 +145,7 @@ public final class RedisServerProcess implements AutoCloseable {
 		if (sentinel) {
 			command.addAll(this.arguments);
 		}
-		command.addAll(List.of("--port", String.valueOf(this.port), "--bind", "127.0.0.1", "--dir",
+		command.addAll(List.of("--port", String.valueOf(this.port), "--bind", this.address, "--dir",
 				this.directory.toString(), "--logfile", this.directory.resolve("log").toString()));
 		if (!sentinel) {
 			command.addAll(List.of("--save", "", "--appendonly", "no"));
@@ -183,7 +198,7 @@ public final class RedisServerProcess implements AutoCloseable {
 	 */
 	public String command(String... words) {
 		try (Socket socket = new Socket()) {
-			socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), this.port), 1000);
+			socket.connect(new InetSocketAddress(this.address, this.port), 1000);
 			socket.setSoTimeout(5000);
 			StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
 			for (String word : words) {

@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.sentinel;
+package io.distributedlock.store.redis.failover;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-import io.distributedlock.store.redis.sentinel.Contender.Held;
-import io.distributedlock.store.redis.sentinel.SentinelExperiment.Announcement;
+import io.distributedlock.store.redis.failover.Contender.Held;
+import io.distributedlock.store.redis.server.RedisServerProcess;
 
 /**
  * The instances of one variant contend for one lock. This class runs them and checks
@@ -149,6 +149,15 @@ final class Workload {
 	 */
 	record Figures(int acquisitions, int byFormerPrimary, long latestByFormerPrimaryMillis, int overlaps,
 			int fallenTokens, int losses, int missedReleases, int errors, long longestGapMillis) {
+	}
+
+	/**
+	 * The announcement of a new primary.
+	 *
+	 * @param primary the new primary
+	 * @param at the value of {@link System#nanoTime()} when it arrived
+	 */
+	record Announcement(RedisServerProcess primary, long at) {
 	}
 
 	final class Running implements AutoCloseable {

@@ -1,11 +1,11 @@
-package io.distributedlock.store.redis.sentinel;
+package io.distributedlock.store.redis.failover;
 
 import java.util.List;
 import java.util.Map;
 
-import io.distributedlock.store.redis.sentinel.Contender.Variant;
-import io.distributedlock.store.redis.sentinel.SentinelExperiment.Fault;
-import io.distributedlock.store.redis.sentinel.Workload.Figures;
+import io.distributedlock.store.redis.failover.Contender.Variant;
+import io.distributedlock.store.redis.failover.SentinelExperiment.Fault;
+import io.distributedlock.store.redis.failover.Workload.Figures;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;

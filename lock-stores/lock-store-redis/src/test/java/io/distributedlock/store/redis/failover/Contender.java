@@ -1,10 +1,11 @@
-package io.distributedlock.store.redis.sentinel;
+package io.distributedlock.store.redis.failover;
 
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 import io.distributedlock.LockKey;
@@ -12,6 +13,9 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.RedisLockStore;
+import io.distributedlock.store.redis.cluster.ClusterKeys;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.redisson.Redisson;
@@ -21,8 +25,10 @@ import org.redisson.config.Config;
 import org.redisson.config.SentinelServersConfig;
 import org.redisson.spring.data.connection.RedissonConnectionFactory;
 
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
 /**
- * One application instance in a {@link SentinelExperiment}.
+ * One application instance in a failover experiment.
  */
 interface Contender extends AutoCloseable {
 
@@ -57,11 +63,15 @@ interface Contender extends AutoCloseable {
 			}
 			if (this == REDISSON_CONNECTION_FACTORY) {
 				RedissonClient client = redisson(redis);
-				return new Engine(RedisLockStore.builder(new RedissonConnectionFactory(client)), client::shutdown);
+				return new Engine(RedisLockStore.builder(new RedissonConnectionFactory(client)), false, client::shutdown);
 			}
+			return connect(redis::behindSentinels, false);
+		}
+
+		Contender connect(Function<String, RedisConnectionFactory> connections, boolean cluster) {
 			RedisLockStore.Builder store = RedisLockStore
-				.builder(redis.behindSentinels((this == JEDIS || this == JEDIS_ALL_REPLICAS) ? "jedis" : "lettuce"));
-			return new Engine(waitsForReplicas() ? store.waitForAllReplicas() : store, () -> {
+				.builder(connections.apply((this == JEDIS || this == JEDIS_ALL_REPLICAS) ? "jedis" : "lettuce"));
+			return new Engine(waitsForReplicas() ? store.waitForAllReplicas() : store, cluster, () -> {
 			});
 		}
 
@@ -85,7 +95,7 @@ interface Contender extends AutoCloseable {
 	}
 
 	/**
-	 * This library.
+	 * This library. In a Cluster, its locks are on the first shard.
 	 */
 	final class Engine implements Contender {
 
@@ -93,17 +103,20 @@ interface Contender extends AutoCloseable {
 
 		private final Runnable closeClient;
 
-		Engine(RedisLockStore.Builder store, Runnable closeClient) {
+		private final KeyLayout layout;
+
+		Engine(RedisLockStore.Builder store, boolean cluster, Runnable closeClient) {
+			this.layout = new KeyLayout("lock:", cluster);
 			this.engine = LockEngine.builder().store(store.build()).build();
 			this.closeClient = closeClient;
 		}
 
 		@Override
 		public Optional<Held> tryAcquire(String name) {
-			LockKey key = LockKey.of(name, 1);
+			LockKey key = ClusterKeys.keyOf(0, name);
 			return this.engine.tryAcquire(LockRequest.of(key, LockSettings.NONE).withWaitTime(WAIT_TIME))
 				.map((lease) -> new Held(lease.fencingToken(), lease::isHeld,
-						(server) -> server.command("GET", "lock:l:" + key.id())
+						(server) -> server.command("GET", Ascii.text(this.layout.record(key.id())))
 							.contains(String.valueOf(lease.fencingToken())),
 						lease::release));
 		}

@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.sentinel;
+package io.distributedlock.store.redis.failover;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,10 +9,11 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 
-import io.distributedlock.store.redis.sentinel.Contender.Held;
-import io.distributedlock.store.redis.sentinel.Contender.Variant;
-import io.distributedlock.store.redis.sentinel.Workload.Figures;
-import io.distributedlock.store.redis.sentinel.Workload.Running;
+import io.distributedlock.store.redis.failover.Contender.Held;
+import io.distributedlock.store.redis.failover.Contender.Variant;
+import io.distributedlock.store.redis.failover.Workload.Announcement;
+import io.distributedlock.store.redis.failover.Workload.Figures;
+import io.distributedlock.store.redis.failover.Workload.Running;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.lettuce.core.RedisClient;
@@ -179,11 +180,11 @@ final class SentinelExperiment implements AutoCloseable {
 		return await().pollInterval(Duration.ofMillis(10)).until(value, (result) -> result != null);
 	}
 
-	private static void waitUntil(long start, Duration delay) {
+	static void waitUntil(long start, Duration delay) {
 		await().pollInterval(Duration.ofMillis(10)).until(() -> System.nanoTime() - start >= delay.toNanos());
 	}
 
-	private static ConditionFactory await() {
+	static ConditionFactory await() {
 		return Awaitility.await()
 			.atMost(Duration.ofSeconds(90))
 			.pollDelay(Duration.ZERO)
@@ -203,15 +204,6 @@ final class SentinelExperiment implements AutoCloseable {
 
 		PLANNED_FAILOVER, HUNG_PRIMARY
 
-	}
-
-	/**
-	 * The announcement of a new primary.
-	 *
-	 * @param primary the new primary
-	 * @param at the value of {@link System#nanoTime()} when it arrived
-	 */
-	record Announcement(RedisServerProcess primary, long at) {
 	}
 
 }

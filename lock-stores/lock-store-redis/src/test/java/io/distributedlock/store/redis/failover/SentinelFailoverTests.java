@@ -1,6 +1,6 @@
-package io.distributedlock.store.redis.sentinel;
+package io.distributedlock.store.redis.failover;
 
-import io.distributedlock.store.redis.sentinel.SentinelExperiment.Fault;
+import io.distributedlock.store.redis.failover.SentinelExperiment.Fault;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;

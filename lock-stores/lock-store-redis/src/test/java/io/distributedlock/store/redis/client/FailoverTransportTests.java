@@ -1,0 +1,218 @@
+package io.distributedlock.store.redis.client;
+
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
+import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.store.redis.protocol.ScriptText;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.data.redis.connection.RedisNode;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * Rule R15, with servers whose replies the test controls.
+ */
+class FailoverTransportTests {
+
+	private static final RedisNode A = new RedisNode("a", 1);
+
+	private static final RedisNode B = new RedisNode("b", 1);
+
+	private final Source source = new Source();
+
+	private final List<Server> opened = new CopyOnWriteArrayList<>();
+
+	private final Set<RedisNode> unreachable = ConcurrentHashMap.newKeySet();
+
+	private final RedisTransport transport = FailoverTransport.open(this.source, this::open, Duration.ofSeconds(1));
+
+	@AfterEach
+	void close() {
+		this.transport.close();
+	}
+
+	private RedisTransport open(RedisNode node) {
+		if (this.unreachable.contains(node)) {
+			throw RedisErrors.translate(new ConnectException("refused"), node.toString());
+		}
+		Server server = new Server();
+		this.opened.add(server);
+		return server;
+	}
+
+	/**
+	 * Runs a command, and returns its reply or its error.
+	 */
+	private CompletableFuture<Object> run(boolean wanted) {
+		CompletableFuture<Object> outcome = new CompletableFuture<>();
+		this.transport.run(null, false, List.of(), List.of(), () -> wanted,
+				(reply, error) -> outcome.complete((reply != null) ? reply : error));
+		return outcome;
+	}
+
+	private static void assertFailure(Object outcome, boolean mayHaveExecuted) {
+		assertThat(outcome).isInstanceOfSatisfying(StoreException.class, (failure) -> {
+			assertThat(failure.mayHaveExecuted()).isEqualTo(mayHaveExecuted);
+			assertThat(failure.isRetryable()).isTrue();
+		});
+	}
+
+	@Test
+	void replyOfAFormerPrimaryIsDiscardedBeforeTheWorkerHasReacted() {
+		CompletableFuture<Object> outcome = run(true);
+		this.source.term = new PrimarySource.Term(B, false);
+		this.opened.get(0).commands.get(0).accept(List.of(), null);
+		assertFailure(outcome.join(), true);
+	}
+
+	@Test
+	void acknowledgementOfAFormerPrimaryIsDiscarded() {
+		RecordedAnswer answer = new RecordedAnswer(new CopyOnWriteArrayList<>());
+		this.transport.runAndWait(null, false, List.of(), List.of(), answer);
+		ReplicatedAnswer sent = this.opened.get(0).replicated.get(0);
+		sent.script(List.of(), null);
+		this.source.change(B, false);
+		sent.replicas(1, 1);
+		assertThat(answer.events()).hasSize(2);
+		assertFailure(answer.events().get(1), true);
+	}
+
+	@Test
+	void commandsWaitDuringAPromotionAndGoToTheNewPrimary() {
+		this.source.change(A, true);
+		run(false);
+		CompletableFuture<Object> outcome = run(true);
+		this.source.change(B, false);
+		await().until(() -> this.opened.size() == 2 && !this.opened.get(1).commands.isEmpty());
+		assertThat(this.opened.get(0).commands).isEmpty();
+		assertThat(this.opened.get(1).commands).hasSize(1);
+		this.opened.get(1).commands.get(0).accept(List.of(), null);
+		assertThat(outcome).isCompletedWithValue(List.of());
+		await().until(() -> this.opened.get(0).closed);
+	}
+
+	@Test
+	void abortedPromotionKeepsTheConnections() {
+		this.source.change(A, true);
+		run(true);
+		this.source.change(A, false);
+		await().until(() -> this.opened.get(0).commands.size() == 1);
+		assertThat(this.opened).hasSize(1);
+	}
+
+	@Test
+	void unreachableNewPrimaryIsAnOutageUntilItResponds() {
+		this.unreachable.add(B);
+		this.source.change(B, false);
+		assertFailure(await().until(run(true)::join, (outcome) -> true), false);
+		assertThat(this.opened.get(0).commands).isEmpty();
+		this.unreachable.clear();
+		await().until(() -> this.opened.size() == 2);
+	}
+
+	@Test
+	void closingFailsTheWaitingCommands() {
+		this.source.change(A, true);
+		CompletableFuture<Object> waiting = run(true);
+		this.transport.close();
+		assertThat(List.of(waiting.getNow(""), run(true).getNow(""))).hasOnlyElementsOfType(StoreException.class);
+		assertThat(this.opened.get(0).closed).isTrue();
+	}
+
+	private static final class Source implements PrimarySource {
+
+		private volatile Term term = new Term(A, false);
+
+		private Runnable listener;
+
+		@Override
+		public Term current() {
+			return this.term;
+		}
+
+		@Override
+		public void start(Runnable listener) {
+			this.listener = listener;
+		}
+
+		void change(RedisNode primary, boolean paused) {
+			this.term = new Term(primary, paused);
+			this.listener.run();
+		}
+
+	}
+
+	private static final class Server extends RecordingTransport {
+
+		private final List<BiConsumer<List<byte[]>, Throwable>> commands = new CopyOnWriteArrayList<>();
+
+		private final List<ReplicatedAnswer> replicated = new CopyOnWriteArrayList<>();
+
+		private volatile boolean closed;
+
+		@Override
+		public void run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+				BooleanSupplier wanted, BiConsumer<List<byte[]>, Throwable> answer) {
+			this.commands.add(answer);
+		}
+
+		@Override
+		public void runAndWait(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+				ReplicatedAnswer answer) {
+			this.replicated.add(answer);
+		}
+
+		@Override
+		public void close() {
+			this.closed = true;
+		}
+
+	}
+
+	private record RecordedAnswer(List<Object> events) implements ReplicatedAnswer {
+
+		@Override
+		public boolean wanted() {
+			return true;
+		}
+
+		@Override
+		public byte[] replicasKey() {
+			return new byte[0];
+		}
+
+		@Override
+		public long deadline() {
+			return 0;
+		}
+
+		@Override
+		public void script(List<byte[]> answer, Throwable error) {
+			this.events.add((answer != null) ? answer : error);
+		}
+
+		@Override
+		public void replicas(int acknowledged, int demanded) {
+			this.events.add(acknowledged);
+		}
+
+		@Override
+		public void unknown(Throwable error) {
+			this.events.add(error);
+		}
+
+	}
+
+}

@@ -1,0 +1,156 @@
+package io.distributedlock.store.redis.sentinel;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+import io.distributedlock.store.redis.client.PrimarySource.Term;
+import org.junit.jupiter.api.Test;
+import org.springframework.data.redis.connection.RedisNode;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Rule R15, with three configured Sentinels.
+ */
+class PrimaryTrackerTests {
+
+	private static final RedisNode A = new RedisNode("a", 1);
+
+	private static final RedisNode B = new RedisNode("b", 1);
+
+	private PrimaryTracker tracker = new PrimaryTracker();
+
+	private long now;
+
+	private Term report(int sentinel, RedisNode primary, long epoch) {
+		return update(sentinel, new SentinelReport(primary, epoch, false));
+	}
+
+	private Term promoting(int sentinel, RedisNode primary, long epoch) {
+		return update(sentinel, new SentinelReport(primary, epoch, true));
+	}
+
+	private Term update(int sentinel, SentinelReport report) {
+		this.tracker.update("sentinel-" + sentinel, report, 3, this.now);
+		return this.tracker.current();
+	}
+
+	private void elapse(Duration time) {
+		this.now += time.toNanos();
+	}
+
+	@Test
+	void oneHigherEpochOverridesTheMajority() {
+		report(0, A, 1);
+		report(1, A, 1);
+		assertThat(report(2, B, 2)).isEqualTo(new Term(B, false));
+		elapse(Duration.ofMinutes(1));
+		assertThat(report(0, A, 1).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void outdatedSentinelIsIgnoredEvenIfNoOtherResponds() {
+		Term term = report(0, B, 2);
+		this.tracker.discardReports();
+		elapse(Duration.ofMinutes(1));
+		assertThat(report(1, A, 1)).isSameAs(term);
+		assertThat(promoting(1, A, 1)).isSameAs(term);
+	}
+
+	@Test
+	void switchIsFollowedWithoutEpochs() {
+		report(0, A, SentinelReport.NO_EPOCH);
+		report(1, A, SentinelReport.NO_EPOCH);
+		assertThat(report(0, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+		assertThat(report(1, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void switchIsFollowedAfterTheEpochsWereReset() {
+		report(0, A, 7);
+		report(0, A, 0);
+		assertThat(report(0, B, 1).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void sentinelThatRestartsWithAnOldConfigurationIsIgnored() {
+		report(0, B, 2);
+		assertThat(report(0, A, 1).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void undisputedMajorityWithALowerEpochIsFollowedAfterADelay() {
+		report(0, A, 7);
+		update(0, null);
+		report(1, B, 0);
+		assertThat(report(2, B, 0).primary()).isEqualTo(A);
+		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		assertThat(report(2, B, 0).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void promotionPausesUntilTheNewPrimaryIsNamed() {
+		assertThat(promoting(0, A, 1)).isEqualTo(new Term(A, true));
+		assertThat(report(1, A, 1).paused()).isTrue();
+		assertThat(update(0, null).paused()).isTrue();
+		assertThat(report(1, B, 2)).isEqualTo(new Term(B, false));
+	}
+
+	@Test
+	void abortedPromotionBeginsANewTermWithTheSamePrimary() {
+		Term before = report(0, A, 1);
+		promoting(0, A, 1);
+		assertThat(report(0, A, 1)).isEqualTo(before).isNotSameAs(before);
+	}
+
+	@Test
+	void stuckPromotionPausesForALimitedTime() {
+		promoting(0, A, 1);
+		elapse(PrimaryTracker.LONGEST_PAUSE);
+		assertThat(promoting(0, A, 1).paused()).isFalse();
+		assertThat(promoting(1, A, 1).paused()).isTrue();
+	}
+
+	@Test
+	void sentinelThatAwaitsItsElectionIsNotPromoting() {
+		List<String> address = List.of("a", "1");
+		assertThat(SentinelReport.of(Map.of("config-epoch", "3", "failover-state", "wait_start"), address))
+			.isEqualTo(new SentinelReport(A, 3, false));
+		assertThat(SentinelReport.of(Map.of("failover-state", "wait_promotion"), address))
+			.isEqualTo(new SentinelReport(A, SentinelReport.NO_EPOCH, true));
+	}
+
+	/**
+	 * Any Sentinel can lead a failover. The others learn of it late, respond late,
+	 * or do not respond. Each epoch has a different primary.
+	 */
+	@Test
+	void primaryIsAlwaysThatOfTheHighestReportedEpoch() {
+		for (int seed = 0; seed < 500; seed++) {
+			Random random = new Random(seed);
+			this.tracker = new PrimaryTracker();
+			int[] known = new int[3];
+			int latest = 0;
+			int highest = -1;
+			for (int step = 0; step < 200; step++) {
+				int sentinel = random.nextInt(3);
+				elapse(Duration.ofMillis(random.nextInt(20)));
+				switch (random.nextInt(8)) {
+					case 0 -> known[sentinel] = ++latest;
+					case 1 -> known[sentinel] = Math.max(known[sentinel], known[random.nextInt(3)]);
+					case 2 -> update(sentinel, null);
+					case 3 -> this.tracker.discardReports();
+					default -> {
+						highest = Math.max(highest, known[sentinel]);
+						Term term = update(sentinel, new SentinelReport(new RedisNode("server", known[sentinel] + 1),
+								known[sentinel], random.nextBoolean()));
+						assertThat(term.primary()).as("seed %d", seed).isEqualTo(new RedisNode("server", highest + 1));
+					}
+				}
+			}
+		}
+	}
+
+}
