@@ -295,6 +295,11 @@ public final class FailoverTransport implements RedisTransport {
 	}
 
 	@Override
+	public StoreException timedOut(boolean sent) {
+		return this.route.timedOut(sent);
+	}
+
+	@Override
 	public void subscribe(byte[] channel, Subscriber subscriber) {
 		submit(() -> {
 			if (!this.closed) {

@@ -65,8 +65,6 @@ public final class LettuceClient implements AutoCloseable {
 
 	private static final Duration REFRESH_PAUSE = Duration.ofMillis(200);
 
-	private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
-
 	private static final int CLUSTER_IO_THREADS = 2;
 
 	private final Factory factory;
@@ -109,7 +107,8 @@ public final class LettuceClient implements AutoCloseable {
 		// threads between them.
 		this.loops = new DefaultEventLoopGroupProvider(
 				(servers instanceof RedisConfiguration.ClusterConfiguration) ? CLUSTER_IO_THREADS : 1);
-		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, this.resolver, timeout);
+		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, new LettuceSilenceGuard.Customizer(this.resolver,
+				LettuceSilenceGuard.patience(timeout, servers instanceof RedisConfiguration.ClusterConfiguration)));
 		this.address = address(application);
 		ClientOptions options = options(theirs, timeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);
@@ -200,26 +199,18 @@ public final class LettuceClient implements AutoCloseable {
 	 * that is silent.
 	 */
 	private static ClientResources resources(@Nullable ClientResources theirs, EventLoopGroupProvider loops,
-			NettyCustomizer customizer, Duration timeout) {
+			NettyCustomizer customizer) {
 		DefaultClientResources.Builder builder = DefaultClientResources.builder()
 			.eventLoopGroupProvider(loops)
 			.computationThreadPoolSize(2)
 			.reconnectDelay(Delay.exponential(FIRST_RECONNECT, SLOWEST_RECONNECT, 2, TimeUnit.MILLISECONDS))
-			.nettyCustomizer(new LettuceSilenceGuard.Customizer(customizer, longestSilence(timeout)));
+			.nettyCustomizer(customizer);
 		if (theirs != null) {
 			// Not their tracing: each renewal would become a trace of its own.
 			builder.socketAddressResolver(theirs.socketAddressResolver())
 				.addressResolverGroup(theirs.addressResolverGroup());
 		}
 		return builder.build();
-	}
-
-	/**
-	 * A server may be slow, and single commands may have more time than others.
-	 */
-	private static Duration longestSilence(Duration timeout) {
-		Duration twice = timeout.multipliedBy(2);
-		return (twice.compareTo(LONGEST_SILENCE) > 0) ? twice : LONGEST_SILENCE;
 	}
 
 	private static ClientOptions options(LettuceClientConfiguration theirs, Duration timeout, boolean reconnect,

@@ -23,6 +23,10 @@ final class LettuceSilenceGuard extends ChannelDuplexHandler {
 
 	private static final Logger logger = LoggerFactory.getLogger(LettuceSilenceGuard.class);
 
+	private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+
+	private static final Duration LONGEST_CLUSTER_SILENCE = Duration.ofSeconds(1);
+
 	private final long patience;
 
 	private boolean waiting;
@@ -34,6 +38,18 @@ final class LettuceSilenceGuard extends ChannelDuplexHandler {
 
 	LettuceSilenceGuard(Duration patience) {
 		this.patience = patience.toNanos();
+	}
+
+	/**
+	 * Returns how long a connection may be silent. A server may be slow, and single
+	 * commands may have more time than others. A connection to a Cluster node is closed
+	 * sooner: a primary that was replaced while it hung executes the buffered commands
+	 * before it learns of its successor.
+	 */
+	static Duration patience(Duration timeout, boolean cluster) {
+		Duration least = cluster ? LONGEST_CLUSTER_SILENCE : LONGEST_SILENCE;
+		Duration relative = cluster ? timeout : timeout.multipliedBy(2);
+		return (relative.compareTo(least) > 0) ? relative : least;
 	}
 
 	@Override

@@ -42,6 +42,13 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 		return new GuardedAnswer(this, answer);
 	}
 
+	StoreException timedOut(boolean sent) {
+		return isUsable() ? this.transport.timedOut(sent)
+				: new StoreException("The command timed out during a Sentinel failover, before the new primary was"
+						+ " available. The error is temporary; retry. [server " + this.transport.address() + "]", sent,
+						true, null);
+	}
+
 	private StoreException termEnded() {
 		return new StoreException("A Sentinel failover began while the command was running on " + this.term.primary()
 				+ ", so the reply of that server was discarded. The error is temporary; retry. [server "

@@ -128,6 +128,14 @@ public interface RedisTransport extends AutoCloseable {
 	}
 
 	/**
+	 * Creates the exception for a command that has timed out.
+	 * @param sent whether the command was passed to this transport
+	 */
+	default StoreException timedOut(boolean sent) {
+		return RedisErrors.timedOut(address(), sent);
+	}
+
+	/**
 	 * Resolves the host name of the server in the same way as for a new connection. May
 	 * block.
 	 * @return the addresses; empty if there is no single host name, or the lookup failed

@@ -326,6 +326,12 @@ public final class SuspendableTransport implements RedisTransport {
 	}
 
 	@Override
+	public StoreException timedOut(boolean sent) {
+		RedisTransport transport = this.active;
+		return (transport != null) ? transport.timedOut(sent) : RedisTransport.super.timedOut(sent);
+	}
+
+	@Override
 	public boolean cluster() {
 		return this.cluster;
 	}

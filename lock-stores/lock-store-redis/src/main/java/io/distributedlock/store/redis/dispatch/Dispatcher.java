@@ -413,7 +413,7 @@ public final class Dispatcher implements AutoCloseable {
 		if (operation.deadline() - now > 0 || operation.isDone()) {
 			return false;
 		}
-		operation.fail(RedisErrors.timedOut(this.transport.address(), operation.wasSent()));
+		operation.fail(this.transport.timedOut(operation.wasSent()));
 		return true;
 	}
 

@@ -56,9 +56,9 @@ public final class PrimaryTracker {
 	 * @param report its report, or null if it has none
 	 * @param sentinels how many Sentinels are configured
 	 * @param now the value of {@link System#nanoTime()}
-	 * @return the previous term if this call has ended it, otherwise null
+	 * @return the change of term, or null if the term continues
 	 */
-	@Nullable Term update(String sentinel, @Nullable SentinelReport report, int sentinels, long now) {
+	@Nullable Change update(String sentinel, @Nullable SentinelReport report, int sentinels, long now) {
 		this.mutex.lock();
 		try {
 			Term before = this.term;
@@ -84,7 +84,7 @@ public final class PrimaryTracker {
 				return null;
 			}
 			this.term = new Term(primary, paused);
-			return before;
+			return new Change(before, this.term);
 		}
 		finally {
 			this.mutex.unlock();
@@ -131,6 +131,9 @@ public final class PrimaryTracker {
 		finally {
 			this.mutex.unlock();
 		}
+	}
+
+	record Change(Term ended, Term next) {
 	}
 
 }

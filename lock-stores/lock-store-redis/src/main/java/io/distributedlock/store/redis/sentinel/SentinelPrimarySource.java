@@ -129,10 +129,10 @@ public final class SentinelPrimarySource implements PrimarySource {
 
 	private void update(Sentinel sentinel, @Nullable SentinelReport report) {
 		int sentinels = this.monitors.size();
-		Term ended = this.tracker.update(sentinel.address(), report, sentinels, System.nanoTime());
-		if (ended != null) {
+		PrimaryTracker.Change change = this.tracker.update(sentinel.address(), report, sentinels, System.nanoTime());
+		if (change != null) {
 			Objects.requireNonNull(this.listener).run();
-			log(sentinel, ended, current());
+			log(sentinel, change.ended(), change.next());
 		}
 		if (report != null) {
 			this.reported.add(sentinel);

@@ -24,16 +24,18 @@ record SentinelReport(RedisNode primary, long epoch, boolean promoting) {
 	private static final Set<String> PROMOTING = Set.of("select_slave", "send_slaveof_noone", "wait_promotion");
 
 	/**
-	 * Creates a report. The address in the description is ignored, because the leader of
-	 * a failover shows the former address with the new epoch until the failover ends.
+	 * Creates a report. The leader of a failover describes the former primary with the
+	 * new epoch until the failover ends, so the address comes from the second reply. If
+	 * the addresses differ, the promotion is complete.
 	 * @param description the reply to {@code SENTINEL MASTER}
 	 * @param address the reply to a later {@code SENTINEL GET-MASTER-ADDR-BY-NAME}
 	 */
 	static SentinelReport of(Map<String, String> description, List<String> address) {
 		String epoch = description.get("config-epoch");
+		boolean promoting = PROMOTING.contains(description.getOrDefault("failover-state", "none"))
+				&& address.get(0).equals(description.get("ip")) && address.get(1).equals(description.get("port"));
 		return new SentinelReport(new RedisNode(address.get(0), Integer.parseInt(address.get(1))),
-				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH,
-				PROMOTING.contains(description.getOrDefault("failover-state", "none")));
+				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH, promoting);
 	}
 
 }

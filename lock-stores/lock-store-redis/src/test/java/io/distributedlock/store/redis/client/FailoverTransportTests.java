@@ -92,6 +92,7 @@ class FailoverTransportTests {
 	@Test
 	void commandsWaitDuringAPromotionAndGoToTheNewPrimary() {
 		this.source.change(A, true);
+		assertThat(this.transport.timedOut(true)).hasMessageContaining("during a Sentinel failover");
 		run(false);
 		CompletableFuture<Object> outcome = run(true);
 		this.source.change(B, false);

@@ -1,22 +1,26 @@
 package io.distributedlock.store.redis.cluster;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewReply;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * A node of a Cluster that takes connections and says nothing.
@@ -57,6 +61,25 @@ class SilentNodeTests {
 				primary.thaw();
 				replica.thaw();
 			}
+		}
+	}
+
+	/**
+	 * The node may be replaced while it hangs, and would then reply as a former primary.
+	 * Here its replica hangs too, so the speed of a failover has no influence.
+	 */
+	@Test
+	void lettuceClosesTheConnectionAfterOneCommandTimeout() {
+		try (RedisClusterGroup cluster = RedisClusterGroup.start();
+				StoreFixture jvm = StoreFixture.of(cluster.connections("lettuce"))) {
+			jvm.acquire(ClusterKeys.keyOf(0, "connected"), AttemptId.random());
+			cluster.nodes().get(3).freeze();
+			cluster.nodes().get(0).freeze();
+			CompletionStage<AcquireReply> pending = jvm.store()
+				.acquire(new AcquireCommand(ClusterKeys.keyOf(0, "pending"), AttemptId.random(), StoreFixture.TTL, 1,
+						false, Duration.ofSeconds(4)));
+			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(pending))
+				.withMessageContaining("connection to Redis was lost");
 		}
 	}
 

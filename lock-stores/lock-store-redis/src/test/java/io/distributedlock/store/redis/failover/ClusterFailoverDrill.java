@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Ten failovers of each kind in one shard of a Cluster, while the former primary stays
  * reachable or returns. The promotion of the replica counts as the announcement. Takes
- * about two minutes, runs by name only, and logs the figures.
+ * about six minutes, runs by name only, and logs the figures.
  */
 class ClusterFailoverDrill {
 

@@ -114,12 +114,15 @@ class PrimaryTrackerTests {
 	}
 
 	@Test
-	void sentinelThatAwaitsItsElectionIsNotPromoting() {
-		List<String> address = List.of("a", "1");
-		assertThat(SentinelReport.of(Map.of("config-epoch", "3", "failover-state", "wait_start"), address))
-			.isEqualTo(new SentinelReport(A, 3, false));
-		assertThat(SentinelReport.of(Map.of("failover-state", "wait_promotion"), address))
-			.isEqualTo(new SentinelReport(A, SentinelReport.NO_EPOCH, true));
+	void sentinelIsPromotingFromItsElectionUntilItNamesTheReplica() {
+		assertThat(reportOf("wait_start", "a")).isEqualTo(new SentinelReport(A, 3, false));
+		assertThat(reportOf("wait_promotion", "a")).isEqualTo(new SentinelReport(A, 3, true));
+		assertThat(reportOf("wait_promotion", "b")).isEqualTo(new SentinelReport(B, 3, false));
+	}
+
+	private static SentinelReport reportOf(String state, String locatedHost) {
+		return SentinelReport.of(Map.of("ip", "a", "port", "1", "config-epoch", "3", "failover-state", state),
+				List.of(locatedHost, "1"));
 	}
 
 	/**
