@@ -77,7 +77,9 @@ class ArchitectureTests {
 	void clientsAreNeededOnlyWhereTheyAreSpokenTo() {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
-					+ "|SilenceGuard|Sentinel|Resolver|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+					+ "|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+			.and()
+			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()

@@ -67,6 +67,10 @@ public final class LettuceClient implements AutoCloseable {
 
 	private static final int CLUSTER_IO_THREADS = 2;
 
+	private final RedisConfiguration servers;
+
+	private final LettuceResolver resolver;
+
 	private final Factory factory;
 
 	private final EventLoopGroupProvider loops;
@@ -82,10 +86,6 @@ public final class LettuceClient implements AutoCloseable {
 	private final String address;
 
 	private final AtomicBoolean refreshing = new AtomicBoolean();
-
-	private final RedisConfiguration servers;
-
-	private final LettuceResolver resolver;
 
 	/**
 	 * Creates a client.
@@ -107,8 +107,9 @@ public final class LettuceClient implements AutoCloseable {
 		// threads between them.
 		this.loops = new DefaultEventLoopGroupProvider(
 				(servers instanceof RedisConfiguration.ClusterConfiguration) ? CLUSTER_IO_THREADS : 1);
-		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, new LettuceSilenceGuard.Customizer(this.resolver,
-				LettuceSilenceGuard.patience(timeout, servers instanceof RedisConfiguration.ClusterConfiguration)));
+		this.resources = resources(theirs.getClientResources().orElse(null), this.loops,
+				new LettuceSilenceGuard.Customizer(this.resolver, LettuceSilenceGuard.patience(timeout,
+						servers instanceof RedisConfiguration.ClusterConfiguration)));
 		this.address = address(application);
 		ClientOptions options = options(theirs, timeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);

@@ -79,7 +79,9 @@ public final class PrimaryTracker {
 			if (primary == null) {
 				return null;
 			}
-			boolean paused = this.promotions.values().stream().anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
+			boolean paused = this.promotions.values()
+				.stream()
+				.anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
 			if (primary.equals(before.primary()) && paused == before.paused()) {
 				return null;
 			}

@@ -101,11 +101,10 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 		Map<String, String> description = describe();
 		List<String> address = (description != null) ? this.sentinel.locate(this.primaryName) : null;
 		if (description == null || address == null || address.size() < 2) {
-			throw new StoreException(
-					"The Sentinel at " + this.sentinel.address() + " does not monitor a primary named '"
-							+ this.primaryName + "'. Set spring.data.redis.sentinel.master to a name that"
-							+ " SENTINEL MASTERS lists.",
-					false, true, null);
+			throw new StoreException("The Sentinel at " + this.sentinel.address()
+					+ " does not monitor a primary named '" + this.primaryName
+					+ "'. Set spring.data.redis.sentinel.master to a name that" + " SENTINEL MASTERS lists.", false,
+					true, null);
 		}
 		return SentinelReport.of(description, address);
 	}

@@ -131,7 +131,8 @@ public final class Transports {
 			RedisStandaloneConfiguration server = JedisClient.server(application, primary);
 			JedisClient client = new JedisClient(application, server, timeout);
 			return new BlockingTransport(client, timeout, replicas.isOn()
-					? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, timeout), replicas) : null);
+					? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, timeout), replicas)
+					: null);
 		}
 
 	}
@@ -165,9 +166,8 @@ public final class Transports {
 				ReplicaRule replicas) {
 			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
 			LettuceClient client = new LettuceClient(factory, primary, timeout);
-			LettuceReplicaCalls replicaCalls = replicas.isOn()
-					? new LettuceReplicaCalls(client, LettuceClient.withoutReconnect(factory, primary, timeout), replicas)
-					: null;
+			LettuceReplicaCalls replicaCalls = replicas.isOn() ? new LettuceReplicaCalls(client,
+					LettuceClient.withoutReconnect(factory, primary, timeout), replicas) : null;
 			return new LettuceTransport(client, timeout, replicaCalls);
 		}
 

@@ -63,7 +63,8 @@ interface Contender extends AutoCloseable {
 			}
 			if (this == REDISSON_CONNECTION_FACTORY) {
 				RedissonClient client = redisson(redis);
-				return new Engine(RedisLockStore.builder(new RedissonConnectionFactory(client)), false, client::shutdown);
+				return new Engine(RedisLockStore.builder(new RedissonConnectionFactory(client)), false,
+						client::shutdown);
 			}
 			return connect(redis::behindSentinels, false);
 		}
@@ -146,12 +147,17 @@ interface Contender extends AutoCloseable {
 		public Optional<Held> tryAcquire(String name) {
 			RLock lock = this.client.getLock(name);
 			long owner = this.owners.incrementAndGet();
-			if (!lock.tryLockAsync(WAIT_TIME.toMillis(), -1, TimeUnit.MILLISECONDS, owner).toCompletableFuture().join()) {
+			if (!lock.tryLockAsync(WAIT_TIME.toMillis(), -1, TimeUnit.MILLISECONDS, owner)
+				.toCompletableFuture()
+				.join()) {
 				return Optional.empty();
 			}
 			return Optional.of(new Held(0, () -> true,
 					(server) -> server.command("HEXISTS", name, this.client.getId() + ":" + owner).equals(":1"),
-					() -> lock.unlockAsync(owner).handle((done, error) -> !isLoss(error)).toCompletableFuture().join()));
+					() -> lock.unlockAsync(owner)
+						.handle((done, error) -> !isLoss(error))
+						.toCompletableFuture()
+						.join()));
 		}
 
 		private static boolean isLoss(Throwable error) {

@@ -71,7 +71,8 @@ class MovedHostNameTests {
 			try (RedisServerProcess former = RedisServerProcess.start();
 					RedisServerProcess next = RedisServerProcess.startAt("127.0.0.2", former.port())) {
 				RedisStandaloneConfiguration server = new RedisStandaloneConfiguration(NAME, former.port());
-				// The default resolver of Lettuce does not read the hosts file of the JVM.
+				// The default resolver of Lettuce does not read the hosts file of the
+				// JVM.
 				ClientResources resources = ClientResources.builder()
 					.addressResolverGroup(DefaultAddressResolverGroup.INSTANCE)
 					.build();

@@ -126,8 +126,8 @@ class PrimaryTrackerTests {
 	}
 
 	/**
-	 * Any Sentinel can lead a failover. The others learn of it late, respond late,
-	 * or do not respond. Each epoch has a different primary.
+	 * Any Sentinel can lead a failover. The others learn of it late, respond late, or do
+	 * not respond. Each epoch has a different primary.
 	 */
 	@Test
 	void primaryIsAlwaysThatOfTheHighestReportedEpoch() {
