@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandTimeoutException;
+import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
@@ -32,6 +35,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
  * reconnect, because Lettuce would log every failed attempt while a Sentinel is down.
  */
 public final class LettuceSentinel implements Sentinel {
+
+	/** TCP, TLS and HELLO. */
+	private static final int CONNECT_STEPS = 3;
 
 	private final RedisClient client;
 
@@ -89,7 +95,7 @@ public final class LettuceSentinel implements Sentinel {
 		StatefulRedisConnection<String, String> connection = this.commands;
 		if (connection == null || !connection.isOpen()) {
 			disconnect();
-			connection = this.client.connect(StringCodec.UTF8, this.uri);
+			connection = connect();
 			this.commands = connection;
 		}
 		try {
@@ -100,6 +106,22 @@ public final class LettuceSentinel implements Sentinel {
 		catch (RedisCommandTimeoutException ex) {
 			disconnect();
 			throw ex;
+		}
+	}
+
+	/**
+	 * The blocking method of Lettuce may never return if the client is closed meanwhile.
+	 */
+	private StatefulRedisConnection<String, String> connect() {
+		CompletableFuture<StatefulRedisConnection<String, String>> opening = this.client
+			.connectAsync(StringCodec.UTF8, this.uri)
+			.toCompletableFuture();
+		try {
+			return opening.copy().orTimeout(CONNECT_STEPS * this.uri.getTimeout().toNanos(), TimeUnit.NANOSECONDS).join();
+		}
+		catch (CompletionException ex) {
+			opening.thenAccept(LettuceSentinel::close);
+			throw new RedisConnectionException("Unable to connect to " + address(), ex.getCause());
 		}
 	}
 

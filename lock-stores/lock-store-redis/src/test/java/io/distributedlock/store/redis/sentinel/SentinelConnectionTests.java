@@ -225,6 +225,18 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	void closingWhileASentinelHangsEndsItsThread() throws IOException {
+		sentinel(this.current, 1).freeze();
+		sentinel(this.current, 1);
+		sentinel(this.current, 1);
+		for (int i = 0; i < 5; i++) {
+			connect().close();
+		}
+		await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet()).extracting(Thread::getName)
+			.doesNotContain("distributed-lock-redis-sentinel"));
+	}
+
+	@Test
 	void userWhoMayOnlyLocateThePrimaryIsWarnedAndFollowsIt() throws IOException {
 		RedisServerProcess sentinel = sentinel(this.former, 0, LOGIN);
 		this.configuration.setSentinelUsername("locks");
