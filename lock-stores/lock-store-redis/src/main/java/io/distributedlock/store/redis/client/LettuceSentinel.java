@@ -117,7 +117,9 @@ public final class LettuceSentinel implements Sentinel {
 			.connectAsync(StringCodec.UTF8, this.uri)
 			.toCompletableFuture();
 		try {
-			return opening.copy().orTimeout(CONNECT_STEPS * this.uri.getTimeout().toNanos(), TimeUnit.NANOSECONDS).join();
+			return opening.copy()
+				.orTimeout(CONNECT_STEPS * this.uri.getTimeout().toNanos(), TimeUnit.NANOSECONDS)
+				.join();
 		}
 		catch (CompletionException ex) {
 			opening.thenAccept(LettuceSentinel::close);
