@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -19,6 +20,9 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.client.JedisSentinel;
+import io.distributedlock.store.redis.client.LettuceSentinel;
+import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.server.RedisCertificate;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.lettuce.core.ClientOptions;
@@ -40,6 +44,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 /**
@@ -225,15 +230,23 @@ class SentinelConnectionTests {
 	}
 
 	@Test
-	void closingWhileASentinelHangsEndsItsThread() throws IOException {
-		sentinel(this.current, 1).freeze();
+	void queryEndsIfTheClientIsClosedWhileItConnects() throws IOException {
 		sentinel(this.current, 1);
-		sentinel(this.current, 1);
-		for (int i = 0; i < 5; i++) {
-			connect().close();
+		List<Thread> queries = new ArrayList<>();
+		for (int i = 0; i < 60; i++) {
+			Sentinel.Group group = this.client.equals("jedis")
+					? JedisSentinel.group(new JedisConnectionFactory(this.configuration), StoreFixture.TIMEOUT)
+					: LettuceSentinel.group(new LettuceConnectionFactory(this.configuration), StoreFixture.TIMEOUT);
+			Thread query = new Thread(() -> catchThrowable(() -> group.members().get(0).describe("main")));
+			query.setDaemon(true);
+			query.start();
+			queries.add(query);
+			LockSupport.parkNanos(i * 30_000L);
+			group.closer().run();
 		}
-		await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet()).extracting(Thread::getName)
-			.doesNotContain("distributed-lock-redis-sentinel"));
+		await().untilAsserted(() -> assertThat(queries).filteredOn(Thread::isAlive)
+			.extracting((thread) -> List.of(thread.getStackTrace()))
+			.isEmpty());
 	}
 
 	@Test
