@@ -24,7 +24,7 @@ class ArchitectureTests {
 
 	/** Each may know those before it. */
 	private static final List<String> UPWARDS = Stream
-		.of(".protocol", ".client", ".replica", ".dispatch", ".operation", ".startup", ".redlock", "")
+		.of(".protocol", ".client", ".sentinel", ".replica", ".dispatch", ".operation", ".startup", ".redlock", "")
 		.map(ROOT::concat)
 		.toList();
 
@@ -78,6 +78,8 @@ class ArchitectureTests {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
 					+ "|ClusterConnections|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+			.and()
+			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()

@@ -1,7 +1,10 @@
 package io.distributedlock.store.redis.client;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -33,8 +36,10 @@ import io.lettuce.core.resource.Delay;
 import io.lettuce.core.resource.EventLoopGroupProvider;
 import io.lettuce.core.resource.NettyCustomizer;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
@@ -60,9 +65,11 @@ public final class LettuceClient implements AutoCloseable {
 
 	private static final Duration REFRESH_PAUSE = Duration.ofMillis(200);
 
-	private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
-
 	private static final int CLUSTER_IO_THREADS = 2;
+
+	private final RedisConfiguration servers;
+
+	private final LettuceResolver resolver;
 
 	private final Factory factory;
 
@@ -82,19 +89,30 @@ public final class LettuceClient implements AutoCloseable {
 
 	private final LettuceClusterConnections clusterConnections = new LettuceClusterConnections();
 
-	public LettuceClient(LettuceConnectionFactory application, Duration timeout) {
-		this(application, timeout, true);
+	/**
+	 * Creates a client.
+	 * @param primary the server that the Sentinels name, or null without Sentinels
+	 */
+	public LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout) {
+		this(application, primary, timeout, true);
 	}
 
-	private LettuceClient(LettuceConnectionFactory application, Duration timeout, boolean reconnect) {
-		RedisConfiguration servers = servers(application);
+	private LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
+			boolean reconnect) {
+		RedisConfiguration servers = (primary != null)
+				? Servers.primary(Objects.requireNonNull(application.getSentinelConfiguration()), primary)
+				: servers(application);
 		LettuceClientConfiguration theirs = application.getClientConfiguration();
+		this.servers = servers;
+		this.resolver = new LettuceResolver(theirs.getClientResources().orElse(null));
 		// With one thread, a signal and the command that answers it need no switch of
 		// threads between them.
 		this.loops = new DefaultEventLoopGroupProvider(
 				(servers instanceof RedisConfiguration.ClusterConfiguration) ? CLUSTER_IO_THREADS : 1);
-		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, timeout);
-		this.address = ServerNames.address(servers);
+		this.resources = resources(theirs.getClientResources().orElse(null), this.loops,
+				new LettuceSilenceGuard.Customizer(this.resolver, LettuceSilenceGuard.patience(timeout,
+						servers instanceof RedisConfiguration.ClusterConfiguration)));
+		this.address = address(application);
 		ClientOptions options = options(theirs, timeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);
 		LettuceClientConfiguration ours = own(theirs, this.resources, timeout, options);
@@ -135,8 +153,9 @@ public final class LettuceClient implements AutoCloseable {
 	 * Makes a client whose connections end when they are lost, instead of going on with
 	 * another server.
 	 */
-	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, Duration timeout) {
-		return new LettuceClient(application, timeout, false);
+	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, @Nullable RedisNode primary,
+			Duration timeout) {
+		return new LettuceClient(application, primary, timeout, false);
 	}
 
 	private static RedisClient plainClient(ClientResources resources, ClientOptions options) {
@@ -183,28 +202,18 @@ public final class LettuceClient implements AutoCloseable {
 	 * that is silent.
 	 */
 	private static ClientResources resources(@Nullable ClientResources theirs, EventLoopGroupProvider loops,
-			Duration timeout) {
+			NettyCustomizer customizer) {
 		DefaultClientResources.Builder builder = DefaultClientResources.builder()
 			.eventLoopGroupProvider(loops)
 			.computationThreadPoolSize(2)
 			.reconnectDelay(Delay.exponential(FIRST_RECONNECT, SLOWEST_RECONNECT, 2, TimeUnit.MILLISECONDS))
-			.nettyCustomizer(new LettuceSilenceGuard.Customizer(
-					(theirs != null) ? theirs.nettyCustomizer() : new NettyCustomizer() {
-					}, longestSilence(timeout)));
+			.nettyCustomizer(customizer);
 		if (theirs != null) {
 			// Not their tracing: each renewal would become a trace of its own.
 			builder.socketAddressResolver(theirs.socketAddressResolver())
 				.addressResolverGroup(theirs.addressResolverGroup());
 		}
 		return builder.build();
-	}
-
-	/**
-	 * A server may be slow, and single commands may have more time than others.
-	 */
-	private static Duration longestSilence(Duration timeout) {
-		Duration twice = timeout.multipliedBy(2);
-		return (twice.compareTo(LONGEST_SILENCE) > 0) ? twice : LONGEST_SILENCE;
 	}
 
 	private static ClientOptions options(LettuceClientConfiguration theirs, Duration timeout, boolean reconnect,
@@ -291,8 +300,16 @@ public final class LettuceClient implements AutoCloseable {
 	 * Connects to one node of a Cluster.
 	 */
 	public CompletionStage<StatefulConnection<byte[], byte[]>> connectTo(RedisURI node) {
-		return ((RedisClient) this.client).connectAsync(ByteArrayCodec.INSTANCE, node)
-			.thenApply((connection) -> connection);
+		return nonCluster().connectAsync(ByteArrayCodec.INSTANCE, node).thenApply((connection) -> connection);
+	}
+
+	RedisClient nonCluster() {
+		return (RedisClient) this.client;
+	}
+
+	Set<InetAddress> resolve() {
+		return (this.servers instanceof RedisStandaloneConfiguration server)
+				? this.resolver.resolve(this.resources, server) : Set.of();
 	}
 
 	/**
