@@ -11,5 +11,7 @@ module io.distributedlock.core {
 	exports io.distributedlock.engine;
 	exports io.distributedlock.spi;
 	exports io.distributedlock.spi.support;
+	// Internal, but used by the stores and the Spring integration.
+	exports io.distributedlock.text;
 
 }

@@ -839,8 +839,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		}
 
 		/**
-		 * Sets how many callers may wait for the locks of one store. Further callers still
-		 * acquire a free lock, but are rejected instead of waiting.
+		 * Sets how many callers may wait for the locks of one store. Further callers
+		 * still acquire a free lock, but are rejected instead of waiting.
 		 * @param limit 1 or more; the default is 200,000
 		 * @return this builder
 		 */

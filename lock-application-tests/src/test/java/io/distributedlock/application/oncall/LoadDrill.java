@@ -110,10 +110,12 @@ class LoadDrill {
 	}
 
 	private CompletableFuture<Void> waitForAll(int keys, Map<String, Integer> outcomes) {
-		return CompletableFuture.allOf(IntStream.range(0, keys)
-			.mapToObj((id) -> this.locks.acquireAsync(LockRequest.of(this.name, id).withWaitTime(Duration.ofSeconds(30)))
-				.handle((lease, failure) -> outcomes.merge(outcome(failure), 1, Integer::sum)))
-			.toArray(CompletableFuture[]::new));
+		return CompletableFuture
+			.allOf(IntStream.range(0, keys)
+				.mapToObj((id) -> this.locks
+					.acquireAsync(LockRequest.of(this.name, id).withWaitTime(Duration.ofSeconds(30)))
+					.handle((lease, failure) -> outcomes.merge(outcome(failure), 1, Integer::sum)))
+				.toArray(CompletableFuture[]::new));
 	}
 
 	private static String outcome(Throwable failure) {

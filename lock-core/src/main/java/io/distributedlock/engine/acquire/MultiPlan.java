@@ -107,7 +107,8 @@ final class MultiPlan {
 	}
 
 	private boolean isFreeHere(Target target) {
-		// A batch is never deferred, so it is not used while the store is busy (rule E20).
+		// A batch is never deferred, so it is not used while the store is busy (rule
+		// E20).
 		return target.profile().isAlone() && target.gates().find(target.key().id()) == null && !target.gates().isBusy()
 				|| this.context.reenters(target.gates(), target.key(), this.owner);
 	}

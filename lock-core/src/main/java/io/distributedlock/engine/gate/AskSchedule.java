@@ -12,9 +12,9 @@ import java.util.TreeSet;
  * <li>ready, if it is {@linkplain Seat#due due} and nothing is under way for it,</li>
  * <li>or asked for, until the answer comes,</li>
  * <li>or it rests until {@link Seat#dueAt},</li>
- * <li>or it waits without a place in the store, behind {@value #PLACES} others. Each place
- * must be refreshed, so without this limit the work would grow with the square of the
- * number of callers.</li>
+ * <li>or it waits without a place in the store, behind {@value #PLACES} others. Each
+ * place must be refreshed, so without this limit the work would grow with the square of
+ * the number of callers.</li>
  * </ul>
  * Each step costs the logarithm of the number of seats, however many wait: each of them
  * is asked for again and again.

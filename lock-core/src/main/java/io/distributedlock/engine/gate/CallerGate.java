@@ -485,7 +485,8 @@ final class CallerGate extends KeyGate {
 
 	/**
 	 * Sends the commands that are due.
-	 * @param arrivals how many of them may use the slots that are reserved for new callers
+	 * @param arrivals how many of them may use the slots that are reserved for new
+	 * callers
 	 */
 	private void askDue(Lane lane, int arrivals, Effects effects) {
 		this.schedule.takeImpatient().forEach((seat) -> askAlone(seat, budget().immediate(), effects));
@@ -494,7 +495,8 @@ final class CallerGate extends KeyGate {
 		}
 		int slots = lane.freeSlots();
 		if (!isInStrictOrder()) {
-			this.schedule.takePatient(Math.max(lane.unreservedSlots(), Math.min(slots, arrivals))).forEach((seat) -> askAlone(seat, lane, effects));
+			this.schedule.takePatient(Math.max(lane.unreservedSlots(), Math.min(slots, arrivals)))
+				.forEach((seat) -> askAlone(seat, lane, effects));
 		}
 		else if (slots > 0) {
 			askInStrictOrder(this.schedule.takePatient(Integer.MAX_VALUE), lane, effects);

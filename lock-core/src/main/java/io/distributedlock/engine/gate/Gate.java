@@ -64,8 +64,8 @@ import org.jspecify.annotations.Nullable;
  * has to succeed before the next caller may start.</li>
  * <li>RELEASING: the grant or the attempt is being given back. Callers queue for what
  * comes after.</li>
- * <li>COOLING: given back, but the store keeps the key taken until the min-hold is
- * over. The gate may leave this state earlier ({@link KeptKeys}).</li>
+ * <li>COOLING: given back, but the store keeps the key taken until the min-hold is over.
+ * The gate may leave this state earlier ({@link KeptKeys}).</li>
  * <li>DOWNGRADING: the holder has closed its last lease to write and still reads, and the
  * store is asked to let other readers in. For callers of this JVM it is like HELD, but
  * that the holder cannot write again.</li>

@@ -85,7 +85,8 @@ public abstract class KeyGate {
 			expireIfDue(effects);
 			taken = !this.dead;
 			if (taken && waiter.overLimit && this.gates.isBusy() && !skipsStore()) {
-				// Single tries are never deferred, so a flood of them would overload the store.
+				// Single tries are never deferred, so a flood of them would overload the
+				// store.
 				StoreException outage = calls().answers().outage();
 				refuse(waiter, effects, (outage != null) ? storeFailed(outage) : busy(waiter));
 				dieIfIdle();

@@ -85,7 +85,8 @@ final class WaiterLine {
 	private static void index(Map<LockOwner, Integer> owners, Waiter waiter, boolean present) {
 		if (waiter.indexed != present) {
 			waiter.indexed = present;
-			owners.merge(waiter.owner, present ? 1 : -1, (count, change) -> (count + change > 0) ? count + change : null);
+			owners.merge(waiter.owner, present ? 1 : -1,
+					(count, change) -> (count + change > 0) ? count + change : null);
 		}
 	}
 

@@ -25,10 +25,11 @@ import io.distributedlock.engine.time.Timers;
  * therefore follows the speed of the store.</li>
  * </ul>
  * No deferred command is forgotten. A dispatch is scheduled whenever a command is queued
- * and a background slot is free or resting. Otherwise all those slots are in flight, every
- * command ends within its timeout, and its end schedules the dispatch. The mutex guards
- * the queues and the resting slots, and is never held while a command is started. Callers
- * check for a free slot before they take it, so each thread may exceed a limit once.
+ * and a background slot is free or resting. Otherwise all those slots are in flight,
+ * every command ends within its timeout, and its end schedules the dispatch. The mutex
+ * guards the queues and the resting slots, and is never held while a command is started.
+ * Callers check for a free slot before they take it, so each thread may exceed a limit
+ * once.
  */
 public final class CommandBudget {
 
@@ -80,8 +81,9 @@ public final class CommandBudget {
 	}
 
 	/**
-	 * Creates a command that can wait for a slot. Queued commands are ordered by the moment
-	 * at which half of the remaining wait time has elapsed, at most ten seconds from now.
+	 * Creates a command that can wait for a slot. Queued commands are ordered by the
+	 * moment at which half of the remaining wait time has elapsed, at most ten seconds
+	 * from now.
 	 * @param deadline when the caller's wait time ends, {@link Clock#NEVER} if the
 	 * command is not urgent
 	 * @param action sends the command in the given lane, unless it is obsolete

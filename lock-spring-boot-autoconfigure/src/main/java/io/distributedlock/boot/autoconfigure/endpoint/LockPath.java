@@ -70,9 +70,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		}
 		Set<LockKey> ids = ids(text, parts.length == 0);
 		keys.addAll(ids);
-		local.stream()
-			.filter((key) -> key.id().equals(text) || decoded(key).equals(text))
-			.forEach(keys::add);
+		local.stream().filter((key) -> key.id().equals(text) || decoded(key).equals(text)).forEach(keys::add);
 		if (keys.isEmpty()) {
 			// Throws an exception that explains what is wrong with the name or a part.
 			keys.add(LockKey.of(name, (Object[]) parts));

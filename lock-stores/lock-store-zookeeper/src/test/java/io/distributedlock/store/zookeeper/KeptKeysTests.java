@@ -149,9 +149,10 @@ class KeptKeysTests {
 		KeptKind.EXCLUSIVE.acquire(this.keeper, keys.get(1), holder).join();
 		// More than 1 MB of names, which the sweep must still be able to list.
 		byte[] elapsed = "1 COOLING 1 filler@1\n".getBytes(StandardCharsets.US_ASCII);
-		KeptKind.forEach(0, 2200, (number) -> this.session
-			.commit(List.of(Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
-					Op.create(this.layout.wait(filler(490, number)), elapsed, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
+		KeptKind.forEach(0, 2200,
+				(number) -> this.session.commit(List.of(Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
+						Op.create(this.layout.wait(filler(490, number)), elapsed, Ids.OPEN_ACL_UNSAFE,
+								CreateMode.PERSISTENT))));
 		for (KeptKind kind : KeptKind.values()) {
 			assertThat(kind.acquire(this.keeper, keys.get(2), AttemptId.random())).failsWithin(Cluster.TIMEOUT)
 				.withThrowableThat()
@@ -179,9 +180,9 @@ class KeptKeysTests {
 		KeptKind.EXCLUSIVE.acquire(this.keeper, key, holder).join();
 		KeptKind.EXCLUSIVE.release(this.keeper, key, holder, Duration.ZERO).join();
 		byte[] kept = "1 COOLING 86400000 filler@0\n".getBytes(StandardCharsets.US_ASCII);
-		KeptKind.forEach(0, 2200, (number) -> this.session
-			.commit(List.of(Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
-					Op.create(this.layout.wait(filler(10, number)), kept, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
+		KeptKind.forEach(0, 2200, (number) -> this.session.commit(List.of(
+				Op.setData(this.layout.waitBucket(0), Session.NOTHING, -1),
+				Op.create(this.layout.wait(filler(10, number)), kept, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT))));
 		assertThat(KeptKind.EXCLUSIVE.isGranted(this.other, key)).isTrue();
 	}
 

@@ -25,10 +25,12 @@ import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
 import org.springframework.data.redis.connection.RedisNode;
 
 /**
- * Follows the primary (rule R15). It replaces the whole transport, and so every
+ * Follows the primary (rule R16). It replaces the whole transport, and so every
  * connection of any client, when the {@link PrimarySource} names another server, when the
  * server has become a replica, or when its host name has moved to another address. Lock
  * commands wait while a replica is being promoted and until the new primary is connected.
@@ -72,8 +74,10 @@ public final class FailoverTransport implements RedisTransport {
 	/** The term whose primary could not be reached in the last {@link #RETRY_DELAY}. */
 	private @Nullable Term unreachable;
 
-	/** What the host name has resolved to since the transport was opened. */
-	private Set<InetAddress> addresses = Set.of();
+	private final HostAddresses addresses = new HostAddresses();
+
+	/** Whether a failure to replace the current transport has been logged. */
+	private boolean warned;
 
 	private boolean closed;
 
@@ -220,7 +224,11 @@ public final class FailoverTransport implements RedisTransport {
 				logger.info("Replaced the connections to Redis at {}, because {}", address(), reason);
 			}
 			catch (RuntimeException ex) {
-				logger.debug("Could not replace the connections to Redis at {}", address(), ex);
+				logger.atLevel(this.warned ? Level.DEBUG : Level.WARN)
+					.log("Could not replace the connections to Redis at {}, although {}. Locks continue to use the"
+							+ " existing connections. If they lead to a former primary, stop that server. {}",
+							address(), reason, ex.getMessage());
+				this.warned = true;
 			}
 		}
 	}
@@ -229,7 +237,8 @@ public final class FailoverTransport implements RedisTransport {
 		RedisTransport former = this.route.transport();
 		RedisTransport opened = this.opener.apply(term.primary());
 		this.route = new PrimaryRoute(opened, term, this.source);
-		this.addresses = Set.of();
+		this.addresses.reconnected();
+		this.warned = false;
 		this.retired.add(former);
 		this.background.execute(this::lookUp);
 		this.background.schedule(() -> closeRetired(former), closeDelay.toNanos(), TimeUnit.NANOSECONDS);
@@ -269,11 +278,8 @@ public final class FailoverTransport implements RedisTransport {
 	}
 
 	private void compareAddresses(RedisTransport transport, Set<InetAddress> resolved) {
-		if (!resolved.containsAll(this.addresses)) {
+		if (transport == this.route.transport() && this.addresses.hasMoved(resolved, System.nanoTime())) {
 			reconnect(transport, "the host name now resolves to " + resolved);
-		}
-		else if (transport == this.route.transport()) {
-			this.addresses = resolved;
 		}
 	}
 

@@ -115,7 +115,7 @@ public final class LettuceClient implements AutoCloseable {
 		this.address = address(application);
 		ClientOptions options = options(theirs, timeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);
-		LettuceClientConfiguration ours = own(theirs, this.resources, timeout, options);
+		LettuceClientConfiguration ours = own(theirs, servers(application), this.resources, timeout, options);
 		this.factory = new Factory(servers, ours);
 		this.client = (reconnect || !(servers instanceof RedisConfiguration.ClusterConfiguration))
 				? this.factory.createClient() : plainClient(this.resources, options);
@@ -129,8 +129,8 @@ public final class LettuceClient implements AutoCloseable {
 	 * The application's client settings, with our resources, options and timeout; and
 	 * always the primary.
 	 */
-	private static LettuceClientConfiguration own(LettuceClientConfiguration theirs, ClientResources resources,
-			Duration timeout, ClientOptions options) {
+	private static LettuceClientConfiguration own(LettuceClientConfiguration theirs, RedisConfiguration configured,
+			ClientResources resources, Duration timeout, ClientOptions options) {
 		LettuceClientConfiguration.LettuceClientConfigurationBuilder builder = LettuceClientConfiguration.builder()
 			.clientResources(resources)
 			.clientOptions(options)
@@ -138,7 +138,9 @@ public final class LettuceClient implements AutoCloseable {
 			.shutdownTimeout(theirs.getShutdownTimeout())
 			.shutdownQuietPeriod(theirs.getShutdownQuietPeriod());
 		theirs.getClientName().ifPresent(builder::clientName);
-		theirs.getRedisCredentialsProviderFactory().ifPresent(builder::redisCredentialsProviderFactory);
+		theirs.getRedisCredentialsProviderFactory()
+			.ifPresent((factory) -> builder
+				.redisCredentialsProviderFactory(new ConfiguredCredentials(factory, configured)));
 		if (theirs.isUseSsl()) {
 			LettuceClientConfiguration.LettuceSslClientConfigurationBuilder ssl = builder.useSsl()
 				.verifyPeer(theirs.getVerifyMode());

@@ -6,15 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.text.Printable;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The channel of this instance: knows whether signals arrive, and hands them on.
@@ -148,7 +148,7 @@ public final class Signals implements RedisTransport.Subscriber {
 			return;
 		}
 		if (current == null || text.length() <= ID_OFFSET || text.charAt(0) != '1') {
-			logger.debug("Ignored a message that this version does not know: {}", text);
+			logger.debug("Ignored a message that this version does not know: {}", Printable.of(text));
 			return;
 		}
 		AttemptId attempt;
@@ -156,14 +156,14 @@ public final class Signals implements RedisTransport.Subscriber {
 			attempt = AttemptId.parse(text.substring(2, ID_OFFSET));
 		}
 		catch (IllegalArgumentException ex) {
-			logger.debug("Ignored a message without an attempt id: {}", text);
+			logger.debug("Ignored a message without an attempt id: {}", Printable.of(text));
 			return;
 		}
 		String id = text.substring(ID_OFFSET);
 		switch (text.charAt(1)) {
 			case 'r' -> current.reserved(id, attempt);
 			case 'x' -> current.revoked(id, attempt);
-			default -> logger.debug("Ignored a message of unknown kind: {}", text);
+			default -> logger.debug("Ignored a message of unknown kind: {}", Printable.of(text));
 		}
 	}
 

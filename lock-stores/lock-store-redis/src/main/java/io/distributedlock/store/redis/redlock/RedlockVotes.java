@@ -245,7 +245,8 @@ final class RedlockVotes {
 				(votes, pending) -> {
 					long ended = votes.stream().filter((vote) -> vote).count();
 					if (isAgreed(ended)) {
-						// After the deadline, a counted server may have been restored (rule R15).
+						// After the deadline, a counted server may have been restored
+						// (rule R15).
 						return (now() - deadline < 0) ? Boolean.TRUE : null;
 					}
 					return isPrevented(votes.size() - ended) ? false : null;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisNode;
 
 /**
- * Decides which server is the primary when Sentinels disagree (rule R15). One tracker
+ * Decides which server is the primary when Sentinels disagree (rule R16). One tracker
  * lives as long as the store, so a store that is suspended and resumed does not return to
  * a former primary either.
  * <p>
@@ -33,6 +33,9 @@ public final class PrimaryTracker {
 	/** The last report of each Sentinel that responds. */
 	private final Map<String, SentinelReport> reports = new HashMap<>();
 
+	/** The last report of each Sentinel, also if it has stopped responding since. */
+	private final Map<String, SentinelReport> history = new HashMap<>();
+
 	/**
 	 * When each Sentinel began to promote a replica of the current primary. The entry of
 	 * a Sentinel that stops responding remains, because the promotion may continue.
@@ -43,6 +46,9 @@ public final class PrimaryTracker {
 
 	/** When a Sentinel last named the current primary. */
 	private long confirmedAt;
+
+	/** When the primary last changed, or null if it is still the first one reported. */
+	private @Nullable Long changedAt;
 
 	private volatile Term term = new Term(null, true);
 
@@ -63,11 +69,14 @@ public final class PrimaryTracker {
 		try {
 			Term before = this.term;
 			RedisNode primary = before.primary();
-			SentinelReport previous = this.reports.remove(sentinel);
+			this.reports.remove(sentinel);
 			if (report != null) {
+				SentinelReport previous = this.history.put(sentinel, report);
 				this.reports.put(sentinel, report);
 				if (primary == null || (!report.primary().equals(primary) && (report.epoch() > this.epoch
-						|| hasSwitched(previous, report, primary) || isUndisputed(report, sentinels, now)))) {
+						|| hasSwitched(previous, report, primary) || isUndisputed(report, sentinels, now)
+						|| isMajorityWithoutEpochs(report, sentinels, now)))) {
+					this.changedAt = (primary != null) ? Long.valueOf(now) : null;
 					primary = report.primary();
 					this.epoch = report.epoch();
 					this.promotions.clear();
@@ -108,6 +117,19 @@ public final class PrimaryTracker {
 	private boolean isUndisputed(SentinelReport report, int sentinels, long now) {
 		return now - this.confirmedAt >= LONGEST_DISAGREEMENT.toNanos() && this.reports.size() > sentinels / 2
 				&& this.reports.values().stream().allMatch((other) -> other.primary().equals(report.primary()));
+	}
+
+	/**
+	 * Detects that an outdated Sentinel was followed. Directly after a change, the
+	 * majority may itself be outdated.
+	 */
+	private boolean isMajorityWithoutEpochs(SentinelReport report, int sentinels, long now) {
+		return this.epoch == SentinelReport.NO_EPOCH
+				&& (this.changedAt == null || now - this.changedAt >= LONGEST_DISAGREEMENT.toNanos())
+				&& this.reports.values()
+					.stream()
+					.filter((other) -> other.primary().equals(report.primary()))
+					.count() > sentinels / 2;
 	}
 
 	private void confirm(String sentinel, SentinelReport report, long now) {

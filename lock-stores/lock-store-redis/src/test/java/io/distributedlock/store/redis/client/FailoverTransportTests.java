@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * Rule R15, with servers whose replies the test controls.
+ * Rule R16, with servers whose replies the test controls.
  */
 class FailoverTransportTests {
 

@@ -28,7 +28,7 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * A host name moves to another server while the former one stays reachable and writable
- * (rule R15). The stores run in a separate JVM, because a JVM selects its hosts file at
+ * (rule R16). The stores run in a separate JVM, because a JVM selects its hosts file at
  * startup. Only Linux has the address 127.0.0.2 by default.
  */
 @Tag("all")

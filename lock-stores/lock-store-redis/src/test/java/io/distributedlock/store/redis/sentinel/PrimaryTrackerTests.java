@@ -12,7 +12,7 @@ import org.springframework.data.redis.connection.RedisNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Rule R15, with three configured Sentinels.
+ * Rule R16, with three configured Sentinels.
  */
 class PrimaryTrackerTests {
 
@@ -64,6 +64,33 @@ class PrimaryTrackerTests {
 		report(0, A, SentinelReport.NO_EPOCH);
 		report(1, A, SentinelReport.NO_EPOCH);
 		assertThat(report(0, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+		assertThat(report(1, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void switchIsFollowedWithoutEpochsAfterAFailedQueryOrASuspension() {
+		report(0, A, SentinelReport.NO_EPOCH);
+		update(0, null);
+		assertThat(report(0, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+		this.tracker.discardReports();
+		assertThat(report(0, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(A);
+	}
+
+	@Test
+	void majorityOverridesAnOutdatedFirstReportWithoutEpochs() {
+		report(0, A, SentinelReport.NO_EPOCH);
+		report(1, B, SentinelReport.NO_EPOCH);
+		assertThat(report(2, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+		assertThat(report(0, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void majorityThatHasNotYetLearntOfASwitchIsIgnored() {
+		for (int sentinel = 0; sentinel < 3; sentinel++) {
+			report(sentinel, A, SentinelReport.NO_EPOCH);
+		}
+		report(0, B, SentinelReport.NO_EPOCH);
+		elapse(Duration.ofSeconds(2));
 		assertThat(report(1, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
 	}
 

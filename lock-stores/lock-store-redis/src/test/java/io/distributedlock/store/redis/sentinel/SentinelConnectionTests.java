@@ -48,7 +48,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 /**
- * Rule R15 with Sentinels that are outdated, unavailable or protected. The two servers do
+ * Rule R16 with Sentinels that are outdated, unavailable or protected. The two servers do
  * not replicate, so each Sentinel names the server that the test has configured.
  */
 @Tag("all")

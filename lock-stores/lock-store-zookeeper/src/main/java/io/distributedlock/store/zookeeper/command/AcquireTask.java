@@ -131,7 +131,9 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 	}
 
 	private CompletableFuture<AcquireReply> look(Session session) {
-		return load(session, this.keeper).thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view)).thenCompose((view) -> decide(session, view));
+		return load(session, this.keeper)
+			.thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view))
+			.thenCompose((view) -> decide(session, view));
 	}
 
 	private CompletableFuture<AcquireReply> decide(Session session, KeyView view) {

@@ -80,10 +80,12 @@ public final class FairAcquireTask extends KeyTask<List<AcquireReply>> {
 	}
 
 	private CompletableFuture<List<AcquireReply>> look(Session session) {
-		return load(session, this.keeper).thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view)).thenCompose((view) -> {
-			this.context.buckets().seen(id(), view);
-			return decide(session, view);
-		});
+		return load(session, this.keeper)
+			.thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view))
+			.thenCompose((view) -> {
+				this.context.buckets().seen(id(), view);
+				return decide(session, view);
+			});
 	}
 
 	private CompletableFuture<List<AcquireReply>> makeBucket(Session session) {

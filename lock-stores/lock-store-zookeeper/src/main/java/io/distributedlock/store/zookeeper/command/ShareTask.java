@@ -123,10 +123,12 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 
 	private CompletableFuture<AcquireReply> look(Session session) {
 		this.guess = false;
-		return load(session, this.keeper).thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view)).thenCompose((view) -> {
-			this.context.buckets().seen(id(), view);
-			return decide(session, view);
-		});
+		return load(session, this.keeper)
+			.thenCompose((view) -> this.context.capacity().requireRoom(session, id(), view))
+			.thenCompose((view) -> {
+				this.context.buckets().seen(id(), view);
+				return decide(session, view);
+			});
 	}
 
 	private CompletableFuture<AcquireReply> makeBucket(Session session) {
