@@ -77,7 +77,7 @@ class ArchitectureTests {
 	void clientsAreNeededOnlyWhereTheyAreSpokenTo() {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
-					+ "|ClusterConnections|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+					+ "|ClusterConnections|Credentials|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver)(\\$.*)?")
 			.and()

@@ -139,8 +139,8 @@ public final class LettuceClient implements AutoCloseable {
 			.shutdownQuietPeriod(theirs.getShutdownQuietPeriod());
 		theirs.getClientName().ifPresent(builder::clientName);
 		theirs.getRedisCredentialsProviderFactory()
-			.ifPresent((factory) -> builder
-				.redisCredentialsProviderFactory(new ConfiguredCredentials(factory, configured)));
+			.ifPresent(
+					(factory) -> builder.redisCredentialsProviderFactory(new LettuceCredentials(factory, configured)));
 		if (theirs.isUseSsl()) {
 			LettuceClientConfiguration.LettuceSslClientConfigurationBuilder ssl = builder.useSsl()
 				.verifyPeer(theirs.getVerifyMode());

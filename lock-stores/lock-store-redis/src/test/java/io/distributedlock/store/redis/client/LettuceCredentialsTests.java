@@ -18,9 +18,9 @@ import org.springframework.data.redis.connection.lettuce.RedisCredentialsProvide
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests for {@link ConfiguredCredentials}. No connection is opened.
+ * Tests for {@link LettuceCredentials}. No connection is opened.
  */
-class ConfiguredCredentialsTests {
+class LettuceCredentialsTests {
 
 	@Test
 	void credentialsFactoryReceivesTheSentinelConfiguration() {

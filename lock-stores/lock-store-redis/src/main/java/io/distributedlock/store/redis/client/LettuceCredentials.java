@@ -14,7 +14,7 @@ import org.springframework.data.redis.connection.lettuce.RedisCredentialsProvide
  * @param factory the factory of the application
  * @param configured the servers as the application has configured them
  */
-record ConfiguredCredentials(RedisCredentialsProviderFactory factory,
+record LettuceCredentials(RedisCredentialsProviderFactory factory,
 		RedisConfiguration configured) implements RedisCredentialsProviderFactory {
 
 	@Override
