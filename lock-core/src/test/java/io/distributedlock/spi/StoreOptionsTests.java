@@ -24,7 +24,7 @@ class StoreOptionsTests {
 	@ValueSource(strings = { "", " ", "a b", "a:b", "a/b", "a\n", "\u00e9" })
 	void aNameThatCannotBeUsedIsRefusedWithWhatCan(String instanceId) {
 		assertThatIllegalArgumentException().isThrownBy(() -> StoreOptions.checkInstanceId(instanceId))
-			.withMessageContaining("'" + instanceId + "'")
+			.withMessageContaining("'" + instanceId.replace("\n", "\\n") + "'")
 			.withMessageContaining("Use 1 to 128 letters");
 	}
 
