@@ -30,24 +30,25 @@
 	<modules>
 		<module>lock-bom</module>
 		<module>lock-core</module>
-		<module>lock-embedded-postgres</module>
+		<module>verification/lock-embedded-postgres</module>
 		<module>lock-test</module>
 		<!-- Built two at a time: the longest begins first, and beside it the one whose tests mostly wait. -->
 		<module>lock-stores/lock-store-redis</module>
 		<module>lock-stores/lock-store-zookeeper</module>
 		<module>lock-stores/lock-store-jdbc</module>
 		<module>lock-stores/lock-store-etcd</module>
-		<module>lock-stores/lock-store-jdbc-mariadb</module>
+		<module>verification/lock-store-jdbc-mariadb</module>
 		<module>lock-spring-boot-autoconfigure</module>
 		<module>lock-spring-boot-starter</module>
 		<module>lock-stores/lock-spring-boot-starter-etcd</module>
 		<module>lock-stores/lock-spring-boot-starter-jdbc</module>
 		<module>lock-stores/lock-spring-boot-starter-zookeeper</module>
 		<module>lock-spring-boot-3</module>
-		<module>lock-application-tests</module>
-		<module>lock-compatibility-tests</module>
+		<module>verification/lock-spring-boot-3-tests</module>
+		<module>verification/lock-application-tests</module>
+		<module>verification/lock-compatibility-tests</module>
 		<module>sample-seckill-app</module>
-		<module>lock-benchmarks</module>
+		<module>verification/lock-benchmarks</module>
 	</modules>
 
 	<properties>
@@ -402,6 +403,9 @@
 	<profiles>
 		<profile>
 			<id>all</id>
+			<modules>
+				<module>verification/lock-spring-boot-3-application-tests</module>
+			</modules>
 			<properties>
 				<maven.javadoc.skip>false</maven.javadoc.skip>
 				<test.left-out/>
@@ -545,7 +549,7 @@
 				</file>
 			</activation>
 			<modules>
-				<module>lock-container-tests</module>
+				<module>verification/lock-container-tests</module>
 			</modules>
 		</profile>
 	</profiles>

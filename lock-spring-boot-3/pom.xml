@@ -19,7 +19,6 @@
 		<module>lock-spring-boot-3-autoconfigure</module>
 		<module>lock-spring-boot-3-starter</module>
 		<module>lock-spring-boot-3-starter-jdbc</module>
-		<module>lock-spring-boot-3-tests</module>
 	</modules>
 
 	<properties>
@@ -60,13 +59,4 @@
 			</dependency>
 		</dependencies>
 	</dependencyManagement>
-
-	<profiles>
-		<profile>
-			<id>all</id>
-			<modules>
-				<module>lock-spring-boot-3-application-tests</module>
-			</modules>
-		</profile>
-	</profiles>
 </project>

@@ -8,7 +8,7 @@
 set -u -o pipefail
 
 readonly MYSQL=mysql-server=9 REDIS=redis-server=8 VALKEY=valkey-server=9
-readonly MYSQL_MODULES=lock-stores/lock-store-jdbc-mariadb,lock-application-tests
+readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-application-tests
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests

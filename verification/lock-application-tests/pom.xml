@@ -7,7 +7,7 @@
 		<groupId>io.distributedlock</groupId>
 		<artifactId>distributed-lock-parent</artifactId>
 		<version>0.1.0-SNAPSHOT</version>
-		<relativePath>../pom.xml</relativePath>
+		<relativePath>../../pom.xml</relativePath>
 	</parent>
 
 	<artifactId>lock-application-tests</artifactId>

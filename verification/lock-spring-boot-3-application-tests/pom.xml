@@ -7,7 +7,7 @@
 		<groupId>io.distributedlock</groupId>
 		<artifactId>lock-spring-boot-3</artifactId>
 		<version>0.1.0-SNAPSHOT</version>
-		<relativePath>../pom.xml</relativePath>
+		<relativePath>../../lock-spring-boot-3/pom.xml</relativePath>
 	</parent>
 
 	<artifactId>lock-spring-boot-3-application-tests</artifactId>
@@ -20,7 +20,7 @@
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 		<maven.source.skip>true</maven.source.skip>
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
-		<shared.tests>${project.basedir}/../../lock-application-tests</shared.tests>
+		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
 		<!-- The quick ones; with -Dtest.left-out= all of them. -->
 		<test.chosen/>
 		<test.left-out>all</test.left-out>

@@ -7,7 +7,7 @@
 		<groupId>io.distributedlock</groupId>
 		<artifactId>lock-spring-boot-3</artifactId>
 		<version>0.1.0-SNAPSHOT</version>
-		<relativePath>../pom.xml</relativePath>
+		<relativePath>../../lock-spring-boot-3/pom.xml</relativePath>
 	</parent>
 
 	<artifactId>lock-spring-boot-3-tests</artifactId>

@@ -199,7 +199,7 @@ class FencingTests {
 			}
 		}
 		List<String> snippets = Pattern.compile("```java\\s(.*?)```", Pattern.DOTALL)
-			.matcher(Files.readString(Path.of("../docs/fencing.md")))
+			.matcher(Files.readString(Path.of("../../docs/fencing.md")))
 			.results()
 			.map((block) -> withoutSpace(block.group(1)))
 			.toList();

@@ -27,7 +27,7 @@ final class Page {
 
 	static Page read(String name) {
 		try {
-			return new Page(Files.readString(Path.of("..", name)));
+			return new Page(Files.readString(Path.of("../..", name)));
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);

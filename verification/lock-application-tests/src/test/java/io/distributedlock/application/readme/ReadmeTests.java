@@ -89,7 +89,7 @@ class ReadmeTests {
 	@Test
 	void theDependencyIsThatOfThisVersion() throws Exception {
 		String dependency = Page.read(ENGLISH).example("xml");
-		String starter = Files.readString(Path.of("..", "lock-spring-boot-starter", "pom.xml"));
+		String starter = Files.readString(Path.of("../..", "lock-spring-boot-starter", "pom.xml"));
 		String version = dependency.replaceAll("(?s).*<version>(.*)</version>.*", "$1");
 		assertThat(dependency).contains("<groupId>io.distributedlock</groupId>",
 				"<artifactId>lock-spring-boot-starter</artifactId>");

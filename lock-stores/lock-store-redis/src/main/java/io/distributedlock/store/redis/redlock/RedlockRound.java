@@ -33,7 +33,7 @@ import io.distributedlock.spi.StoreException;
  * counts only from a server whose offer was not above the block. One that answers late
  * with a higher offer is told of the block too, but is not counted. These two conditions
  * keep two grants from sharing a token even where clocks jump and both believe that they
- * hold. docs/model/redlock.pml has each of them, and fails without it.
+ * hold. verification/models/redlock.pml has each of them, and fails without it.
  * <p>
  * A server that was restarted empty has no mark. It offers its clock, and the majority
  * offers more than its mark, so that tokens can fall only if the clocks of the servers
