@@ -38,6 +38,7 @@
 		<module>lock-stores/lock-store-jdbc</module>
 		<module>lock-stores/lock-store-etcd</module>
 		<module>verification/lock-store-jdbc-mariadb</module>
+		<module>lock-spring</module>
 		<module>lock-spring-boot-autoconfigure</module>
 		<module>lock-spring-boot-starter</module>
 		<module>lock-stores/lock-spring-boot-starter-etcd</module>
@@ -197,6 +198,11 @@
 			</dependency>
 			<dependency>
 				<groupId>io.distributedlock</groupId>
+				<artifactId>lock-spring</artifactId>
+				<version>${project.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.distributedlock</groupId>
 				<artifactId>lock-spring-boot-autoconfigure</artifactId>
 				<version>${project.version}</version>
 			</dependency>
@@ -318,6 +324,33 @@
 							<include>**/*Tests.java</include>
 						</includes>
 					</configuration>
+				</plugin>
+				<!-- Suspend functions are tested with Kotlin; there is none in the main code. -->
+				<plugin>
+					<groupId>org.jetbrains.kotlin</groupId>
+					<artifactId>kotlin-maven-plugin</artifactId>
+					<version>${kotlin.version}</version>
+					<configuration>
+						<jvmTarget>${java.version}</jvmTarget>
+						<javaParameters>true</javaParameters>
+						<!-- Two files are not worth a process of their own, which would also outlive the build. -->
+						<useDaemon>false</useDaemon>
+					</configuration>
+					<executions>
+						<execution>
+							<id>kotlin-test-compile</id>
+							<phase>process-test-sources</phase>
+							<goals>
+								<goal>test-compile</goal>
+							</goals>
+							<configuration>
+								<sourceDirs>
+									<sourceDir>src/test/kotlin</sourceDir>
+									<sourceDir>src/test/java</sourceDir>
+								</sourceDirs>
+							</configuration>
+						</execution>
+					</executions>
 				</plugin>
 				<plugin>
 					<groupId>org.springframework.boot</groupId>

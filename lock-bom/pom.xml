@@ -41,6 +41,11 @@
 			</dependency>
 			<dependency>
 				<groupId>io.distributedlock</groupId>
+				<artifactId>lock-spring</artifactId>
+				<version>${project.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.distributedlock</groupId>
 				<artifactId>lock-spring-boot-3-autoconfigure</artifactId>
 				<version>${project.version}</version>
 			</dependency>

@@ -36,6 +36,10 @@
 				<version>${project.version}</version>
 				<exclusions>
 					<exclusion>
+						<groupId>org.springframework</groupId>
+						<artifactId>*</artifactId>
+					</exclusion>
+					<exclusion>
 						<groupId>org.springframework.boot</groupId>
 						<artifactId>*</artifactId>
 					</exclusion>

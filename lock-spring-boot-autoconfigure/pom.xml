@@ -12,13 +12,17 @@
 
 	<artifactId>lock-spring-boot-autoconfigure</artifactId>
 	<name>Distributed Lock Auto-Configuration</name>
-	<description>@DistributedLock, its interceptor, auto-configuration, meters and endpoint</description>
+	<description>Auto-configuration, metrics and the Actuator endpoint</description>
 
 	<!-- Required first, then optional, then test; sorted by name within each. -->
 	<dependencies>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
 			<artifactId>lock-core</artifactId>
+		</dependency>
+		<dependency>
+			<groupId>io.distributedlock</groupId>
+			<artifactId>lock-spring</artifactId>
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
@@ -74,27 +78,9 @@
 			<artifactId>reactor-core</artifactId>
 			<optional>true</optional>
 		</dependency>
-		<!-- For the first-level cache of JPA, which may hold what was read before a lock. -->
-		<dependency>
-			<groupId>jakarta.persistence</groupId>
-			<artifactId>jakarta.persistence-api</artifactId>
-			<optional>true</optional>
-		</dependency>
 		<dependency>
 			<groupId>net.javacrumbs.shedlock</groupId>
 			<artifactId>shedlock-spring</artifactId>
-			<optional>true</optional>
-		</dependency>
-		<!-- Annotations in classes of Hibernate, which the compiler asks for. -->
-		<dependency>
-			<groupId>org.checkerframework</groupId>
-			<artifactId>checker-qual</artifactId>
-			<version>3.55.1</version>
-			<scope>provided</scope>
-		</dependency>
-		<dependency>
-			<groupId>org.hibernate.orm</groupId>
-			<artifactId>hibernate-core</artifactId>
 			<optional>true</optional>
 		</dependency>
 		<dependency>
@@ -105,19 +91,6 @@
 		<dependency>
 			<groupId>org.jetbrains.kotlinx</groupId>
 			<artifactId>kotlinx-coroutines-reactor</artifactId>
-			<optional>true</optional>
-		</dependency>
-		<!-- As JPA: MyBatis remembers in a transaction what it has read. -->
-		<dependency>
-			<groupId>org.mybatis</groupId>
-			<artifactId>mybatis</artifactId>
-			<version>${mybatis.version}</version>
-			<optional>true</optional>
-		</dependency>
-		<dependency>
-			<groupId>org.mybatis</groupId>
-			<artifactId>mybatis-spring</artifactId>
-			<version>${mybatis-spring.version}</version>
 			<optional>true</optional>
 		</dependency>
 		<dependency>
@@ -165,11 +138,6 @@
 			<artifactId>spring-boot-transaction</artifactId>
 			<optional>true</optional>
 		</dependency>
-		<dependency>
-			<groupId>org.springframework</groupId>
-			<artifactId>spring-orm</artifactId>
-			<optional>true</optional>
-		</dependency>
 		<!-- For the annotation that tests put on themselves. -->
 		<dependency>
 			<groupId>org.springframework</groupId>
@@ -200,6 +168,13 @@
 		<dependency>
 			<groupId>com.tngtech.archunit</groupId>
 			<artifactId>archunit-junit5</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>io.distributedlock</groupId>
+			<artifactId>lock-spring</artifactId>
+			<version>${project.version}</version>
+			<type>test-jar</type>
 			<scope>test</scope>
 		</dependency>
 		<dependency>
@@ -352,32 +327,9 @@
 					</execution>
 				</executions>
 			</plugin>
-			<!-- Suspend functions are tested with Kotlin; there is none in the main code. -->
 			<plugin>
 				<groupId>org.jetbrains.kotlin</groupId>
 				<artifactId>kotlin-maven-plugin</artifactId>
-				<version>${kotlin.version}</version>
-				<configuration>
-					<jvmTarget>${java.version}</jvmTarget>
-					<javaParameters>true</javaParameters>
-					<!-- Two files are not worth a process of their own, which would also outlive the build. -->
-					<useDaemon>false</useDaemon>
-				</configuration>
-				<executions>
-					<execution>
-						<id>kotlin-test-compile</id>
-						<phase>process-test-sources</phase>
-						<goals>
-							<goal>test-compile</goal>
-						</goals>
-						<configuration>
-							<sourceDirs>
-								<sourceDir>src/test/kotlin</sourceDir>
-								<sourceDir>src/test/java</sourceDir>
-							</sourceDirs>
-						</configuration>
-					</execution>
-				</executions>
 			</plugin>
 			<plugin>
 				<artifactId>maven-jar-plugin</artifactId>

@@ -1,4 +1,4 @@
-package io.distributedlock.spring;
+package io.distributedlock.boot.autoconfigure;
 
 import java.time.Duration;
 import java.util.Map;
@@ -9,10 +9,9 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockTransactionAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
+import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.FakeLocks;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,12 @@ record Release(Path checkout) {
 	private static final List<String> MODULES = List.of("lock-core", "lock-test", "lock-spring-boot-autoconfigure",
 			"lock-stores/lock-store-redis", "lock-stores/lock-store-jdbc", "lock-stores/lock-store-etcd",
 			"lock-stores/lock-store-zookeeper");
+
+	/**
+	 * Modules that hold classes of another module of an earlier release, and that this
+	 * other module depends on. Both are compared as one.
+	 */
+	private static final Map<String, String> SPLIT_OFF = Map.of("lock-spring-boot-autoconfigure", "lock-spring");
 
 	/**
 	 * Returns the releases in the directory {@code lock.test.release}.
@@ -74,18 +81,32 @@ record Release(Path checkout) {
 	Map<String, Classes> modules() {
 		Map<String, Classes> modules = new LinkedHashMap<>();
 		for (String module : MODULES) {
-			Path target = Path.of(module).resolve("target");
-			Path now = classPathNow().stream()
-				.filter((entry) -> entry.getParent().endsWith(target) && isMain(entry))
-				.findFirst()
-				.orElseThrow(() -> new IllegalStateException(module + " is not on the class path"));
-			Path released = this.checkout.resolve(target).resolve("classes");
-			if (!Files.isDirectory(released)) {
-				throw new IllegalStateException("There is no " + released + ": compile the release first");
-			}
-			modules.put(module, new Classes(released, now));
+			List<String> parts = Stream.concat(Stream.of(module), Stream.ofNullable(SPLIT_OFF.get(module))).toList();
+			List<Path> released = parts.stream()
+				.filter((part) -> part.equals(module) || Files.isDirectory(this.checkout.resolve(part)))
+				.map(this::released)
+				.toList();
+			modules.put(module, new Classes(released, parts.stream().map(Release::now).toList()));
 		}
 		return modules;
+	}
+
+	/**
+	 * Returns the directory with the classes and resources of a module of this release.
+	 */
+	Path released(String module) {
+		Path classes = this.checkout.resolve(module).resolve("target").resolve("classes");
+		if (!Files.isDirectory(classes)) {
+			throw new IllegalStateException("There is no " + classes + ": compile the release first");
+		}
+		return classes;
+	}
+
+	private static Path now(String module) {
+		return classPathNow().stream()
+			.filter((entry) -> entry.getParent().endsWith(Path.of(module, "target")) && isMain(entry))
+			.findFirst()
+			.orElseThrow(() -> new IllegalStateException(module + " is not on the class path"));
 	}
 
 	private static boolean isMain(Path entry) {
@@ -98,9 +119,15 @@ record Release(Path checkout) {
 	 * @return the class path of this JVM with the release's classes instead of ours
 	 */
 	String classPathBefore() {
-		Map<Path, Path> before = modules().values().stream().collect(Collectors.toMap(Classes::now, Classes::released));
+		Collection<Classes> modules = modules().values();
 		return classPathNow().stream()
-			.map((entry) -> before.getOrDefault(entry, entry).toString())
+			.flatMap((entry) -> modules.stream()
+				.filter((classes) -> classes.now().contains(entry))
+				.findFirst()
+				.map((classes) -> classes.released().stream())
+				.orElse(Stream.of(entry)))
+			.distinct()
+			.map(Path::toString)
 			.collect(Collectors.joining(File.pathSeparator));
 	}
 
@@ -115,16 +142,16 @@ record Release(Path checkout) {
 	 * @param released those of the release
 	 * @param now those of this version
 	 */
-	record Classes(Path released, Path now) {
+	record Classes(List<Path> released, List<Path> now) {
 
 		/** Returns the Java sources of the release. */
 		List<String> sourcesBefore() {
-			return sources(this.released);
+			return this.released.stream().flatMap((classes) -> sources(classes).stream()).toList();
 		}
 
 		/** Returns the Java sources of this version. */
 		List<String> sourcesNow() {
-			return sources(this.now);
+			return this.now.stream().flatMap((classes) -> sources(classes).stream()).toList();
 		}
 
 		private static List<String> sources(Path classes) {

@@ -72,7 +72,8 @@ class ReleasedApiTests {
 
 	private List<String> breaksOfRemovingAMethod(String commentBefore, String commentNow) throws IOException {
 		Path released = compile("released", commentBefore, "public void open() {}");
-		return breaks(new Release.Classes(released, compile("now", commentNow, "")), released.toString());
+		return breaks(new Release.Classes(List.of(released), List.of(compile("now", commentNow, ""))),
+				released.toString());
 	}
 
 	private Path compile(String version, String packageComment, String members) throws IOException {
@@ -96,8 +97,8 @@ class ReleasedApiTests {
 		options.setOldClassPath(List.of(classPathBefore.split(File.pathSeparator)));
 		options.setNewClassPath(classPath);
 		options.getIgnoreMissingClasses().setIgnoreMissingClassRegularExpression(List.of(OPTIONAL));
-		List<JApiClass> types = new JarArchiveComparator(options).compare(archive(classes.released(), "released"),
-				archive(classes.now(), "now"));
+		List<JApiClass> types = new JarArchiveComparator(options).compare(archives(classes.released(), "released"),
+				archives(classes.now(), "now"));
 		assertThat(types).isNotEmpty();
 		Set<String> internal = internalPackages(classes);
 		return types.stream()
@@ -106,13 +107,15 @@ class ReleasedApiTests {
 			.toList();
 	}
 
-	private JApiCmpArchive archive(Path classes, String version) {
-		return new JApiCmpArchive(Files.isDirectory(classes) ? pack(classes, version).toFile() : classes.toFile(),
-				version);
+	private List<JApiCmpArchive> archives(List<Path> modules, String version) {
+		return modules.stream()
+			.map((classes) -> Files.isDirectory(classes) ? pack(classes, version + modules.indexOf(classes)) : classes)
+			.map((jar) -> new JApiCmpArchive(jar.toFile(), version))
+			.toList();
 	}
 
-	private Path pack(Path classes, String version) {
-		Path jar = this.directory.resolve(version + ".jar");
+	private Path pack(Path classes, String name) {
+		Path jar = this.directory.resolve(name + ".jar");
 		try (OutputStream file = Files.newOutputStream(jar);
 				JarOutputStream out = new JarOutputStream(file);
 				Stream<Path> found = Files.walk(classes)) {

@@ -47,9 +47,7 @@ class RollingUpgradeTests {
 		try (PostgresServer server = PostgresServer.start()) {
 			Path schema = Release.all()
 				.get(0)
-				.modules()
-				.get("lock-stores/lock-store-jdbc")
-				.released()
+				.released("lock-stores/lock-store-jdbc")
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
 			shareLocks(Store.POSTGRESQL, server.url());

@@ -48,7 +48,10 @@ class SharedClassesTests {
 	void everyMemberThatTheyUseIsThere() {
 		assertThat(SpringBootVersion.getVersion()).startsWith("3.5.");
 		JavaClasses classes = new ClassFileImporter().importPackages("io.distributedlock");
-		assertThat(classes).hasSizeGreaterThan(400);
+		assertThat(classes).hasSizeGreaterThan(400)
+			.extracting(JavaClass::getName)
+			.contains("io.distributedlock.spring.DistributedLockInterceptor",
+					"io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration");
 		Set<String> missing = new TreeSet<>();
 		for (JavaClass type : classes) {
 			if (ONLY_ON_SPRING_BOOT_4.stream().noneMatch(type.getName()::startsWith)) {

@@ -41,8 +41,8 @@ import io.distributedlock.store.redis.operation.VerifyOperation;
  * This is safe with any delay. The majority is verified while the placeholder exists, and
  * the last step requires the same placeholder. The server has therefore been reserved for
  * the holder since a moment at which the lock was still held, and it cannot have voted
- * for a competitor or for a release since. {@code verification/models/redlockrestore.pml} fails if
- * a step is omitted or moved.
+ * for a competitor or for a release since. {@code verification/models/redlockrestore.pml}
+ * fails if a step is omitted or moved.
  * <p>
  * Each step starts when the previous one has completed. Only {@link #ended} is called
  * concurrently, and it serves to remove leftovers early, not to keep the lock exclusive.
