@@ -15,7 +15,8 @@ import io.distributedlock.spring.NestedCalls.Level;
 import io.distributedlock.spring.NestedCalls.Outcome;
 import io.distributedlock.spring.NestedCalls.Variant;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Hooks;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,8 +29,6 @@ class NestedCallMatrixTests extends LockedProxies {
 
 	private static final long SEED = Long.getLong("lock.test.seed", 26);
 
-	private final NestedCalls calls = new NestedCalls(this.engine);
-
 	private final ExecutorService threads = Executors.newFixedThreadPool(8);
 
 	@AfterEach
@@ -38,24 +37,29 @@ class NestedCallMatrixTests extends LockedProxies {
 		Hooks.disableAutomaticContextPropagation();
 	}
 
-	@Test
-	void mutualExclusionAtDepthTwo() throws Exception {
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void mutualExclusionAtDepthTwo(boolean innermostCallsPause) throws Exception {
 		Hooks.enableAutomaticContextPropagation();
-		verify(depthTwo());
+		verify(innermostCallsPause, depthTwo());
 	}
 
-	@Test
-	void mutualExclusionAtDepthTwoWithoutAutomaticPropagation() throws Exception {
-		verify(depthTwo().stream().filter((cell) -> !needsPropagation(cell.get(0), cell.get(1))).toList());
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void mutualExclusionAtDepthTwoWithoutAutomaticPropagation(boolean innermostCallsPause) throws Exception {
+		verify(innermostCallsPause,
+				depthTwo().stream().filter((cell) -> !needsPropagation(cell.get(0), cell.get(1))).toList());
 	}
 
-	@Test
-	void mutualExclusionAtDepthThree() throws Exception {
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void mutualExclusionAtDepthThree(boolean innermostCallsPause) throws Exception {
 		Hooks.enableAutomaticContextPropagation();
 		Random random = new Random(SEED);
-		verify(IntStream.range(0, 150)
-			.mapToObj((i) -> List.of(level(random, "a", false), level(random), level(random)))
-			.toList());
+		verify(innermostCallsPause,
+				IntStream.range(0, 150)
+					.mapToObj((i) -> List.of(level(random, "a", false), level(random), level(random)))
+					.toList());
 	}
 
 	private static List<List<Level>> depthTwo() {
@@ -89,9 +93,10 @@ class NestedCallMatrixTests extends LockedProxies {
 		return new Level(Kind.values()[random.nextInt(Kind.values().length)], key, parallel, Variant.EXCLUSIVE);
 	}
 
-	private void verify(List<List<Level>> cells) throws Exception {
+	private void verify(boolean innermostCallsPause, List<List<Level>> cells) throws Exception {
+		NestedCalls calls = new NestedCalls(this.engine, innermostCallsPause);
 		List<Callable<Optional<String>>> checks = IntStream.range(0, cells.size())
-			.<Callable<Optional<String>>>mapToObj((i) -> () -> failure(i + "-", cells.get(i)))
+			.<Callable<Optional<String>>>mapToObj((i) -> () -> failure(calls, i + "-", cells.get(i)))
 			.toList();
 		List<String> failures = new ArrayList<>();
 		for (Future<Optional<String>> check : this.threads.invokeAll(checks)) {
@@ -103,9 +108,9 @@ class NestedCallMatrixTests extends LockedProxies {
 			.isEmpty();
 	}
 
-	private Optional<String> failure(String prefix, List<Level> cell) {
+	private static Optional<String> failure(NestedCalls calls, String prefix, List<Level> cell) {
 		try {
-			Outcome outcome = this.calls.run(prefix, cell);
+			Outcome outcome = calls.run(prefix, cell);
 			if (outcome.overlaps > 0) {
 				return Optional.of(cell + ": unrelated calls overlapped");
 			}

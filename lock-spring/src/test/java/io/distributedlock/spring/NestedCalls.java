@@ -42,7 +42,15 @@ final class NestedCalls {
 
 	private final Map<Variant, Beans> beans;
 
-	NestedCalls(LockTemplate locks) {
+	private final boolean innermostCallsPause;
+
+	/**
+	 * Creates the locked beans.
+	 * @param innermostCallsPause whether the innermost calls end on another thread after
+	 * a pause, or immediately
+	 */
+	NestedCalls(LockTemplate locks, boolean innermostCallsPause) {
+		this.innermostCallsPause = innermostCallsPause;
 		this.executor.setTaskDecorator(new ContextPropagatingTaskDecorator());
 		this.background = proxy(new Background(), new AsyncAnnotationAdvisor(this.executor, null));
 		this.beans = Map.of(Variant.EXCLUSIVE, beans(locks, "3s", "1", ""), Variant.PERMITS,
@@ -197,13 +205,14 @@ final class NestedCalls {
 
 		@Override
 		public boolean parallel() {
-			return !isInnermost() && this.levels.get(this.depth + 1).parallel();
+			// A parallel body without steps neither suspends nor changes threads.
+			return isInnermost() ? !NestedCalls.this.innermostCallsPause : this.levels.get(this.depth + 1).parallel();
 		}
 
 		@Override
 		public List<Step> steps() {
 			if (isInnermost()) {
-				return List.of(Call::pause);
+				return NestedCalls.this.innermostCallsPause ? List.of(Call::pause) : List.of();
 			}
 			if (startsUnrelatedCalls()) {
 				return List.of(() -> {

@@ -355,9 +355,18 @@ public final class ReactiveSection {
 			CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
 			Mono<LockLostException> loss = Mono.fromSupplier(held::loss);
 			// Cancelling the future would keep the lease from being told that it is over.
-			return released.isDone() ? loss
+			return (released.isDone() && !wouldResumeOutsideCallerScope()) ? loss
 					: Mono.fromFuture(released, true).publishOn(Schedulers.parallel()).then(loss);
 		});
+	}
+
+	/**
+	 * Spring runs a suspend function in an unconfined coroutine. While that coroutine is
+	 * on the stack, Kotlin postpones the resumption of an unconfined caller, which would
+	 * then continue after its scope was closed. The result must come from another thread.
+	 */
+	private boolean wouldResumeOutsideCallerScope() {
+		return this.caller != CallerScope.NONE && this.work.isCoroutine();
 	}
 
 	private enum Entrance {
