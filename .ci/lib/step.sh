@@ -1,0 +1,43 @@
+# Sourced by every step. Changes to the root of the checkout, and provides the temporary directory $work.
+set -u -o pipefail
+
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
+work=$(mktemp -d "${TMPDIR:-/tmp}/lock-step.XXXXXX") || exit 1
+
+# The step "tests" checks the format, so the other steps do not.
+readonly MVN=(mvn -B -q -T 2 -Dspring-javaformat.skip)
+
+# A step that starts a server redefines this function.
+stop_servers() { :; }
+trap 'stop_servers; rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+
+# Prints a line, which .ci/run repeats in its summary.
+report() { echo "$1" | tee -a "${CI_SUMMARY:-/dev/null}"; }
+fail() { report "FAILED: $1"; exit 1; }
+skip() { report "SKIPPED: $1"; exit 3; }
+
+# Copies the working tree, without build output, to $work/NAME.
+copy_sources() {
+  mkdir "$work/$1" &&
+    git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$work/$1"
+}
+
+# Writes the Java files that are not exempt from the linter to $work/new-files.
+list_new_files() {
+  local file
+  git cat-file -e '780daa8^{commit}' 2>/dev/null || skip "this clone lacks the history; run git fetch --unshallow"
+  verification/lint/exempt-files.sh >"$work/exempt-files" || fail "the exempt files could not be listed"
+  git ls-files --cached --others --exclude-standard '*.java' | grep -vxFf "$work/exempt-files" | while read -r file; do
+    [[ ! -f $file ]] || echo "$file"
+  done >"$work/new-files"
+  [[ -s $work/new-files ]] || fail "no new file was found"
+}
+
+# Sets JAVA_HOME to JDK 25, which is JAVA25_HOME or else /usr/lib/jvm/temurin-25*. Returns 1 if there is none.
+use_jdk_25() {
+  local homes=(/usr/lib/jvm/temurin-25*)
+  [[ -n ${JAVA25_HOME:-} || -x ${homes[0]}/bin/javac ]] || return 1
+  export JAVA_HOME=${JAVA25_HOME:-${homes[0]}}
+  [[ $("$JAVA_HOME/bin/javac" -version 2>&1) == "javac 25"* ]] || fail "$JAVA_HOME is not JDK 25; correct JAVA25_HOME"
+}
