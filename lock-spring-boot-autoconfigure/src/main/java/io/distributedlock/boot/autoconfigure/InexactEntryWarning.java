@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -46,7 +47,8 @@ final class InexactEntryWarning implements LockListener {
 		String name = lease.key().name();
 		if (!this.checked.contains(name) && this.checked.size() < MAX_NAMES && this.checked.add(name)) {
 			LockNames.entryFor(name, this.entries.keySet())
-				.filter((entry) -> !entry.equals(name) && !isInForce(name, this.entries.get(entry)))
+				.filter((entry) -> !entry.equals(name)
+						&& !isInForce(name, Objects.requireNonNull(this.entries.get(entry))))
 				.ifPresent((entry) -> logger.warn(
 						"Lock '{}' was acquired without the settings in {}, because LockTemplate requires the exact"
 								+ " name. Set at least one property as {}; the other spellings then apply as well.",

@@ -51,7 +51,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private List<String> condition() {
-		return Stream.ofNullable(this.operation.condition()).map(this::rewrite).toList();
+		LockExpression condition = this.operation.condition();
+		return (condition != null) ? List.of(rewrite(condition)) : List.of();
 	}
 
 	private String rewrite(LockExpression expression) {

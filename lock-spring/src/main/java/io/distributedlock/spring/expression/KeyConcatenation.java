@@ -169,7 +169,7 @@ final class KeyConcatenation implements TypeConverter {
 				if (elements != null) {
 					elements.forEach((element) -> collect(step, new TypedValue(element), context, sources));
 				}
-				unordered = (elements == null) ? null : (UnstableText.isUnordered(source) ? source : unordered);
+				unordered = (elements != null) ? (UnstableText.isUnordered(source) ? source : unordered) : null;
 				ExpressionState state = new ExpressionState(context);
 				state.pushActiveContextObject(value);
 				value = step.getTypedValue(state);

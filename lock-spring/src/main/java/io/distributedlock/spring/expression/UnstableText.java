@@ -130,8 +130,8 @@ public final class UnstableText {
 	 */
 	static boolean isUnordered(@Nullable Object value) {
 		Object keys = (value instanceof Map<?, ?> map) ? map.keySet() : value;
-		if (!(keys instanceof Collection<?> elements) || keys instanceof List || keys instanceof SortedSet
-				|| elements.size() < 2) {
+		if (value == null || !(keys instanceof Collection<?> elements) || keys instanceof List
+				|| keys instanceof SortedSet || elements.size() < 2) {
 			return false;
 		}
 		int required = (value instanceof Set) ? Spliterator.SORTED : Spliterator.ORDERED;

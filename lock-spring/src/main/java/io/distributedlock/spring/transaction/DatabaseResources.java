@@ -24,9 +24,11 @@ import org.springframework.util.ClassUtils;
  */
 sealed interface DatabaseResources {
 
+	/** Whether Spring JDBC is on the classpath. */
 	boolean JDBC = ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder",
 			DatabaseResources.class.getClassLoader());
 
+	/** Whether Spring's JPA support is on the classpath. */
 	boolean JPA = JDBC
 			&& ClassUtils.isPresent("org.springframework.orm.jpa.EntityManagerHolder",
 					DatabaseResources.class.getClassLoader())

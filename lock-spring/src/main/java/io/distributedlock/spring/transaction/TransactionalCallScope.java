@@ -54,7 +54,7 @@ final class TransactionalCallScope extends CallScope {
 	<T extends @Nullable Object, E extends Throwable> T proceed(HeldLocks held, Body<T, E> body) throws E {
 		this.thread = ThreadTransactions.obtain();
 		this.kept = this.call.keptLeases(held);
-		return runInOpenTransactions(this.declared == Kind.SEPARATE ? List.of() : thread().finished(), body);
+		return runInOpenTransactions((this.declared != Kind.SEPARATE) ? thread().finished() : List.of(), body);
 	}
 
 	private <T extends @Nullable Object, E extends Throwable> T runInOpenTransactions(List<ThreadTransaction> finished,

@@ -23,6 +23,7 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -35,9 +36,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-import static io.distributedlock.engine.store.CommandBudget.BACKGROUND_SLOTS;
-import static io.distributedlock.engine.store.CommandBudget.IMMEDIATE_SLOTS;
-import static io.distributedlock.engine.store.CommandBudget.RESERVED_SLOTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -48,7 +46,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @Tag("E20")
 class ManyWaitersTests extends EngineFixture {
 
-	private static final int ALL_SLOTS = IMMEDIATE_SLOTS + BACKGROUND_SLOTS;
+	private static final int ALL_SLOTS = CommandBudget.IMMEDIATE_SLOTS + CommandBudget.BACKGROUND_SLOTS;
 
 	private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -79,9 +77,9 @@ class ManyWaitersTests extends EngineFixture {
 		List<Lease> held = holdInAnotherInstance(300);
 		List<CompletableFuture<Lease>> callers = start(kind, 300);
 		holdBack(OF_WAITERS);
-		assertInFlight(BACKGROUND_SLOTS);
+		assertInFlight(CommandBudget.BACKGROUND_SLOTS);
 		CompletableFuture<Lease> unrelated = this.locks.acquireAsync(stock());
-		this.slow.heldBack().get(BACKGROUND_SLOTS).deliver();
+		this.slow.heldBack().get(CommandBudget.BACKGROUND_SLOTS).deliver();
 		assertThat(lease(unrelated).release()).isTrue();
 		held.forEach(Lease::release);
 		deliverAll();
@@ -93,9 +91,10 @@ class ManyWaitersTests extends EngineFixture {
 		holdBack(OF_WAITERS);
 		start(Kind.EXCLUSIVE, ALL_SLOTS + 400);
 		assertInFlight(ALL_SLOTS);
-		List.copyOf(this.slow.heldBack()).subList(0, IMMEDIATE_SLOTS).forEach(HeldRequest::deliver);
+		List.copyOf(this.slow.heldBack()).subList(0, CommandBudget.IMMEDIATE_SLOTS).forEach(HeldRequest::deliver);
 		eventually().during(Duration.ofMillis(100))
-			.until(() -> this.slow.heldBack().size() == ALL_SLOTS + IMMEDIATE_SLOTS - RESERVED_SLOTS);
+			.until(() -> this.slow.heldBack().size() == ALL_SLOTS + CommandBudget.IMMEDIATE_SLOTS
+					- CommandBudget.RESERVED_SLOTS);
 	}
 
 	@Test
@@ -154,7 +153,7 @@ class ManyWaitersTests extends EngineFixture {
 		List<CompletableFuture<Lease>> callers = start(kind, ALL_SLOTS + 100);
 		holdBack(Set.of(CommandKind.ABANDON, CommandKind.ABANDON_SHARED));
 		callers.forEach((caller) -> caller.cancel(false));
-		assertInFlight(ALL_SLOTS - RESERVED_SLOTS);
+		assertInFlight(ALL_SLOTS - CommandBudget.RESERVED_SLOTS);
 		assertThat(this.locks.acquire(stock()).release()).isTrue();
 		deliverAll();
 		eventually().until(() -> gateCount(this.locks) == 0);
@@ -314,7 +313,7 @@ class ManyWaitersTests extends EngineFixture {
 			.toList();
 		store.otherwise((command) -> (command == CommandKind.ABANDON) ? Fault.holdBack() : Fault.none());
 		callers.forEach((caller) -> caller.cancel(false));
-		int sent = ALL_SLOTS - RESERVED_SLOTS;
+		int sent = ALL_SLOTS - CommandBudget.RESERVED_SLOTS;
 		eventually().until(() -> store.heldBack().size() == sent);
 		ticker.advance(LONG.multipliedBy(2));
 		store.heldBack().get(sent - 1).deliver();

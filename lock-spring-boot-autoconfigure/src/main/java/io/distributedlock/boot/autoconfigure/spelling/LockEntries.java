@@ -138,8 +138,10 @@ final class LockEntries<T> {
 		for (ConfigurationPropertyName name : settings(source).filter((each) -> spellings.contains(Spelling.of(each)))
 			.toList()) {
 			ConfigurationProperty property = source.getConfigurationProperty(name);
-			ConfigurationProperty other = (property != null) ? first.putIfAbsent(name.subName(NAME + 1), property)
-					: null;
+			if (property == null) {
+				continue;
+			}
+			ConfigurationProperty other = first.putIfAbsent(name.subName(NAME + 1), property);
 			if (other != null && !other.getValue().toString().equals(property.getValue().toString())) {
 				this.warnings.accept("'" + other.getName() + "' and '" + name + "' set the same property of the same"
 						+ " lock to different values in one property source. Remove one of them.");

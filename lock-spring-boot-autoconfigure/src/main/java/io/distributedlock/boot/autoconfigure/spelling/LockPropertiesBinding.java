@@ -63,7 +63,7 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 		return new AbstractBindHandler(parent) {
 
 			@Override
-			public Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Object result) {
 				Object bound = result;
 				if (name.equals(LockEntries.LOCKS) && result instanceof Map<?, ?> map
@@ -81,8 +81,10 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 
 	private void checkUnit(ConfigurationPropertyName name, @Nullable ConfigurationProperty property,
 			Duration duration) {
-		String text = (property != null)
-				? String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).trim() : "";
+		if (property == null) {
+			return;
+		}
+		String text = String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).trim();
 		// A class of the application may declare another default unit.
 		if (text.matches("\\+?\\d{1,18}") && duration.equals(Duration.ofMillis(Long.parseLong(text)))
 				&& !isPlausible(name, duration.toMillis())) {

@@ -128,7 +128,7 @@ class SelfCallTests {
 
 	public static class Bypassing extends Template<String> implements Selling<String> {
 
-		public Bypassing() {
+		Bypassing() {
 			sell("tea");
 		}
 

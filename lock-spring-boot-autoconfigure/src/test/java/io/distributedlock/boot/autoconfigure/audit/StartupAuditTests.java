@@ -28,9 +28,6 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.event.ContextClosedEvent;
 
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.STRICT;
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.heldLocks;
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -45,7 +42,7 @@ class StartupAuditTests {
 	void allWarningsAreLoggedInOneMessageThatBeginsWithTheMethods(CapturedOutput output) {
 		this.runner.withUserConfiguration(Lifecycle.class, Lazily.class, Printing.class, Closing.class)
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(warnings(output)).singleElement()
+		assertThat(AuditedApplications.warnings(output)).singleElement()
 			.asString()
 			.contains("WARN", "Job.start()", "Job.stop()", "Job.shutdown()", "Closing.close()", "Lazily.stream()",
 					"Lazily.numbers()", "Lazily.iterator()", "Lazily.future()", "Printing.toString()")
@@ -56,7 +53,7 @@ class StartupAuditTests {
 
 	@Test
 	void propertyTurnsWarningsIntoAFailure() {
-		this.runner.withPropertyValues(STRICT)
+		this.runner.withPropertyValues(AuditedApplications.STRICT)
 			.withUserConfiguration(Closing.class, Lazily.class)
 			.run((context) -> assertThat(context).getFailure()
 				.isInstanceOf(InvalidDistributedLockException.class)
@@ -89,7 +86,7 @@ class StartupAuditTests {
 				assertThat(context.getBean(InheritsInvalid.class).valid()).containsExactly("valid");
 				assertThat(context.getBean(SecondIsInvalid.class).invalid("tea")).containsExactly("first");
 			});
-		assertThat(warnings(output)).singleElement()
+		assertThat(AuditedApplications.warnings(output)).singleElement()
 			.asString()
 			.contains("InheritsInvalid.invalid(String)", "FinalImplementation.valid()",
 					"SecondIsInvalid.invalid(String)");
@@ -107,14 +104,14 @@ class StartupAuditTests {
 	void beanThatIsAProxyItselfAcquiresTheLocksOfAllItsInterfaces() {
 		ProxyFactory repository = new ProxyFactory(new Plain());
 		repository.setInterfaces(Valid.class, AlsoValid.class);
-		this.runner.withPropertyValues(STRICT)
+		this.runner.withPropertyValues(AuditedApplications.STRICT)
 			.withBean(Valid.class, () -> (Valid) repository.getProxy())
 			.run((context) -> assertThat(context.getBean(Valid.class).valid()).containsExactly("also", "valid"));
 	}
 
 	@Test
 	void methodInheritedFromAPackagePrivateClassIsLocked() {
-		this.runner.withPropertyValues(STRICT)
+		this.runner.withPropertyValues(AuditedApplications.STRICT)
 			.withBean(Visible.class)
 			.run((context) -> assertThat(context.getBean(Visible.class).hidden()).containsExactly("hidden"));
 	}
@@ -123,10 +120,12 @@ class StartupAuditTests {
 	@ValueSource(strings = { "lazy", "prototype", "scoped", "product" })
 	void beanWhoseClassIsUnknownAtStartupIsReportedOnceWhenItIsCreated(String name, CapturedOutput output) {
 		this.runner.withUserConfiguration(Undeclared.class).run((context) -> {
-			assertThat(warnings(output)).isEmpty();
+			assertThat(AuditedApplications.warnings(output)).isEmpty();
 			context.getBean(name, Runnable.class).run();
 			context.getBean(name, Runnable.class).run();
-			assertThat(warnings(output)).singleElement().asString().contains("SelfCalling.sell() called from");
+			assertThat(AuditedApplications.warnings(output)).singleElement()
+				.asString()
+				.contains("SelfCalling.sell() called from");
 		});
 	}
 
@@ -138,9 +137,9 @@ class StartupAuditTests {
 			definition.setScope(scope);
 		}).run((context) -> {
 			assertThat(context.getBeanFactory().containsSingleton("shop")).isFalse();
-			assertThat(warnings(output)).hasSize(1);
+			assertThat(AuditedApplications.warnings(output)).hasSize(1);
 			context.getBean("shop");
-			assertThat(warnings(output)).hasSize(1);
+			assertThat(AuditedApplications.warnings(output)).hasSize(1);
 		});
 	}
 
@@ -187,7 +186,7 @@ class StartupAuditTests {
 
 		@DistributedLock(name = "job")
 		public List<String> shutdown() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -295,7 +294,7 @@ class StartupAuditTests {
 
 		@DistributedLock(name = "valid")
 		default List<String> valid() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -322,7 +321,7 @@ class StartupAuditTests {
 
 		@Override
 		default List<String> invalid(String id) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -346,7 +345,7 @@ class StartupAuditTests {
 
 		@Override
 		public List<String> invalid(String id) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -356,7 +355,7 @@ class StartupAuditTests {
 		@Override
 		@DistributedLock(name = "replacing")
 		public List<String> valid() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -365,7 +364,7 @@ class StartupAuditTests {
 
 		@Override
 		public List<String> valid() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -374,7 +373,7 @@ class StartupAuditTests {
 
 		@DistributedLock(name = "hidden")
 		public List<String> hidden() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}

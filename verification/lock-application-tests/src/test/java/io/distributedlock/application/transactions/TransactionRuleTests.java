@@ -201,9 +201,10 @@ class TransactionRuleTests {
 	void executeAllWaitsForTheCommitAndKeepsOnlyTheKeysThatSpecifyIt() {
 		LockRequest kept = LockRequest.of("kept", jdbc.openAccount()).withKeepFor(Duration.ofMinutes(1));
 		LockRequest other = LockRequest.of("other", jdbc.openAccount());
-		jdbc.transaction().executeWithoutResult((status) -> {
-			assertThat(jdbc.locks.executeAll(List.of(kept, other), (leases) -> leases).isHeld()).isTrue();
-		});
+		jdbc.transaction()
+			.executeWithoutResult(
+					(status) -> assertThat(jdbc.locks.executeAll(List.of(kept, other), (leases) -> leases).isHeld())
+						.isTrue());
 		assertThat(jdbc.locks.tryAcquire(kept.withWaitTime(Duration.ZERO))).isEmpty();
 		assertThat(jdbc.locks.acquire(other.withWaitTime(Duration.ZERO)).release()).isTrue();
 	}

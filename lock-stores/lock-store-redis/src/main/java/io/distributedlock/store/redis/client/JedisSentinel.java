@@ -7,14 +7,16 @@ import java.util.Objects;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.BuilderFactory;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Protocol;
+
+import org.springframework.data.redis.connection.NamedNode;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import redis.clients.jedis.BuilderFactory;
-import redis.clients.jedis.Jedis;
-import redis.clients.jedis.Protocol;
 
 /**
  * A Sentinel that is reached with Jedis.
@@ -48,7 +50,8 @@ public final class JedisSentinel implements Sentinel {
 	public static Group group(RedisConnectionFactory application, Duration timeout) {
 		RedisSentinelConfiguration configuration = Objects
 			.requireNonNull(((JedisConnectionFactory) application).getSentinelConfiguration());
-		String name = Objects.requireNonNull(configuration.getMaster(), "The Sentinel master is not set").getName();
+		NamedNode master = Objects.requireNonNull(configuration.getMaster(), "The Sentinel master is not set");
+		String name = Objects.requireNonNull(master.getName(), "The Sentinel master has no name");
 		List<JedisSentinel> members = configuration.getSentinels()
 			.stream()
 			.map((node) -> new JedisSentinel(node,

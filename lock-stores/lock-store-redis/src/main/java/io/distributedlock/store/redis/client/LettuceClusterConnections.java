@@ -35,7 +35,7 @@ final class LettuceClusterConnections {
 				.map(StatefulConnection::closeAsync)
 				.toArray(CompletableFuture<?>[]::new))
 			.orTimeout(1, TimeUnit.SECONDS)
-			.exceptionally((failure) -> null);
+			.handle((closed, failure) -> null);
 	}
 
 	/**

@@ -16,6 +16,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 
 /**

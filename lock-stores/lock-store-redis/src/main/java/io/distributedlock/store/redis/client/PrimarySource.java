@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.client;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.data.redis.connection.RedisNode;
 
 /**

@@ -7,6 +7,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.data.redis.connection.RedisNode;
 
 /**

@@ -7,9 +7,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
@@ -19,6 +16,9 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
+
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 
 import static org.awaitility.Awaitility.await;
 

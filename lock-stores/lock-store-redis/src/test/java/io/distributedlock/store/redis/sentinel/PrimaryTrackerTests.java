@@ -7,6 +7,7 @@ import java.util.Random;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import org.junit.jupiter.api.Test;
+
 import org.springframework.data.redis.connection.RedisNode;
 
 import static org.assertj.core.api.Assertions.assertThat;
