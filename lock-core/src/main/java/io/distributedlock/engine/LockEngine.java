@@ -5,23 +5,16 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 import io.distributedlock.DeadlockDetectedException;
@@ -53,26 +46,14 @@ import io.distributedlock.engine.acquire.MultiAcquire;
 import io.distributedlock.engine.acquire.Target;
 import io.distributedlock.engine.acquire.Targets;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
-import io.distributedlock.engine.gate.EngineContext;
 import io.distributedlock.engine.gate.HandoffRules;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.StoreGates;
-import io.distributedlock.engine.gate.Watchdog;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.engine.stats.HotKeys;
-import io.distributedlock.engine.stats.Listeners;
-import io.distributedlock.engine.stats.Policies;
-import io.distributedlock.engine.stats.Statistics;
 import io.distributedlock.engine.store.StoreInspection;
-import io.distributedlock.engine.store.StoreProbe;
-import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.Clock;
-import io.distributedlock.engine.time.EngineLog;
-import io.distributedlock.engine.time.EngineThreads;
-import io.distributedlock.engine.time.Timers;
-import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.Ticker;
@@ -85,21 +66,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockEngine implements LockTemplate, LockInspector, AutoCloseable {
 
-	private static final AtomicInteger INSTANCES = new AtomicInteger();
-
-	private static final long DRAIN_PAUSE = 5_000_000;
-
-	private final EngineContext context;
-
-	private final Map<String, StoreGates> stores = new LinkedHashMap<>();
+	private final EngineParts parts;
 
 	private final Targets targets;
 
 	private final AcquireContext callers;
 
-	private final Statistics statistics = new Statistics();
-
-	private final HotKeys hotKeys;
+	private final EngineLifecycle lifecycle;
 
 	private final Runnable beforeAcquire;
 
@@ -107,61 +80,15 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private final @Nullable Executions executions;
 
-	private final ThreadPoolExecutor callbackExecutor;
-
-	private final ThreadPoolExecutor lossExecutor;
-
-	/** Who ends the application, null if nobody does. */
-	private volatile @Nullable LockOwner ending;
-
-	/** The shutdown that {@link #drain} has begun, null if there is none. */
-	private volatile @Nullable LastWork draining;
-
 	private LockEngine(Builder builder) {
-		String name = "lock-engine-" + INSTANCES.incrementAndGet();
-		EngineOptions options = new EngineOptions(builder.recheck.toNanos(), builder.commandTimeout.toNanos(),
-				builder.deadlockDetection ? builder.deadlockThreshold.toNanos() : Clock.NEVER, builder.maxWaiters);
-		Clock clock = new Clock(builder.ticker);
-		this.hotKeys = new HotKeys(clock);
-		LockSettings defaults = builder.defaults.orElse(LockSettings.DEFAULTS);
-		Map<String, LockSettings> locks = Targets.resolve(builder.locks, defaults);
-		List<LockListener> all = new ArrayList<>(builder.listeners);
-		all.add(this.statistics);
-		Policies policies = new Policies(builder.policies);
-		if (!policies.isEmpty()) {
-			all.add(policies);
-		}
-		Listeners listeners = new Listeners(all);
+		this.parts = EngineParts.create(builder.configuration());
+		this.targets = this.parts.targets();
+		this.callers = this.parts.callers();
+		this.lifecycle = new EngineLifecycle(this.parts);
 		this.beforeAcquire = builder.beforeAcquire;
 		this.preparation = builder.preparation;
 		this.executions = builder.executions;
-		this.callbackExecutor = EngineThreads.executor(16, name + "-callback");
-		this.lossExecutor = EngineThreads.executor(8, name + "-loss");
-		this.context = new EngineContext(clock, new Timers(name + "-timer"), options,
-				new HandoffRules(builder.handoffLeases, builder.handoffTime.toNanos()), listeners, policies,
-				new Watchdog(clock, options, listeners, this.callbackExecutor, name + "-watchdog"),
-				this.callbackExecutor, this.lossExecutor);
-		this.callers = new AcquireContext(this.context, new DeadlockDetector(this.context), this.hotKeys);
-		for (LockStore store : builder.stores) {
-			this.stores.put(store.name(), new StoreGates(this.context, store));
-		}
-		String defaultStore = (builder.defaultStore != null) ? builder.defaultStore
-				: this.stores.keySet().iterator().next();
-		this.targets = new Targets(defaults, locks, Targets.limited(builder.locks), policies, this.stores,
-				defaultStore);
-		this.stores.values().forEach(this.callers.deadlocks()::listen);
-		this.stores.values().forEach(StoreGates::subscribe);
-		this.context.watchdog().start();
-		if (builder.probeInterval != null) {
-			startProbes(builder.probeInterval, Objects.requireNonNull(defaults.ttl()));
-		}
-		listeners.notify((listener) -> listener.onStart(this));
-	}
-
-	private void startProbes(Duration interval, Duration ttl) {
-		for (StoreGates gates : this.stores.values()) {
-			new StoreProbe(gates.calls(), this.context.timers(), interval, ttl, timeout()).schedule();
-		}
+		this.parts.context().listeners().notify((listener) -> listener.onStart(this));
 	}
 
 	/**
@@ -179,15 +106,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * {@link #suspend}. Does nothing if the engine runs.
 	 */
 	public void start() {
-		if (this.context.timers().isClosed()) {
-			throw new IllegalStateException("This lock engine is closed. Make a new one.");
-		}
-		AttemptId.discardUnusedBits();
-		suspendableStores().forEach(SuspendableLockStore::resume);
-		this.context.watchdog().renewing(true);
-		this.ending = null;
-		this.draining = null;
-		this.callers.running(true);
+		this.lifecycle.start();
 	}
 
 	/**
@@ -195,16 +114,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * Call it after {@link #stop} or {@link #finish}. Blocks.
 	 */
 	public void suspend() {
-		suspendableStores().forEach(SuspendableLockStore::suspend);
-	}
-
-	private List<SuspendableLockStore> suspendableStores() {
-		return this.stores.values()
-			.stream()
-			.map((gates) -> gates.calls().store())
-			.filter(SuspendableLockStore.class::isInstance)
-			.map(SuspendableLockStore.class::cast)
-			.toList();
+		this.lifecycle.suspend();
 	}
 
 	/**
@@ -217,18 +127,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * @param ending who ends the application
 	 */
 	public void drain(Duration timeout, LockOwner ending) {
-		LastWork work = new LastWork(this.stores.values(), ending, this.context.clock().now());
-		this.draining = work;
-		// Even a free lock takes one command to acquire.
-		limitWaits(work, (timeout.compareTo(timeout()) > 0) ? timeout : timeout());
-		await(timeout, work.currentWorkHasEnded(), () -> this.draining == work);
-	}
-
-	private void limitWaits(LastWork work, Duration limit) {
-		if (this.draining == work) {
-			work.rejectWaitsLongerThan(limit);
-			this.context.timers().schedule(() -> limitWaits(work, limit), LastWork.LOOKING_PAUSE);
-		}
+		this.lifecycle.drain(timeout, ending);
 	}
 
 	/**
@@ -239,31 +138,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * @return true if nothing is held any more
 	 */
 	public boolean stop(Duration timeout) {
-		boolean idle = stop(timeout, (now) -> isIdle());
-		if (!this.callers.isRunning()) {
-			this.context.watchdog().renewing(false);
-		}
-		return idle;
-	}
-
-	private boolean stop(Duration timeout, LongPredicate over) {
-		this.callers.running(false);
-		for (StoreGates gates : this.stores.values()) {
-			gates.all().forEach(KeyGate::shutDown);
-		}
-		return await(timeout, over, () -> !this.callers.isRunning());
-	}
-
-	private boolean await(Duration timeout, LongPredicate over, BooleanSupplier stopping) {
-		// As much as there is, if it is meant to be for ever.
-		long end = Clock.plus(this.context.clock().now(), TimeUnit.NANOSECONDS.convert(timeout));
-		boolean done = over.test(this.context.clock().now());
-		while (!done && stopping.getAsBoolean() && this.context.clock().now() < end
-				&& !Thread.currentThread().isInterrupted()) {
-			LockSupport.parkNanos(this.context.clock().park(DRAIN_PAUSE));
-			done = over.test(this.context.clock().now());
-		}
-		return done;
+		return this.lifecycle.stop(timeout);
 	}
 
 	/**
@@ -279,12 +154,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * @return true if all such work has ended
 	 */
 	public boolean finish(Duration timeout, LockOwner ending) {
-		this.ending = ending;
-		return stop(timeout, new LastWork(this.stores.values(), ending, this.context.clock().now())::hasEnded);
-	}
-
-	private boolean isIdle() {
-		return this.stores.values().stream().flatMap((gates) -> gates.all().stream()).noneMatch(KeyGate::isBusy);
+		return this.lifecycle.finish(timeout, ending);
 	}
 
 	/**
@@ -292,7 +162,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 * @return false after {@link #stop} and {@link #close}
 	 */
 	public boolean isRunning() {
-		return this.callers.isRunning();
+		return this.lifecycle.isRunning();
 	}
 
 	/**
@@ -301,23 +171,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	 */
 	@Override
 	public void close() {
-		LockOwner ending = this.ending;
-		if (ending != null) {
-			Waits.get(LastWork.giveBack(ending, this.stores.values()));
-		}
-		stop(Duration.ZERO);
-		this.context.watchdog().close();
-		this.context.timers().close();
-		this.callbackExecutor.shutdown();
-		this.lossExecutor.shutdown();
-		for (StoreGates gates : this.stores.values()) {
-			try {
-				gates.calls().store().close();
-			}
-			catch (RuntimeException ex) {
-				EngineLog.logger.warn("The store '{}' could not be closed", gates.name(), ex);
-			}
-		}
+		this.lifecycle.close();
 	}
 
 	// ---- Settings
@@ -520,7 +374,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<String> stores() {
-		List<String> names = new ArrayList<>(this.stores.keySet());
+		List<String> names = new ArrayList<>(this.parts.stores().keySet());
 		names.remove(gates(null).name());
 		names.add(0, gates(null).name());
 		return List.copyOf(names);
@@ -528,7 +382,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<HeldLock> held() {
-		return this.stores.values()
+		return this.parts.stores().values()
 			.stream()
 			.flatMap((gates) -> gates.all().stream())
 			.flatMap((gate) -> gate.held().stream())
@@ -538,7 +392,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<WaitedLock> waiting() {
-		return this.stores.values()
+		return this.parts.stores().values()
 			.stream()
 			.flatMap((gates) -> gates.all().stream())
 			.map(KeyGate::waited)
@@ -549,17 +403,17 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<LockStatistics> statistics() {
-		return this.statistics.snapshot();
+		return this.parts.statistics().snapshot();
 	}
 
 	@Override
 	public List<HotLock> hotKeys() {
-		return this.hotKeys.snapshot();
+		return this.parts.hotKeys().snapshot();
 	}
 
 	@Override
 	public List<ObservedHoldTime> observedHoldTimes() {
-		return this.context.policies().observed();
+		return this.parts.context().policies().observed();
 	}
 
 	@Override
@@ -569,7 +423,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<StoreActivity> storeActivity() {
-		return this.stores.values().stream().map((gates) -> gates.calls().answers().snapshot(gates.name())).toList();
+		return this.parts.stores().values().stream().map((gates) -> gates.calls().answers().snapshot(gates.name())).toList();
 	}
 
 	@Override
@@ -593,18 +447,14 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private StoreInspection inspection(@Nullable String store) {
-		return new StoreInspection(gates(store).calls(), timeout());
-	}
-
-	private Duration timeout() {
-		return Duration.ofNanos(this.context.options().commandTimeout());
+		return new StoreInspection(gates(store).calls(), this.parts.commandTimeout());
 	}
 
 	// ---- For the rest of the engine
 
 	/** Returns how many keys this instance has anything to do with at this moment. */
 	int gateCount() {
-		return this.stores.values().stream().mapToInt((gates) -> gates.all().size()).sum();
+		return this.parts.stores().values().stream().mapToInt((gates) -> gates.all().size()).sum();
 	}
 
 	DeadlockDetector deadlocks() {
@@ -919,6 +769,15 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 						+ String.join(", ", this.stores.stream().map(LockStore::name).toList()) + ".");
 			}
 			return new LockEngine(this);
+		}
+
+		private EngineConfiguration configuration() {
+			EngineOptions options = new EngineOptions(this.recheck.toNanos(), this.commandTimeout.toNanos(),
+					this.deadlockDetection ? this.deadlockThreshold.toNanos() : Clock.NEVER, this.maxWaiters);
+			return new EngineConfiguration(this.stores,
+					(this.defaultStore != null) ? this.defaultStore : this.stores.get(0).name(),
+					this.defaults.orElse(LockSettings.DEFAULTS), this.locks, this.policies, this.listeners, options,
+					new HandoffRules(this.handoffLeases, this.handoffTime.toNanos()), this.probeInterval, this.ticker);
 		}
 
 		private static Duration positive(String what, Duration value) {
