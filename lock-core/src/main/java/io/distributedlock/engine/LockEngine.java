@@ -382,7 +382,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<HeldLock> held() {
-		return this.parts.stores().values()
+		return this.parts.stores()
+			.values()
 			.stream()
 			.flatMap((gates) -> gates.all().stream())
 			.flatMap((gate) -> gate.held().stream())
@@ -392,7 +393,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<WaitedLock> waiting() {
-		return this.parts.stores().values()
+		return this.parts.stores()
+			.values()
 			.stream()
 			.flatMap((gates) -> gates.all().stream())
 			.map(KeyGate::waited)
@@ -423,7 +425,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<StoreActivity> storeActivity() {
-		return this.parts.stores().values().stream().map((gates) -> gates.calls().answers().snapshot(gates.name())).toList();
+		return this.parts.stores()
+			.values()
+			.stream()
+			.map((gates) -> gates.calls().answers().snapshot(gates.name()))
+			.toList();
 	}
 
 	@Override

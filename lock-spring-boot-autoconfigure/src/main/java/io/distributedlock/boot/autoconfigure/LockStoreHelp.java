@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreStartException;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
 import org.slf4j.Logger;
@@ -42,7 +43,8 @@ public record LockStoreHelp(String name, String label, String outOfReach, String
 			}
 		}
 		catch (StoreException ex) {
-			throw new LockStoreStartException(this, ex);
+			throw new LockStoreStartException(this.label,
+					(ex.isRetryable() ? this.outOfReach : this.refused) + " " + doWithout(), ex);
 		}
 		catch (IllegalArgumentException ex) {
 			throw new LockStoreSetupException("The " + this.label + " lock store cannot be made: " + ex.getMessage(),

@@ -1,11 +1,12 @@
 package io.distributedlock.boot.autoconfigure;
 
+import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A store cannot be made from what is configured.
  */
-public final class LockStoreSetupException extends IllegalStateException {
+public final class LockStoreSetupException extends AbstractLockStoreSetupException {
 
 	private static final long serialVersionUID = 1L;
 
@@ -34,11 +35,13 @@ public final class LockStoreSetupException extends IllegalStateException {
 		this.action = action;
 	}
 
-	String description() {
+	@Override
+	protected String description() {
 		return this.description;
 	}
 
-	String action() {
+	@Override
+	protected String action() {
 		return this.action;
 	}
 

@@ -18,6 +18,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineLifecycle;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spring.DistributedLock;
@@ -34,13 +35,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
-import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.NestedExceptionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -310,8 +309,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void memoryStoreCanBeSwitchedOff() {
 		this.memory.withPropertyValues("distributed-lock.memory.enabled=false")
-			.run((context) -> assertThat(
-					analyze(context.getStartupFailure(), new NoLockStoreFailureAnalyzer()).getDescription())
+			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())
 				.contains("distributed-lock.store=memory was chosen"));
 	}
 
@@ -344,7 +342,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void missingStoreIsAnErrorThatNamesTheDependency() {
 		this.runner.run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new NoLockStoreFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("there is none");
 			assertThat(analysis.getAction()).contains("io.distributedlock:lock-spring-boot-starter")
 				.contains("distributed-lock.store=memory");
@@ -354,7 +352,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void memoryWithoutItsModuleIsAnErrorThatNamesTheDependency() {
 		this.memory.withClassLoader(new FilteredClassLoader("io.distributedlock.test")).run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new NoLockStoreFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("distributed-lock.store=memory was chosen")
 				.contains("lock-test, is not on the classpath");
 			assertThat(analysis.getAction()).contains("<artifactId>lock-test</artifactId>")
@@ -366,7 +364,7 @@ class DistributedLockAutoConfigurationTests {
 	@ValueSource(strings = { "jdbc", "etcd", "zookeeper" })
 	void chosenStoreThatIsMissingIsAnErrorThatNamesItsStarter(String store) {
 		this.runner.withPropertyValues("distributed-lock.store=" + store).run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new NoLockStoreFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("distributed-lock.store=" + store + " was chosen");
 			assertThat(analysis.getAction()).contains("io.distributedlock:lock-spring-boot-starter-" + store);
 		});
@@ -375,7 +373,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void severalStoresWithoutChoiceAreAnError() {
 		severalStores().run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new LockStoreChoiceFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("several lock stores (one, two)");
 			assertThat(analysis.getAction()).contains("Set distributed-lock.store to one of: one, two");
 		});
@@ -384,7 +382,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void unknownStoreIsAnError() {
 		severalStores().withPropertyValues("distributed-lock.store=three").run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new LockStoreChoiceFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription())
 				.contains("'three', but there is no such lock store. There are: one, two");
 		});
@@ -395,7 +393,7 @@ class DistributedLockAutoConfigurationTests {
 		severalStores().withPropertyValues("distributed-lock.store=memory")
 			.withClassLoader(new FilteredClassLoader(InMemoryLockServer.class))
 			.run((context) -> {
-				FailureAnalysis analysis = analyze(context.getStartupFailure(), new LockStoreChoiceFailureAnalyzer());
+				FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 				assertThat(analysis.getAction()).contains("io.distributedlock:lock-test");
 			});
 	}
@@ -409,8 +407,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void unknownStoreOfAnAnnotationIsAnError() {
 		this.memory.withBean(WrongStore.class).run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(),
-					new InvalidDistributedLockFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("WrongStore.run()").contains("there is no store 'nowhere'");
 			assertThat(analysis.getAction()).contains("Use one of [memory]");
 		});
@@ -419,7 +416,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void unknownStoreInThePropertiesOfALockIsAnError() {
 		this.memory.withPropertyValues("distributed-lock.locks.stock.store=etcd").run((context) -> {
-			FailureAnalysis analysis = analyze(context.getStartupFailure(), new LockStoreSetupFailureAnalyzer());
+			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription())
 				.isEqualTo("distributed-lock.locks.stock.store is 'etcd', but there is no such lock store.");
 			assertThat(analysis.getAction()).contains("Use one of [memory]")
@@ -431,8 +428,7 @@ class DistributedLockAutoConfigurationTests {
 	void invalidAnnotationIsAnalyzed() {
 		InvalidDistributedLockException failure = new InvalidDistributedLockException("Shop.buy()", "it is bad.",
 				"Do better.", null);
-		FailureAnalysis analysis = new InvalidDistributedLockFailureAnalyzer().analyze(new RuntimeException(failure),
-				failure);
+		FailureAnalysis analysis = FailureAnalyses.of(new RuntimeException(failure));
 		assertThat(analysis.getDescription()).isEqualTo("@DistributedLock on Shop.buy() cannot work: it is bad.");
 		assertThat(analysis.getAction()).isEqualTo("Do better.");
 	}
@@ -444,13 +440,6 @@ class DistributedLockAutoConfigurationTests {
 
 	private static LockStore store(String name) {
 		return InMemoryLockServer.builder().storeName(name).build().connect("test");
-	}
-
-	private static FailureAnalysis analyze(Throwable failure, FailureAnalyzer analyzer) {
-		assertThat(failure).isNotNull();
-		FailureAnalysis analysis = analyzer.analyze(failure);
-		assertThat(analysis).as("analysis of " + NestedExceptionUtils.getMostSpecificCause(failure)).isNotNull();
-		return analysis;
 	}
 
 	private static void await(CountDownLatch latch) {

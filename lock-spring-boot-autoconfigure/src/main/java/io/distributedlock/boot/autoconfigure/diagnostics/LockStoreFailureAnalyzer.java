@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
@@ -16,16 +16,12 @@ final class LockStoreFailureAnalyzer extends AbstractFailureAnalyzer<StoreExcept
 		@Nullable LockStoreStartException start = findCause(rootFailure, LockStoreStartException.class);
 		String message = (start != null) ? start.getMessage() : cause.getMessage();
 		return new FailureAnalysis("The store of the distributed locks cannot be used: " + message,
-				((start != null) ? action(start.help(), cause) : action(cause))
+				((start != null) ? start.action() : action(cause))
 						+ " For development without a server, add the dependency io.distributedlock:lock-test and set"
 						+ " distributed-lock.store=memory. (distributed-lock.enabled=false only lets methods with"
 						+ " @DistributedLock run without their locks. Code that uses LockTemplate needs a store all"
 						+ " the same.)",
 				cause);
-	}
-
-	private static String action(LockStoreHelp help, StoreException cause) {
-		return (cause.isRetryable() ? help.outOfReach() : help.refused()) + " " + help.doWithout();
 	}
 
 	// A store that the application made itself.

@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
@@ -6,10 +6,10 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 /**
  * Says what to type when a store cannot be made from what is configured.
  */
-final class LockStoreSetupFailureAnalyzer extends AbstractFailureAnalyzer<LockStoreSetupException> {
+final class LockStoreSetupFailureAnalyzer extends AbstractFailureAnalyzer<AbstractLockStoreSetupException> {
 
 	@Override
-	protected FailureAnalysis analyze(Throwable rootFailure, LockStoreSetupException cause) {
+	protected FailureAnalysis analyze(Throwable rootFailure, AbstractLockStoreSetupException cause) {
 		return new FailureAnalysis(cause.description(), cause.action(), cause);
 	}
 

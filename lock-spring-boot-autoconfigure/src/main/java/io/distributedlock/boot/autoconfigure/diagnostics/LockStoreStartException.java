@@ -1,23 +1,29 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
 import io.distributedlock.spi.StoreException;
 
 /**
  * A store that was configured cannot be used: its server is out of reach, or refuses.
  */
-final class LockStoreStartException extends IllegalStateException {
+public final class LockStoreStartException extends IllegalStateException {
 
 	private static final long serialVersionUID = 1L;
 
-	private final transient LockStoreHelp help;
+	private final String action;
 
-	LockStoreStartException(LockStoreHelp help, StoreException cause) {
-		super(help.label() + " lock store: " + cause.getMessage(), cause);
-		this.help = help;
+	/**
+	 * Creates the exception.
+	 * @param label the display name of the store, such as {@code Redis}
+	 * @param action what the user should do
+	 * @param cause the failure of the store
+	 */
+	public LockStoreStartException(String label, String action, StoreException cause) {
+		super(label + " lock store: " + cause.getMessage(), cause);
+		this.action = action;
 	}
 
-	LockStoreHelp help() {
-		return this.help;
+	String action() {
+		return this.action;
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;

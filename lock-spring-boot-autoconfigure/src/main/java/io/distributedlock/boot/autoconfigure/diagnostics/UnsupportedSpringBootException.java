@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
 /**
  * The library, or this starter of it, does not work on the Spring Boot that is there.

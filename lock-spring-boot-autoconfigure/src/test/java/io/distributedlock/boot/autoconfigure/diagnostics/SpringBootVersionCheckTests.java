@@ -1,5 +1,6 @@
-package io.distributedlock.boot.autoconfigure;
+package io.distributedlock.boot.autoconfigure.diagnostics;
 
+import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,7 +46,7 @@ class SpringBootVersionCheckTests {
 		UnsupportedSpringBootException refusal = catchThrowableOfType(UnsupportedSpringBootException.class,
 				() -> SpringBootVersionCheck.check(version, forBoot3));
 		assertThat(refusal).hasMessageContaining(version);
-		return new UnsupportedSpringBootFailureAnalyzer().analyze(refusal, refusal).getAction();
+		return FailureAnalyses.of(refusal).getAction();
 	}
 
 }
