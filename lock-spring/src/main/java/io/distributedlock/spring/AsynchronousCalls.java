@@ -56,11 +56,11 @@ final class AsynchronousCalls {
 			throws Throwable {
 		List<LockRequest> requests;
 		try {
-			if (!operation.applies(invocation.getArguments())) {
+			if (!operation.applies(invocation.getThis(), invocation.getArguments())) {
 				requests = null;
 			}
 			else {
-				requests = operation.requests(invocation.getArguments());
+				requests = operation.requests(invocation.getThis(), invocation.getArguments());
 			}
 		}
 		catch (IllegalArgumentException ex) {

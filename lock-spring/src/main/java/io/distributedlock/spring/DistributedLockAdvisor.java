@@ -76,7 +76,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 			StringValueResolver placeholders, BooleanSupplier virtualThreads,
 			Supplier<List<TaskDecorator>> decorators) {
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
-		this.source = new LockOperationSource(new LockOperationParser(settingsOnce, placeholders));
+		this.source = new LockOperationSource(
+				new LockOperationParser(settingsOnce, placeholders, () -> this.beanFactory));
 		this.pointcut = new DistributedLockPointcut(this.source,
 				(name, type) -> PrimaryAnnotations.preserveClass(name, type, this.beanFactory));
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);

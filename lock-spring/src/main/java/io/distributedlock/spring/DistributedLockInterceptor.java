@@ -68,10 +68,10 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			this.transactions.get().checkAsynchronous(operation.location(), operation.name());
 			return this.asynchronous.invoke(operation, invocation, this);
 		}
-		if (!operation.applies(invocation.getArguments())) {
+		if (!operation.applies(invocation.getThis(), invocation.getArguments())) {
 			return invocation.proceed();
 		}
-		List<LockRequest> requests = operation.requests(invocation.getArguments());
+		List<LockRequest> requests = operation.requests(invocation.getThis(), invocation.getArguments());
 		CallScope scope;
 		HeldLocks held;
 		try {
@@ -104,7 +104,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	 * matchers. Those form no key, and the method does not run.
 	 */
 	private static boolean isForSpy(@Nullable Object target, LockOperation operation, MethodInvocation call) {
-		return TestDoubles.isMock(target) && !operation.hasKey(call.getArguments());
+		return TestDoubles.isMock(target) && !operation.hasKey(target, call.getArguments());
 	}
 
 	private @Nullable Object refused(LockOperation operation, MethodInvocation invocation, LockNotAcquiredException ex)

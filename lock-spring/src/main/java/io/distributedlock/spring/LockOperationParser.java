@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.ClassUtils;
@@ -51,11 +52,15 @@ final class LockOperationParser {
 
 	private final StringValueResolver placeholders;
 
+	private final Supplier<@Nullable BeanFactory> beans;
+
 	private final Map<String, Class<?>> defaultNames = new ConcurrentHashMap<>();
 
 	private final Map<String, Class<?>> enforcedDefaultNames = new ConcurrentHashMap<>();
 
-	LockOperationParser(Supplier<AspectSettings> settings, StringValueResolver placeholders) {
+	LockOperationParser(Supplier<AspectSettings> settings, StringValueResolver placeholders,
+			Supplier<@Nullable BeanFactory> beans) {
+		this.beans = beans;
 		this.settings = settings;
 		this.placeholders = placeholders;
 	}
@@ -117,7 +122,8 @@ final class LockOperationParser {
 		warnOfAmounts(method, targetClass, Stream.concat(key.stream(), lockAll.stream()).toList());
 		String condition = annotation.getString("condition");
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
-		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass);
+		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
+				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
 		return new LockOperation(method, LockOperation.describe(method, targetClass), namingClass.getSimpleName(), name,
 				List.copyOf(key), lockAll, condition.isEmpty() ? null : expressions.parse("condition", condition),

@@ -40,7 +40,7 @@ class InvalidDistributedLockTests {
 	private static LockOperationSource source(LockSettings defaults) {
 		Function<String, LockSettings> byName = (name) -> LockSettings.NONE;
 		AspectSettings settings = new AspectSettings(true, defaults, byName, OnActiveTransaction.DEFER);
-		return new LockOperationSource(new LockOperationParser(() -> settings, (text) -> text));
+		return new LockOperationSource(new LockOperationParser(() -> settings, (text) -> text, () -> null));
 	}
 
 	private void assertRefused(Class<?> type, String method, String problem, String action) {

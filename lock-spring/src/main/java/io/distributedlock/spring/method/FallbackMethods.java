@@ -14,6 +14,7 @@ import io.distributedlock.LockStoreException;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -49,7 +50,7 @@ public final class FallbackMethods {
 	 * @param targetClass class of the bean
 	 * @throws AnnotationProblem if there is none that fits
 	 */
-	public static FallbackMethods find(String name, Method method, Class<?> targetClass) {
+	public static FallbackMethods find(String name, Method method, Class<?> targetClass, @Nullable BeanFactory beans) {
 		if (name.isEmpty()) {
 			return NONE;
 		}

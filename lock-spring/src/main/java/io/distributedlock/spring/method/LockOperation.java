@@ -86,12 +86,13 @@ public record LockOperation(Method method, String location, String simpleClassNa
 
 	/**
 	 * Tells whether a call is to be locked.
+	 * @param target the bean whose method is called
 	 * @param arguments arguments of the call
 	 * @return false if the condition says no
 	 */
-	public boolean applies(@Nullable Object[] arguments) {
+	public boolean applies(@Nullable Object target, @Nullable Object[] arguments) {
 		if (this.condition == null) {
-			return this.parts.isEmpty() || this.parts.stream().anyMatch((part) -> part.applies(arguments));
+			return this.parts.isEmpty() || this.parts.stream().anyMatch((part) -> part.applies(target, arguments));
 		}
 		Object value = evaluate(this.condition, arguments);
 		if (value instanceof Boolean applies) {
@@ -104,11 +105,12 @@ public record LockOperation(Method method, String location, String simpleClassNa
 
 	/**
 	 * Tells whether a call has a key, or needs none.
+	 * @param target the bean whose method is called
 	 * @param arguments arguments of the call
 	 */
-	public boolean hasKey(@Nullable Object[] arguments) {
+	public boolean hasKey(@Nullable Object target, @Nullable Object[] arguments) {
 		try {
-			return !applies(arguments) || !requests(arguments).isEmpty();
+			return !applies(target, arguments) || !requests(target, arguments).isEmpty();
 		}
 		catch (IllegalArgumentException ex) {
 			return false;
@@ -117,11 +119,12 @@ public record LockOperation(Method method, String location, String simpleClassNa
 
 	/**
 	 * Makes the request of a call.
+	 * @param target the bean whose method is called
 	 * @param arguments arguments of the call
 	 * @return the request
 	 * @throws IllegalArgumentException if the arguments give no usable key
 	 */
-	public LockRequest request(@Nullable Object[] arguments) {
+	public LockRequest request(@Nullable Object target, @Nullable Object[] arguments) {
 		@Nullable Object[] parts = new Object[this.key.size()];
 		for (int i = 0; i < parts.length; i++) {
 			parts[i] = evaluate(this.key.get(i), arguments);
@@ -149,16 +152,17 @@ public record LockOperation(Method method, String location, String simpleClassNa
 
 	/**
 	 * Makes the requests of a call: one, or with {@code lockAll} one for each key.
+	 * @param target the bean whose method is called
 	 * @param arguments arguments of the call
 	 * @return the requests, at least one
 	 * @throws IllegalArgumentException if the arguments give no usable key, or none
 	 */
-	public List<LockRequest> requests(@Nullable Object[] arguments) {
+	public List<LockRequest> requests(@Nullable Object target, @Nullable Object[] arguments) {
 		if (!locksSeveral()) {
-			return List.of(request(arguments));
+			return List.of(request(target, arguments));
 		}
 		if (!this.parts.isEmpty()) {
-			return requestsOfParts(arguments);
+			return requestsOfParts(target, arguments);
 		}
 		List<@Nullable Object> keys = new ArrayList<>();
 		for (LockExpression expression : this.lockAll) {
@@ -192,13 +196,13 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	}
 
 	// If two annotations yield the same lock, the stronger request is used.
-	private List<LockRequest> requestsOfParts(@Nullable Object[] arguments) {
+	private List<LockRequest> requestsOfParts(@Nullable Object target, @Nullable Object[] arguments) {
 		Map<List<?>, LockRequest> requests = new LinkedHashMap<>();
 		this.parts.stream()
-			.filter((part) -> part.applies(arguments))
+			.filter((part) -> part.applies(target, arguments))
 			.sorted(Comparator.comparing((LockOperation part) -> part.mode == LockMode.READ)
 				.thenComparing((part) -> !part.keeps()))
-			.flatMap((part) -> part.requests(arguments).stream())
+			.flatMap((part) -> part.requests(target, arguments).stream())
 			.forEach((request) -> requests.putIfAbsent(Arrays.asList(request.key(), request.settings().store()),
 					request));
 		return List.copyOf(requests.values());

@@ -66,20 +66,20 @@ public final class ReactiveCalls {
 	}
 
 	private Mono<Object> one(LockOperation operation, LockedCall call, ContextView context) {
-		if (!operation.applies(call.arguments())) {
+		if (!operation.applies(call.invocation().getThis(), call.arguments())) {
 			return Mono.fromDirect(proceed(call));
 		}
-		List<LockRequest> requests = operation.requests(call.arguments());
+		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
 		return ReactiveSection.one(() -> begin(operation, requests, context),
 				(section, held) -> proceed(operation, call, section, context),
 				(failure) -> refused(operation, call, failure));
 	}
 
 	private Flux<Object> many(LockOperation operation, LockedCall call, ContextView context) {
-		if (!operation.applies(call.arguments())) {
+		if (!operation.applies(call.invocation().getThis(), call.arguments())) {
 			return Flux.from(proceed(call));
 		}
-		List<LockRequest> requests = operation.requests(call.arguments());
+		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
 		return ReactiveSection.many(() -> begin(operation, requests, context),
 				(section, held) -> proceed(operation, call, section, context),
 				(failure) -> refused(operation, call, failure));

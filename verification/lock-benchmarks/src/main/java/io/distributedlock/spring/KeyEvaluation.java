@@ -28,7 +28,8 @@ public final class KeyEvaluation {
 	public static KeyEvaluation of(Class<?> type, String methodName) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER);
-		LockOperationSource source = new LockOperationSource(new LockOperationParser(() -> settings, (text) -> text));
+		LockOperationSource source = new LockOperationSource(
+				new LockOperationParser(() -> settings, (text) -> text, () -> null));
 		Method method = Arrays.stream(type.getDeclaredMethods())
 			.filter((candidate) -> candidate.getName().equals(methodName))
 			.findFirst()
@@ -46,7 +47,7 @@ public final class KeyEvaluation {
 	 * @return the request
 	 */
 	public LockRequest request(@Nullable Object[] arguments) {
-		return this.operation.request(arguments);
+		return this.operation.request(null, arguments);
 	}
 
 }
