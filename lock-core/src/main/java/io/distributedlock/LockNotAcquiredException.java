@@ -1,6 +1,8 @@
 package io.distributedlock;
 
 import java.time.Duration;
+import java.util.Locale;
+import java.util.function.Function;
 
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,8 @@ public class LockNotAcquiredException extends LockException {
 	private final Reason reason;
 
 	private final @Nullable String holder;
+
+	private final transient @Nullable Function<Locale, @Nullable String> userMessage;
 
 	/**
 	 * Makes the exception.
@@ -41,6 +45,15 @@ public class LockNotAcquiredException extends LockException {
 		super(key, message(key, reason, waited, detail), null, false);
 		this.holder = Printable.ofNullable(holder);
 		this.reason = reason;
+		this.userMessage = null;
+	}
+
+	private LockNotAcquiredException(LockNotAcquiredException original,
+			Function<Locale, @Nullable String> userMessage) {
+		super(original.key(), original.getMessage(), null, false);
+		this.holder = original.holder;
+		this.reason = original.reason;
+		this.userMessage = userMessage;
 	}
 
 	private static String message(LockKey key, Reason reason, Duration waited, String detail) {
@@ -68,6 +81,27 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public @Nullable String holder() {
 		return this.holder;
+	}
+
+	/**
+	 * Returns the {@code message} of {@code @DistributedLock}, which is meant for the end
+	 * user. {@link #getMessage()} is meant for the log.
+	 * @param locale the user's locale
+	 * @return the text; null if the annotation has none, if the reason is neither
+	 * {@code BUSY} nor {@code TIMED_OUT}, or after deserialization
+	 */
+	public @Nullable String userMessage(Locale locale) {
+		return (this.userMessage != null) ? this.userMessage.apply(locale) : null;
+	}
+
+	/**
+	 * Returns a copy of this exception with a {@linkplain #userMessage message for the
+	 * end user}.
+	 * @param userMessage returns the text in a locale
+	 * @return the copy
+	 */
+	public LockNotAcquiredException withUserMessage(Function<Locale, @Nullable String> userMessage) {
+		return new LockNotAcquiredException(this, userMessage);
 	}
 
 	/**

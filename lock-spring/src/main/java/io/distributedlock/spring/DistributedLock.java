@@ -180,16 +180,27 @@ public @interface DistributedLock {
 	OnFailure onFailure() default OnFailure.THROW;
 
 	/**
-	 * A method of the same class that answers instead when the lock is not had. It has
-	 * the same parameters and a return type that fits, and may take the exception as a
-	 * last parameter, which says what it answers: none or
-	 * {@link io.distributedlock.LockNotAcquiredException} is contention only,
-	 * {@link io.distributedlock.LockStoreException} an outage only,
-	 * {@link io.distributedlock.LockException} both. A lock that was lost while the
-	 * method ran is never answered by it. It runs without the lock.
-	 * @return name of the method, or empty for none
+	 * The method that is called instead if the lock is not acquired: the name of a method
+	 * of the same class, or {@code "@bean.method"}. It has a compatible return type, and
+	 * either the parameters of the locked method or none of them. An optional last
+	 * parameter receives the exception and selects the failures that it handles:
+	 * {@link io.distributedlock.LockNotAcquiredException} or no such parameter for
+	 * contention, {@link io.distributedlock.LockStoreException} for an outage, and
+	 * {@link io.distributedlock.LockException} for both. It runs without the lock, and is
+	 * never called for a lost lock.
+	 * @return the method, or empty for none
 	 */
 	String fallback() default "";
+
+	/**
+	 * The message for the end user if another caller holds the lock: a code of the
+	 * application's {@code MessageSource}, or the text itself. A code may be written in
+	 * braces. The message becomes the
+	 * {@linkplain io.distributedlock.LockNotAcquiredException#userMessage user message}
+	 * of the exception and the detail of the {@code ProblemDetail} response.
+	 * @return the code or text, or empty for none
+	 */
+	String message() default "";
 
 	/**
 	 * What happens to the running method when its lock is lost. Methods whose work goes

@@ -1,12 +1,11 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.AnnotatedElement;
-import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 import io.distributedlock.spring.expression.LockExpressionRoot;
+import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.ProxyExposure;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,6 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
-import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -48,7 +46,9 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 			for (AnnotatedElement element : annotated) {
 				MergedAnnotations.from(element)
 					.stream(DistributedLock.class)
-					.flatMap((annotation) -> fallbacks(type, annotation).stream())
+					.flatMap((annotation) -> FallbackMethods
+						.named(annotation.getString("fallback"), type, registeredBean.getBeanFactory())
+						.stream())
 					.forEach((fallback) -> hints.registerMethod(fallback, ExecutableMode.INVOKE));
 			}
 			LockAnnotations.methods(type)
@@ -61,15 +61,6 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 						&& !parameter.getName().equals(CONTINUATION))
 				.forEach((parameter) -> this.binding.registerReflectionHints(hints, parameter));
 		};
-	}
-
-	private static List<Method> fallbacks(Class<?> type, MergedAnnotation<DistributedLock> annotation) {
-		String name = annotation.getString("fallback");
-		List<Method> found = new ArrayList<>();
-		if (!name.isEmpty()) {
-			ReflectionUtils.doWithMethods(type, found::add, (method) -> method.getName().equals(name));
-		}
-		return found;
 	}
 
 }

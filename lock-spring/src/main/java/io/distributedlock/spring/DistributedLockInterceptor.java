@@ -82,7 +82,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 					: new HeldLocks.One(this.locks.get().acquire(requests.get(0)));
 		}
 		catch (LockNotAcquiredException ex) {
-			return refused(operation, invocation, ex);
+			return refused(operation, invocation, (LockNotAcquiredException) operation.forCaller(ex));
 		}
 		catch (LockStoreException ex) {
 			if (!operation.fallback().answers(ex)) {

@@ -28,6 +28,7 @@ import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
 import io.distributedlock.spring.method.SpringCalls;
+import io.distributedlock.spring.method.UserMessage;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -129,8 +130,8 @@ final class LockOperationParser {
 				List.copyOf(key), lockAll, condition.isEmpty() ? null : expressions.parse("condition", condition),
 				settings(annotation, name), onFailure == OnFailure.SKIP,
 				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
-				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
-				ReturnTypes.of(method, targetClass), List.of());
+				message(annotation, method, targetClass), interruptsLost(annotation, style),
+				annotation.getEnum("mode", LockMode.class), style, ReturnTypes.of(method, targetClass), List.of());
 	}
 
 	private static List<LockExpression> lockAll(MergedAnnotation<DistributedLock> annotation,
@@ -162,6 +163,13 @@ final class LockOperationParser {
 							LockOperation.describe(method, targetClass), key);
 			}
 		}
+	}
+
+	private @Nullable UserMessage message(MergedAnnotation<DistributedLock> annotation, Method method,
+			Class<?> targetClass) {
+		String text = text(annotation, "message");
+		return text.isEmpty() ? null
+				: new UserMessage(text, LockOperation.describe(method, targetClass), this.beans.get());
 	}
 
 	private static boolean interruptsLost(MergedAnnotation<DistributedLock> annotation, MethodStyle style) {

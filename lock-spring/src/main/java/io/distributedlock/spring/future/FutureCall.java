@@ -95,7 +95,7 @@ public final class FutureCall {
 				granted(held);
 			}
 			else if (thrown != null && !this.result.isDone()) {
-				execute(this.beginning, () -> this.caller.run(() -> refused(thrown)),
+				execute(this.beginning, () -> this.caller.run(() -> refused(this.operation.forCaller(thrown))),
 						(ex) -> this.result.completeExceptionally(thrown));
 			}
 		});

@@ -1,12 +1,16 @@
 package io.distributedlock.spring.method;
 
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import io.distributedlock.LockException;
 import io.distributedlock.LockNotAcquiredException;
@@ -26,14 +30,15 @@ public final class FallbackMethods {
 
 	private static final FallbackMethods NONE = new FallbackMethods(null, null, List.of());
 
-	private final @Nullable Method contention;
+	private final @Nullable FallbackMethod contention;
 
-	private final @Nullable Method outage;
+	private final @Nullable FallbackMethod outage;
 
 	// For a method with several annotations, each of which has its own fallback.
 	private final List<LockOperation> parts;
 
-	private FallbackMethods(@Nullable Method contention, @Nullable Method outage, List<LockOperation> parts) {
+	private FallbackMethods(@Nullable FallbackMethod contention, @Nullable FallbackMethod outage,
+			List<LockOperation> parts) {
 		this.contention = contention;
 		this.outage = outage;
 		this.parts = parts;
@@ -45,34 +50,53 @@ public final class FallbackMethods {
 
 	/**
 	 * Finds the methods.
-	 * @param name name of the fallback, empty for none
+	 * @param reference the name of a method of the locked bean, {@code @bean.method}, or
+	 * empty for none
 	 * @param method the annotated method
 	 * @param targetClass class of the bean
+	 * @param beans the beans that the reference may name, or null if there are none
 	 * @throws AnnotationProblem if there is none that fits
 	 */
-	public static FallbackMethods find(String name, Method method, Class<?> targetClass, @Nullable BeanFactory beans) {
-		if (name.isEmpty()) {
+	public static FallbackMethods find(String reference, Method method, Class<?> targetClass,
+			@Nullable BeanFactory beans) {
+		if (reference.isEmpty()) {
 			return NONE;
 		}
-		List<Method> candidates = candidates(name, targetClass);
-		Method contention = first(candidates, method, LockNotAcquiredException.class, LockException.class, null);
-		Method outage = first(candidates, method, LockStoreException.class, LockException.class);
-		if (contention == null && outage == null) {
-			throw new AnnotationProblem(
-					candidates.isEmpty() ? "there is no fallback method '" + name + "' in the class."
-							: "the fallback '" + name + "' has other parameters or another return type.",
-					"Write: " + method.getReturnType().getSimpleName() + " " + name + "("
-							+ String.join(", ",
-									Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList())
-							+ "), with a LockNotAcquiredException, LockStoreException or LockException as a further"
-							+ " last parameter if you want it.");
-		}
-		for (Method found : new LinkedHashSet<>(Arrays.asList(contention, outage))) {
-			if (found != null) {
-				ReflectionUtils.makeAccessible(found);
+		Location location = Location.of(reference, targetClass, beans);
+		List<Method> candidates = candidates(location.name(), location.type());
+		// Beside a fallback with the parameters, an overload without them is just a
+		// helper.
+		for (boolean takesArguments : List.of(true, false)) {
+			Search search = new Search(location, candidates, method, takesArguments);
+			FallbackMethod contention = search.first(LockNotAcquiredException.class, LockException.class, null);
+			FallbackMethod outage = search.first(LockStoreException.class, LockException.class);
+			if (contention != null || outage != null) {
+				return new FallbackMethods(contention, outage, List.of());
 			}
 		}
-		return new FallbackMethods(contention, outage, List.of());
+		String place = (location.bean() != null) ? location.type().getName() : "the class";
+		throw new AnnotationProblem(
+				candidates.isEmpty() ? "there is no fallback method '" + location.name() + "' in " + place + "."
+						: "the fallback '" + reference + "' has other parameters or another return type.",
+				"Write: " + method.getReturnType().getSimpleName() + " " + location.name() + "("
+						+ String.join(", ",
+								Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList())
+						+ "), with a LockNotAcquiredException, LockStoreException or LockException as a further"
+						+ " last parameter if you want it. The other parameters can all be omitted.");
+	}
+
+	/**
+	 * Returns all methods that a reference can denote, for reflection hints.
+	 */
+	public static List<Method> named(String reference, Class<?> targetClass, BeanFactory beans) {
+		try {
+			Location location = Location.of(reference, targetClass, beans);
+			return candidates(location.name(), location.type());
+		}
+		catch (AnnotationProblem ex) {
+			// The application reports it at startup.
+			return List.of();
+		}
 	}
 
 	private static List<Method> candidates(String name, Class<?> targetClass) {
@@ -90,26 +114,6 @@ public final class FallbackMethods {
 		return candidates;
 	}
 
-	private static @Nullable Method first(List<Method> candidates, Method method,
-			@Nullable Class<?>... lastParameters) {
-		for (Class<?> last : lastParameters) {
-			List<Class<?>> wanted = new ArrayList<>(Arrays.asList(method.getParameterTypes()));
-			if (last != null) {
-				// A suspend function ends with its continuation.
-				wanted.add(wanted.size() - (ReturnTypes.isSuspending(method) ? 1 : 0), last);
-			}
-			for (Method candidate : candidates) {
-				if (wanted.equals(Arrays.asList(candidate.getParameterTypes()))
-						&& !(last == null && candidate.getName().equals(method.getName()))
-						&& (method.getReturnType() == void.class
-								|| ClassUtils.isAssignable(method.getReturnType(), candidate.getReturnType()))) {
-					return candidate;
-				}
-			}
-		}
-		return null;
-	}
-
 	public boolean answersContention() {
 		return this.contention != null;
 	}
@@ -124,29 +128,14 @@ public final class FallbackMethods {
 	 */
 	public @Nullable Object answer(@Nullable Object target, @Nullable Object[] arguments, LockException exception)
 			throws Throwable {
-		Method method = methodFor(exception);
+		FallbackMethod method = methodFor(exception);
 		if (method == null) {
 			throw new IllegalStateException("No fallback answers " + exception, exception);
 		}
-		@Nullable Object[] all = arguments;
-		boolean suspending = ReturnTypes.isSuspending(method);
-		if (method.getParameterCount() > arguments.length) {
-			List<@Nullable Object> more = new ArrayList<>(Arrays.asList(arguments));
-			more.add(arguments.length - (suspending ? 1 : 0), exception);
-			all = more.toArray();
-		}
-		if (suspending) {
-			return SuspendFunctions.invoke(method, target, all);
-		}
-		try {
-			return method.invoke(target, all);
-		}
-		catch (InvocationTargetException ex) {
-			throw ex.getTargetException();
-		}
+		return method.invoke(target, arguments, exception);
 	}
 
-	private @Nullable Method methodFor(LockException exception) {
+	private @Nullable FallbackMethod methodFor(LockException exception) {
 		for (LockOperation part : this.parts) {
 			if (part.isConcernedBy(exception) && part.fallback().answers(exception)) {
 				return part.fallback().methodFor(exception);
@@ -156,6 +145,78 @@ public final class FallbackMethods {
 			return this.contention;
 		}
 		return (exception instanceof LockStoreException) ? this.outage : null;
+	}
+
+	/**
+	 * Where the fallback methods are.
+	 *
+	 * @param bean provides the other bean, or null for the locked bean
+	 */
+	private record Location(Class<?> type, String name, @Nullable Supplier<Object> bean) {
+
+		private static final Pattern IN_BEAN = Pattern.compile("@?(.+)(?:\\.|::)([^.:()]+)(?:\\(\\))?");
+
+		static Location of(String reference, Class<?> targetClass, @Nullable BeanFactory beans) {
+			Matcher inBean = IN_BEAN.matcher(reference);
+			if (!inBean.matches()) {
+				return new Location(targetClass, reference, null);
+			}
+			String bean = inBean.group(1);
+			if (beans == null || !beans.containsBean(bean)) {
+				throw new AnnotationProblem(
+						"the fallback '" + reference + "' names the bean '" + bean + "', which does not exist.",
+						"Define a bean with that name, or correct the name in fallback = \"@bean.method\".");
+			}
+			Class<?> type = Objects.requireNonNullElse(beans.getType(bean, false), Object.class);
+			return new Location(ClassUtils.getUserClass(type), inBean.group(2), () -> beans.getBean(bean));
+		}
+
+	}
+
+	/**
+	 * Selects among the candidates with or without the parameters of the locked method.
+	 */
+	private record Search(Location location, List<Method> candidates, Method locked, boolean takesArguments) {
+
+		/** Tries each type of exception in turn; null stands for no such parameter. */
+		@Nullable FallbackMethod first(@Nullable Class<?>... exceptions) {
+			for (Class<?> exception : exceptions) {
+				for (Method candidate : this.candidates) {
+					if (fits(candidate, exception)) {
+						checkAccess(candidate);
+						return new FallbackMethod(candidate, this.takesArguments, exception != null,
+								this.location.bean());
+					}
+				}
+			}
+			return null;
+		}
+
+		private boolean fits(Method candidate, @Nullable Class<?> exception) {
+			List<Class<?>> wanted = new ArrayList<>(Arrays.asList(this.locked.getParameterTypes()));
+			// A suspend function ends with its continuation.
+			int declared = wanted.size() - (ReturnTypes.isSuspending(this.locked) ? 1 : 0);
+			if (exception != null) {
+				wanted.add(declared, exception);
+			}
+			else if (this.location.bean() == null && candidate.getName().equals(this.locked.getName())) {
+				return false;
+			}
+			if (!this.takesArguments) {
+				wanted.subList(0, declared).clear();
+			}
+			return wanted.equals(Arrays.asList(candidate.getParameterTypes()))
+					&& (this.locked.getReturnType() == void.class
+							|| ClassUtils.isAssignable(this.locked.getReturnType(), candidate.getReturnType()));
+		}
+
+		private void checkAccess(Method candidate) {
+			if (this.location.bean() != null && Modifier.isPrivate(candidate.getModifiers())) {
+				throw new AnnotationProblem("the fallback '" + candidate.getName() + "' of "
+						+ this.location.type().getName() + " is private.", "Make that method public.");
+			}
+		}
+
 	}
 
 }

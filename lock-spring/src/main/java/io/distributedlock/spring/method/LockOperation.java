@@ -14,6 +14,7 @@ import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.expression.LockExpression;
@@ -39,6 +40,7 @@ import org.springframework.util.ObjectUtils;
  * @param skipsRefused whether a refused call is passed over
  * @param skipResult what a skipped call returns
  * @param fallback what answers instead
+ * @param message the message for the end user, or null
  * @param interruptsLost whether the thread is interrupted when the lock is lost
  * @param mode whether the lock is shared with readers
  * @param style when the work of the method is over
@@ -49,7 +51,8 @@ import org.springframework.util.ObjectUtils;
 public record LockOperation(Method method, String location, String simpleClassName, String name,
 		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
 		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
+		@Nullable UserMessage message, boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType,
+		List<LockOperation> parts) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of
@@ -64,7 +67,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			.orElse(null);
 		return new LockOperation(first.method, first.location, first.simpleClassName,
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
-				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts),
+				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts), null,
 				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
 				List.copyOf(parts));
 	}
@@ -206,6 +209,23 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			.forEach((request) -> requests.putIfAbsent(Arrays.asList(request.key(), request.settings().store()),
 					request));
 		return List.copyOf(requests.values());
+	}
+
+	/**
+	 * Returns the failure of this call's acquisition as the caller receives it.
+	 * Contention carries the annotation's message.
+	 */
+	public Throwable forCaller(Throwable failure) {
+		if (failure instanceof LockNotAcquiredException rejection
+				&& (rejection.reason() == Reason.BUSY || rejection.reason() == Reason.TIMED_OUT)) {
+			for (LockOperation part : this.parts.isEmpty() ? List.of(this) : this.parts) {
+				UserMessage text = part.message;
+				if (text != null && part.isConcernedBy(rejection)) {
+					return rejection.withUserMessage(text::resolve);
+				}
+			}
+		}
+		return failure;
 	}
 
 	/**

@@ -72,7 +72,7 @@ public final class ReactiveCalls {
 		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
 		return ReactiveSection.one(() -> begin(operation, requests, context),
 				(section, held) -> proceed(operation, call, section, context),
-				(failure) -> refused(operation, call, failure));
+				(failure) -> refused(operation, call, operation.forCaller(failure)));
 	}
 
 	private Flux<Object> many(LockOperation operation, LockedCall call, ContextView context) {
@@ -82,7 +82,7 @@ public final class ReactiveCalls {
 		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
 		return ReactiveSection.many(() -> begin(operation, requests, context),
 				(section, held) -> proceed(operation, call, section, context),
-				(failure) -> refused(operation, call, failure));
+				(failure) -> refused(operation, call, operation.forCaller(failure)));
 	}
 
 	private ReactiveSection begin(LockOperation operation, List<LockRequest> requests, ContextView context) {

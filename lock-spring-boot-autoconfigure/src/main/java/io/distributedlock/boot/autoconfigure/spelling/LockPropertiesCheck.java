@@ -60,6 +60,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			Map.entry("events", "event.LockEventsProperties"), Map.entry("health", "health.LockHealthProperties"),
 			Map.entry("integration", "integration.IntegrationLockProperties"),
 			Map.entry("jdbc", "jdbc.JdbcLockProperties"), Map.entry("metrics", "metrics.LockMetricsProperties"),
+			Map.entry("problem-details", "web.LockProblemDetailsProperties"),
 			Map.entry("redlock", "redlock.RedlockProperties"), Map.entry("shedlock", "shedlock.ShedLockProperties"),
 			Map.entry("zookeeper", "zookeeper.ZooKeeperLockProperties"));
 
@@ -225,7 +226,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 
 	private static boolean isOurs(ConfigurationPropertyName prefix) {
 		return prefix.equals(ROOT)
-				|| (ROOT.isParentOf(prefix) && OTHERS.containsKey(prefix.getLastElement(Form.UNIFORM)));
+				|| (ROOT.isParentOf(prefix) && OTHERS.keySet().stream().map(ROOT::append).anyMatch(prefix::equals));
 	}
 
 	static PropertyTree known(Class<?> properties) {

@@ -1,0 +1,64 @@
+package io.distributedlock.boot.autoconfigure.web;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Locale;
+
+import io.distributedlock.DeadlockDetectedException;
+import io.distributedlock.LockException;
+import io.distributedlock.LockLostException;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockStoreException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationContext;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.method.ControllerAdviceBean;
+import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
+
+/**
+ * Warns at startup if a handler of the application for all exceptions would make the
+ * responses of {@link LockExceptionHandler} unreachable.
+ */
+class CatchAllHandlerCheck implements SmartInitializingSingleton {
+
+	private static final Logger logger = LoggerFactory.getLogger(CatchAllHandlerCheck.class);
+
+	private static final List<Class<? extends LockException>> EXCEPTIONS = List.of(LockNotAcquiredException.class,
+			DeadlockDetectedException.class, LockStoreException.class, LockLostException.class);
+
+	private final ApplicationContext context;
+
+	CatchAllHandlerCheck(ApplicationContext context) {
+		this.context = context;
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		for (ControllerAdviceBean advice : ControllerAdviceBean.findAnnotatedBeans(this.context)) {
+			Class<?> type = advice.getBeanType();
+			if (type != null) {
+				check(type);
+			}
+		}
+	}
+
+	private void check(Class<?> advice) {
+		ExceptionHandlerMethodResolver handlers = new ExceptionHandlerMethodResolver(advice);
+		Method catchAll = handlers.resolveMethodByExceptionType(RuntimeException.class);
+		if (catchAll != null
+				&& EXCEPTIONS.stream().map(handlers::resolveMethodByExceptionType).anyMatch(catchAll::equals)) {
+			logger
+				.warn("{}.{} also handles lock exceptions, so they do not receive the responses that {}.enabled=true provides. "
+						+ "To use those responses, inject LockProblemDetails into that class as 'problems', and add this method: "
+						+ "@ExceptionHandler(LockException.class) ResponseEntity<ProblemDetail> handleLock(LockException ex, Locale locale) "
+						+ "{ return problems.toResponse(ex, locale); }", advice.getName(), catchAll.getName(),
+						LockProblemDetailsProperties.PREFIX);
+		}
+	}
+
+}

@@ -1,0 +1,50 @@
+package io.distributedlock.spring.method;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+
+import io.distributedlock.LockException;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * One fallback method, and how it is called.
+ *
+ * @param method the method
+ * @param takesArguments whether it receives the arguments of the locked method
+ * @param takesException whether it receives the exception after them
+ * @param bean provides the bean that has the method, or null if the locked bean has it
+ */
+record FallbackMethod(Method method, boolean takesArguments, boolean takesException, @Nullable Supplier<Object> bean) {
+
+	FallbackMethod {
+		ReflectionUtils.makeAccessible(method);
+	}
+
+	@Nullable Object invoke(@Nullable Object target, @Nullable Object[] arguments, LockException exception) throws Throwable {
+		// The last argument of a suspend function is its continuation.
+		boolean suspending = ReturnTypes.isSuspending(this.method);
+		int declared = arguments.length - (suspending ? 1 : 0);
+		List<@Nullable Object> values = new ArrayList<>(Arrays.asList(arguments));
+		if (this.takesException) {
+			values.add(declared, exception);
+		}
+		if (!this.takesArguments) {
+			values.subList(0, declared).clear();
+		}
+		Object receiver = target;
+		Method invocable = this.method;
+		if (this.bean != null) {
+			receiver = this.bean.get();
+			invocable = AopUtils.selectInvocableMethod(this.method, receiver.getClass());
+		}
+		return suspending ? SuspendFunctions.invoke(invocable, receiver, values.toArray())
+				: AopUtils.invokeJoinpointUsingReflection(receiver, invocable, values.toArray());
+	}
+
+}

@@ -1,0 +1,271 @@
+package io.distributedlock.spring;
+
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockException;
+import io.distributedlock.LockKey;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.method.FallbackMethods;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.StaticMessageSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+/**
+ * Tests for the attributes {@code message} and {@code fallback}, with a real engine.
+ */
+@ExtendWith(OutputCaptureExtension.class)
+class MessageAndFallbackTests extends LockedProxies {
+
+	private final DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+
+	private Lease other;
+
+	@BeforeEach
+	void holdTheLock() {
+		StaticMessageSource messages = new StaticMessageSource();
+		messages.addMessage("busy", Locale.GERMAN, "Besetzt");
+		this.beans.registerSingleton("messageSource", messages);
+		this.beans.registerBeanDefinition("responses", new RootBeanDefinition(Responses.class));
+		this.other = this.engine.acquire(LockRequest.of("shop").withOwner(LockOwner.create("other")));
+	}
+
+	@AfterEach
+	void releaseTheLock() {
+		this.other.close();
+	}
+
+	@Test
+	void everyKindOfMethodCarriesTheMessage() {
+		Messages shop = locked(new Messages(), this.engine);
+		assertThat(message(shop::blocking)).isEqualTo("Besetzt");
+		assertThat(message(() -> shop.future().join())).isEqualTo("Besetzt");
+		assertThat(message(() -> shop.mono().block())).isEqualTo("Besetzt");
+		assertThat(message(() -> shop.flux().blockLast())).isEqualTo("Besetzt");
+		assertThat(shop.withFallback()).isEqualTo("Besetzt");
+	}
+
+	@Test
+	void messageWithoutAnEntryIsTheTextItself() {
+		assertThat(message(locked(new Messages(), this.engine)::literal)).isEqualTo("Don't click {twice}");
+	}
+
+	@Test
+	void codeInBracesWithoutAnEntryIsReportedOnceAndNotShown(CapturedOutput output) {
+		Messages shop = locked(new Messages(), this.engine);
+		assertThat(message(shop::missing)).isNull();
+		assertThat(message(shop::missing)).isNull();
+		assertThat(output.getAll()).containsOnlyOnce("has no text for the code 'missing'");
+	}
+
+	@Test
+	void messageIsThatOfTheLockThatWasNotAcquired() {
+		Messages shop = locked(new Messages(), this.engine);
+		assertThat(message(shop::twoLocks)).isEqualTo("second");
+		assertThat(message(
+				() -> shop.around(() -> this.engine.acquire(LockRequest.of("shop").withWaitTime(Duration.ZERO)))))
+			.isNull();
+	}
+
+	@Test
+	void rejectionThatIsNotContentionHasNoMessage() {
+		FakeLocks locks = new FakeLocks();
+		locks.failWith(new LockNotAcquiredException(LockKey.of("shop"), Reason.SHUTTING_DOWN, Duration.ZERO, ""));
+		assertThat(message(locked(new Messages(), locks)::blocking)).isNull();
+	}
+
+	@Test
+	void fallbackMayOmitTheParameters() {
+		Fallbacks shop = locked(new Fallbacks(), this.engine);
+		assertThat(shop.withoutParameters(1)).isEqualTo("sorry");
+		assertThat(shop.withException(1).block()).isEqualTo("BUSY");
+	}
+
+	@Test
+	void fallbackMayBeInAnotherBeanThatIsCreatedWhenItIsNeeded() {
+		Fallbacks shop = locked(new Fallbacks(), this.engine);
+		assertThat(this.beans.containsSingleton("responses")).isFalse();
+		assertThat(shop.inBean(7)).isEqualTo("busy 7");
+		assertThat(shop.inBeanWithoutParameters(7).join()).isEqualTo("later");
+	}
+
+	@Test
+	void overloadWithoutTheParametersDoesNotHandleAnOutageBesideACompleteFallback() {
+		FakeLocks locks = new FakeLocks();
+		locks.failWith(new LockStoreException(null, "down", null));
+		Fallbacks shop = locked(new Fallbacks(), locks);
+		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> shop.overloaded(1));
+		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> shop.withoutParameters(1));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			@nothing.busy     | which does not exist
+			@responses.absent | there is no fallback method
+			@responses.hidden | is private
+			@responses.later  | other parameters or another return type
+			""")
+	void unusableFallbackInAnotherBeanIsRejected(String reference, String problem) throws Exception {
+		Method method = Fallbacks.class.getDeclaredMethod("inBean", int.class);
+		assertThatExceptionOfType(AnnotationProblem.class)
+			.isThrownBy(() -> FallbackMethods.find(reference, method, Fallbacks.class, this.beans))
+			.satisfies((ex) -> assertThat(ex.problem()).contains(problem));
+	}
+
+	private static String message(ThrowingCallable call) {
+		Throwable thrown = catchThrowable(call);
+		return ((LockNotAcquiredException) ((thrown instanceof CompletionException) ? thrown.getCause() : thrown))
+			.userMessage(Locale.GERMAN);
+	}
+
+	@SuppressWarnings("unchecked")
+	private <T> T locked(T target, LockTemplate locks) {
+		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS,
+				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER);
+		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text);
+		advisor.setBeanFactory(this.beans);
+		ProxyFactory factory = new ProxyFactory(target);
+		factory.addAdvisor(advisor);
+		return (T) factory.getProxy();
+	}
+
+	static class Messages {
+
+		@DistributedLock(name = "shop", message = "busy")
+		void blocking() {
+		}
+
+		@DistributedLock(name = "shop", message = "{busy}")
+		CompletableFuture<String> future() {
+			return CompletableFuture.completedFuture("ran");
+		}
+
+		@DistributedLock(name = "shop", message = "busy")
+		Mono<String> mono() {
+			return Mono.just("ran");
+		}
+
+		@DistributedLock(name = "shop", message = "busy")
+		Flux<String> flux() {
+			return Flux.just("ran");
+		}
+
+		@DistributedLock(name = "shop", message = "busy", fallback = "text")
+		String withFallback() {
+			return "ran";
+		}
+
+		String text(LockNotAcquiredException ex) {
+			return ex.userMessage(Locale.GERMAN);
+		}
+
+		@DistributedLock(name = "shop", message = "Don't click {twice}")
+		void literal() {
+		}
+
+		@DistributedLock(name = "shop", message = "{missing}")
+		void missing() {
+		}
+
+		@DistributedLock(name = "free", message = "first")
+		@DistributedLock(name = "shop", message = "second")
+		void twoLocks() {
+		}
+
+		@DistributedLock(name = "free", message = "outer")
+		void around(Runnable body) {
+			body.run();
+		}
+
+	}
+
+	static class Fallbacks {
+
+		@DistributedLock(name = "shop", fallback = "sorry")
+		String withoutParameters(int id) {
+			return "ran";
+		}
+
+		String sorry() {
+			return "sorry";
+		}
+
+		@DistributedLock(name = "shop", fallback = "reason")
+		Mono<String> withException(int id) {
+			return Mono.just("ran");
+		}
+
+		Mono<String> reason(LockNotAcquiredException ex) {
+			return Mono.just(ex.reason().name());
+		}
+
+		@DistributedLock(name = "shop", fallback = "@responses.busy")
+		String inBean(int id) {
+			return "ran";
+		}
+
+		@DistributedLock(name = "shop", fallback = "responses::later")
+		CompletableFuture<String> inBeanWithoutParameters(int id) {
+			return CompletableFuture.completedFuture("ran");
+		}
+
+		@DistributedLock(name = "shop", fallback = "describe")
+		String overloaded(int id) {
+			return "ran";
+		}
+
+		String describe(int id, LockNotAcquiredException ex) {
+			return describe(ex);
+		}
+
+		String describe(LockException ex) {
+			return "contention";
+		}
+
+	}
+
+	static class Responses {
+
+		String busy(int id, LockException ex) {
+			return hidden() + id;
+		}
+
+		CompletableFuture<String> later() {
+			return CompletableFuture.completedFuture("later");
+		}
+
+		private String hidden() {
+			return "busy ";
+		}
+
+	}
+
+}
