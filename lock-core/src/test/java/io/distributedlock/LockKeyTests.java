@@ -59,7 +59,7 @@ class LockKeyTests {
 
 	@Test
 	void randomKeysAreEqualOnlyIfTheirPartsAre() {
-		Random random = new Random(42);
+		Random random = new Random(CoreSeeds.fixed(42));
 		Set<List<String>> parts = new HashSet<>();
 		Set<String> ids = new HashSet<>();
 		String alphabet = "ab:%~{}\u00e9\n.";

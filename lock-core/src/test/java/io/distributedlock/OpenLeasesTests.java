@@ -28,7 +28,7 @@ class OpenLeasesTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4, 5 })
 	void anOwnerAnswersLikeAPlainListWhateverIsOpenedGroupedLostKeptAndClosed(long seed) {
-		Random random = new Random(seed);
+		Random random = new Random(CoreSeeds.fixed(seed));
 		List<Lease> open = new ArrayList<>();
 		Map<Lease, Integer> groups = new IdentityHashMap<>();
 		for (int step = 0; step < 3000; step++) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
+import io.distributedlock.CoreSeeds;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
@@ -34,7 +35,7 @@ class PrintableTests {
 
 	@Test
 	void resultHasNoControlCharactersAndIsStable() {
-		Random random = new Random(27);
+		Random random = new Random(CoreSeeds.fixed(27));
 		for (int i = 0; i < 2000; i++) {
 			StringBuilder text = new StringBuilder();
 			random.ints(12, 0, 0xb0).forEach((c) -> text.append((char) ((c < 0xa8) ? c : c - 0xa8 + 0x2028)));

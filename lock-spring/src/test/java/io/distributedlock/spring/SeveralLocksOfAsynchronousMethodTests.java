@@ -3,10 +3,10 @@ package io.distributedlock.spring;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -20,6 +20,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
 import io.distributedlock.LockInspector.HeldLock;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -163,10 +164,11 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 	@ParameterizedTest
 	@EnumSource
 	void cancellingAtAnyMomentLeavesNothingLocked(Kind kind) throws InterruptedException {
+		Random random = new Random(Seeds.fresh());
 		this.target.work.complete("done");
 		for (int i = 0; i < 200; i++) {
 			CompletableFuture<String> result = kind.transfer(this.bank, "a", "b");
-			TimeUnit.NANOSECONDS.sleep(ThreadLocalRandom.current().nextInt(300_000));
+			TimeUnit.NANOSECONDS.sleep(random.nextInt(300_000));
 			result.cancel(true);
 		}
 		eventually().until(() -> held() + waiting() == 0);

@@ -11,6 +11,7 @@ import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.Encounters;
 import io.distributedlock.test.contract.EngineEncounters;
 import io.distributedlock.test.contract.RandomCallers;
+import io.distributedlock.test.contract.Seeds;
 import io.distributedlock.test.contract.StoreClock;
 
 /**
@@ -62,7 +63,7 @@ public interface ContentionContractTests extends ContractBench {
 	@ContractTest
 	default void whoeverAsksIsNeverBesideAnotherWhateverHappenedBefore() {
 		List<LockStore> stores = Stream.of("jvm-1", "jvm-2", "jvm-3").map((jvm) -> client(jvm).store()).toList();
-		RandomCallers callers = new RandomCallers(stores, key(), clock(), System.nanoTime());
+		RandomCallers callers = new RandomCallers(stores, key(), clock(), Seeds.fresh());
 		callers.run(250);
 	}
 

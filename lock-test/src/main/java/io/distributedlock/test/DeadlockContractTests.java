@@ -22,6 +22,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -159,12 +160,13 @@ public abstract class DeadlockContractTests {
 	 */
 	@Test
 	void callersThatTakeLocksInOrderAreNeverInADeadlock() throws Exception {
+		long seed = Seeds.fixed(0);
 		AtomicInteger taken = new AtomicInteger();
 		long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
 		List<Future<?>> workers = new ArrayList<>();
 		for (int i = 0; i < 3 * JVMS; i++) {
 			LockEngine engine = this.engines.get(i % JVMS);
-			Random random = new Random(i);
+			Random random = new Random(seed + i);
 			workers.add(this.threads.submit(() -> {
 				while (System.nanoTime() < end) {
 					takeInOrder(engine, random, taken);

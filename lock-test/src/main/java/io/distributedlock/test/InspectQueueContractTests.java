@@ -14,6 +14,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.ContractTest;
+import io.distributedlock.test.contract.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -90,11 +91,12 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 		List<StoreClient> clients = Stream.of("jvm-1", "jvm-2", "jvm-3", "jvm-4").map(this::client).toList();
 		Duration reservation = ((QueueingLockStore) client("jvm-1").store()).reservation();
 		Duration safe = reservation.dividedBy(2);
+		long seed = Seeds.fixed(0);
 		int compared = 0;
 		// More episodes where a busy machine leaves time for few commands in each.
 		for (int episode = 0; episode < 30 || (episode < 200 && compared <= 300); episode++) {
 			LockKey next = LockKey.of("contract", key().parts().get(0), episode);
-			ModelComparison comparison = new ModelComparison(clients, next, episode);
+			ModelComparison comparison = new ModelComparison(clients, next, seed + episode);
 			long start = startClock();
 			// Later, a reservation may have expired in the store, but not in memory.
 			for (int i = 0; i < 100 && Duration.ofNanos(nanoTime() - start).compareTo(safe) < 0; i++) {

@@ -21,6 +21,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
+import io.distributedlock.test.contract.Seeds;
 
 /**
  * A bank whose accounts are protected by nothing but locks of every kind that are taken
@@ -71,12 +72,13 @@ public final class TransferRace {
 	 * @throws InterruptedException if the calling thread is interrupted
 	 */
 	public void run(int rounds) throws InterruptedException {
+		long seed = Seeds.fixed(0);
 		ExecutorService threads = Executors.newCachedThreadPool();
 		try {
 			List<Future<?>> callers = new ArrayList<>();
 			for (int i = 0; i < this.instances.size(); i++) {
 				LockTemplate locks = this.instances.get(i);
-				Random random = new Random(i);
+				Random random = new Random(seed + i);
 				for (Callable<?> role : roles(locks, random)) {
 					callers.add(threads.submit(() -> {
 						for (int round = 0; round < rounds; round++) {

@@ -37,6 +37,7 @@ import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -89,7 +90,8 @@ class EngineReviewStressTests {
 
 	@ParameterizedTest
 	@ValueSource(longs = { 301, 304, 1001 })
-	void whateverCallersAndNetworkDoHoldersNeverOverlapAndNothingIsLeft(long seed) throws Exception {
+	void whateverCallersAndNetworkDoHoldersNeverOverlapAndNothingIsLeft(long defaultSeed) throws Exception {
+		long seed = Seeds.fixed(defaultSeed);
 		for (int i = 0; i < 3; i++) {
 			start("jvm-" + i, new Random(seed + i));
 		}

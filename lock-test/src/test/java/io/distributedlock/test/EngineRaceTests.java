@@ -19,6 +19,7 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.RaceCaller.Race;
+import io.distributedlock.test.contract.Seeds;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Several engines compete over one server and a network that fails at random. Whatever
  * fails: holders never overlap, tokens rise, every caller ends in time, and nothing is
- * left behind. Set {@code -Drace.seed} to repeat the faults of a failed run, and
+ * left behind. Set {@code -Dlock.test.seed} to repeat the faults of a failed run, and
  * {@code -Drace.seconds} and {@code -Drace.threads} for more of it.
  */
 @Tag("all")
@@ -76,7 +77,7 @@ class EngineRaceTests {
 	@ParameterizedTest
 	@EnumSource
 	void holdersNeverOverlapAndNothingIsLeftBehind(Weather weather) throws Exception {
-		long seed = Long.getLong("race.seed", System.nanoTime());
+		long seed = Seeds.fresh();
 		Race race = run(weather, seed, Integer.getInteger("race.seconds", 3), (good) -> good);
 		String run = weather + ", seed " + seed;
 		Duration hiccup = this.hiccups.longest();
@@ -93,7 +94,7 @@ class EngineRaceTests {
 	@ParameterizedTest
 	@EnumSource(names = { "GRANTS_EVERYBODY", "GIVES_THE_SAME_TOKENS_TO_EVERYBODY" })
 	void aRaceNotices(PlantedGrantBug bug) throws Exception {
-		Race race = run(Weather.CALM, 1, 1, bug::store);
+		Race race = run(Weather.CALM, Seeds.fixed(1), 1, bug::store);
 		assertThat(race.history().violations()).isNotEmpty();
 	}
 

@@ -1,11 +1,12 @@
 package io.distributedlock.test;
 
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
@@ -23,10 +24,12 @@ class InMemoryLockStoreNetworkTests extends LockStoreContractTests
 
 	private final InMemoryLockServer server = InMemoryLockServer.builder().ticker(this.ticker).build();
 
+	private final Random delays = new Random(Seeds.fresh());
+
 	@Override
 	protected LockStore createStore(String instance) {
 		return this.server.connect(instance, this.network,
-				() -> Duration.ofNanos(ThreadLocalRandom.current().nextInt(500_000)));
+				() -> Duration.ofNanos(this.delays.nextInt(500_000)));
 	}
 
 	@Override

@@ -27,6 +27,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.EngineRaceTests.Weather;
+import io.distributedlock.test.contract.Seeds;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Readers, writers, callers in strict order and holders of permits of several engines
  * compete over one server and a network that fails at random. Some writers go on as
  * readers. Whatever fails: a writer is alone, no more than there are permits hold the
- * lock, every caller ends in time, and nothing is left behind. {@code -Drace.seed}
+ * lock, every caller ends in time, and nothing is left behind. {@code -Dlock.test.seed}
  * repeats the faults of a failed run.
  */
 @Tag("all")
@@ -91,7 +92,7 @@ class SharingRaceTests {
 	@ParameterizedTest
 	@EnumSource
 	void whoIsAloneIsAloneAndNothingIsLeftBehind(Weather weather) throws Exception {
-		long seed = Long.getLong("race.seed", System.nanoTime());
+		long seed = Seeds.fresh();
 		String run = weather + ", seed " + seed;
 		Random random = new Random(seed);
 		for (int i = 0; i < JVMS; i++) {

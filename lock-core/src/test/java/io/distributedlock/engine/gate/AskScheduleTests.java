@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
+import io.distributedlock.CoreSeeds;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
@@ -49,7 +50,7 @@ class AskScheduleTests {
 
 	@Test
 	void firstSeatsAlwaysHaveAPlaceAndReceiveItInOrder() {
-		Random random = new Random(1);
+		Random random = new Random(CoreSeeds.fixed(1));
 		List<Seat> waiting = new ArrayList<>();
 		long lastPlaced = -1;
 		for (int step = 0; step < 6000; step++) {

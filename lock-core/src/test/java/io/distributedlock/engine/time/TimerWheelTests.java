@@ -2,11 +2,12 @@ package io.distributedlock.engine.time;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import io.distributedlock.CoreSeeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -95,6 +96,7 @@ class TimerWheelTests {
 			drained.set(due.size());
 		});
 		drainer.start();
+		long seed = CoreSeeds.fresh();
 		int threads = 3;
 		int each = 20_000;
 		AtomicInteger removed = new AtomicInteger();
@@ -105,10 +107,11 @@ class TimerWheelTests {
 		}
 		for (int t = 0; t < threads; t++) {
 			int from = t * each;
+			Random random = new Random(seed + t);
 			new Thread(() -> {
 				for (int i = 0; i < each; i++) {
 					Item item = all.get(from + i);
-					shared.schedule(item, System.nanoTime() - start + ThreadLocalRandom.current().nextInt(3000));
+					shared.schedule(item, System.nanoTime() - start + random.nextInt(3000));
 					if (i % 2 == 0 && shared.remove(item)) {
 						item.removed = true;
 						removed.incrementAndGet();

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.spring.expression.KeyValues.Box;
 import io.distributedlock.spring.expression.KeyValues.Hiding;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,7 +43,7 @@ class KeyConcatenationTests {
 			"'k:' + #boxes.![value]", "'k:' + #boxes.?[true].![value]", "'k:' + #boxes.![#this.value + ';']",
 			"'k:' + #boxes.^[true]", "'k:' + #array", "'k:' + #array.?[true]" };
 
-	private final KeyValues values = new KeyValues(new Random(26));
+	private final KeyValues values = new KeyValues(new Random(Seeds.fixed(26)));
 
 	@Test
 	void stableValuesGiveTheSameKeyAsPlainSpel() {

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.LockOwner;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -22,8 +23,9 @@ class OwnMonosTests {
 
 	@Test
 	void inAnyOrderOfEventsOneWorkRunsAtATimeAndTheLockKnowsOfIt() {
-		for (int seed = 0; seed < 2000; seed++) {
-			new Episode(seed).play();
+		long first = Seeds.fixed(0);
+		for (int i = 0; i < 2000; i++) {
+			new Episode(first + i).play();
 		}
 	}
 
@@ -37,7 +39,7 @@ class OwnMonosTests {
 
 		private final String name;
 
-		Episode(int seed) {
+		Episode(long seed) {
 			this.random = new Random(seed);
 			this.name = "seed " + seed;
 		}

@@ -27,6 +27,7 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -333,6 +334,7 @@ class SeveralLocksTests extends EngineFixture {
 
 	@Test
 	void transfersOfManyThreadsAndJvmsLoseNoMoneyAndNeverWaitForEachOther() throws Exception {
+		long seed = Seeds.fixed(0);
 		int[] balances = new int[10];
 		Arrays.fill(balances, 1000);
 		AtomicInteger[] inside = IntStream.range(0, 10)
@@ -342,7 +344,7 @@ class SeveralLocksTests extends EngineFixture {
 		List<Future<Integer>> callers = new ArrayList<>();
 		for (int caller = 0; caller < 24; caller++) {
 			LockEngine jvm = engines.get(caller % 3);
-			Random random = new Random(caller);
+			Random random = new Random(seed + caller);
 			callers.add(onThread(() -> transfer(jvm, random, balances, inside)));
 		}
 		int done = 0;

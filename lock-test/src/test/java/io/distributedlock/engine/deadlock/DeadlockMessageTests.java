@@ -7,6 +7,7 @@ import java.util.Random;
 import io.distributedlock.LockKey;
 import io.distributedlock.engine.deadlock.WaitStep.Kind;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,7 +68,7 @@ class DeadlockMessageTests {
 
 	@Test
 	void nothingThatIsReadThrows() {
-		Random random = new Random(7);
+		Random random = new Random(Seeds.fixed(7));
 		for (int i = 0; i < 20_000; i++) {
 			StringBuilder text = new StringBuilder(DeadlockMessage.probe(List.of(step("a"), step("b"))).text());
 			for (int change = 0; change < 1 + random.nextInt(6); change++) {

@@ -30,6 +30,7 @@ import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -175,7 +176,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	void aDelayedNetworkDoesNotHideACycle() throws Exception {
 		ScheduledExecutorService network = Executors.newScheduledThreadPool(2);
 		try {
-			Random random = new Random(1);
+			Random random = new Random(Seeds.fixed(1));
 			LockEngine one = engine((builder) -> builder.store(slow("one", network, random)));
 			LockEngine two = engine((builder) -> builder.store(slow("two", network, random)));
 			Caller first = caller("first", one, lock("a"), lock("b"));
@@ -385,7 +386,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		Caller second = caller("second", one, lock("b"), lock("z"));
 		first.waits();
 		Thread.sleep(100);
-		Random random = new Random(42);
+		Random random = new Random(Seeds.fixed(42));
 		String step = "AAAAAAAAAAAAAAAAAAAAAA,one,1,first,b,a,1";
 		int sent = 0;
 		for (int i = 0; i < 400; i++) {

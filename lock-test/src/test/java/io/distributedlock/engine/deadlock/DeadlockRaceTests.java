@@ -13,7 +13,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -25,6 +24,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.FaultyLockStore;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,16 +80,17 @@ class DeadlockRaceTests extends DeadlockFixture {
 	@ParameterizedTest
 	@EnumSource
 	void whatIsReportedIsADeadlock(Mix mix) throws Exception {
+		long seed = Seeds.fresh();
+		Random faults = new Random(seed - 1);
 		List<LockEngine> jvms = new ArrayList<>();
 		for (int i = 0; i < JVMS; i++) {
 			FaultyLockStore store = FaultyLockStore.around(this.server.connect("jvm-" + (10 + i), this.network,
-					() -> Duration.ofNanos(ThreadLocalRandom.current().nextLong(2_000_000))));
+					() -> Duration.ofNanos(faults.nextLong(2_000_000))));
 			if (mix == Mix.LOST_MESSAGES) {
-				store.loseMessages((message) -> ThreadLocalRandom.current().nextInt(5) == 0);
+				store.loseMessages((message) -> faults.nextInt(5) == 0);
 			}
 			jvms.add(engine((builder) -> builder.store(store.store())));
 		}
-		long seed = System.nanoTime();
 		long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("race.seconds", 4));
 		List<Future<?>> results = new ArrayList<>();
 		for (int i = 0; i < THREADS; i++) {

@@ -16,6 +16,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,7 +37,7 @@ class NestedOwnerRaceTests extends EngineFixture {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4 })
 	void unrelatedCallsNeverOverlap(long seed) throws Exception {
-		Random random = new Random(seed);
+		Random random = new Random(Seeds.fixed(seed));
 		for (int round = 0; round < 15; round++) {
 			for (int root = 0; root < 3; root++) {
 				start(new Call(null, LockContext.owner().forCall("root"), 0, false), random.nextLong());

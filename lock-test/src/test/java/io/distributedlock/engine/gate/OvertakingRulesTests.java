@@ -3,8 +3,8 @@ package io.distributedlock.engine.gate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +18,7 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.test.ManualTicker;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -193,6 +194,7 @@ class OvertakingRulesTests extends EngineFixture {
 
 	@Test
 	void withThreadsThatComeAgainAndGiveUpNobodyOverlapsOrIsForgotten() throws Exception {
+		long seed = Seeds.fresh();
 		LockEngine hot = otherJvm("hot");
 		AtomicInteger inside = new AtomicInteger();
 		AtomicLong lastToken = new AtomicLong();
@@ -203,9 +205,10 @@ class OvertakingRulesTests extends EngineFixture {
 		List<Future<?>> workers = new ArrayList<>();
 		for (int i = 0; i < 8; i++) {
 			boolean impatient = i % 2 == 0;
+			Random random = new Random(seed + i);
 			workers.add(onThread(() -> {
 				while (System.nanoTime() < end) {
-					Duration wait = impatient ? Duration.ofNanos(ThreadLocalRandom.current().nextLong(1, 200_000_000))
+					Duration wait = impatient ? Duration.ofNanos(random.nextLong(1, 200_000_000))
 							: WAIT;
 					try (Lease lease = hot.acquire(stock().withWaitTime(wait))) {
 						assertThat(inside.incrementAndGet()).isOne();

@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +23,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 
@@ -80,18 +82,21 @@ class OvertakingStressTests extends EngineFixture {
 
 	@RepeatedTest(2)
 	void ownersNeverOverlapTokensAreTheirsAloneAndTheLineIsEmptyInTheEnd() throws Exception {
+		long seed = Seeds.fresh();
+		Random interrupts = new Random(seed - 1);
 		long end = System.nanoTime() + RUN.toNanos();
 		List<Future<?>> workers = new ArrayList<>();
 		List<Thread> running = new ArrayList<>();
 		for (int i = 0; i < 12; i++) {
 			int number = i;
+			Random random = new Random(seed + i);
 			workers.add(onThread(() -> {
 				synchronized (running) {
 					running.add(Thread.currentThread());
 				}
 				// A busy machine takes longer.
 				while (System.nanoTime() < end || this.leases.get() <= ENOUGH && System.nanoTime() < end + MORE) {
-					oneStep(number);
+					oneStep(number, random);
 				}
 				Thread.interrupted();
 				return null;
@@ -101,7 +106,7 @@ class OvertakingStressTests extends EngineFixture {
 			LockSupport.parkNanos(3_000_000);
 			synchronized (running) {
 				if (!running.isEmpty() && System.nanoTime() < end - 50_000_000) {
-					running.get(ThreadLocalRandom.current().nextInt(running.size())).interrupt();
+					running.get(interrupts.nextInt(running.size())).interrupt();
 				}
 			}
 		}
@@ -118,8 +123,7 @@ class OvertakingStressTests extends EngineFixture {
 		eventually().until(() -> this.waiting.get() == 0 && this.begun.get() == this.ended.get());
 	}
 
-	private void oneStep(int number) {
-		ThreadLocalRandom random = ThreadLocalRandom.current();
+	private void oneStep(int number, Random random) {
 		Duration wait = switch (random.nextInt(4)) {
 			case 0 -> Duration.ZERO;
 			case 1 -> Duration.ofNanos(random.nextInt(1, 2_000_000));

@@ -14,6 +14,7 @@ import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.ManualTicker;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -170,7 +171,7 @@ class AdaptiveTtlTests extends EngineFixture {
 
 	@Test
 	void quantilesAreNeverTooLowAndAtMostNinePercentTooHigh() {
-		Random random = new Random(7);
+		Random random = new Random(Seeds.fixed(7));
 		for (int round = 0; round < 200; round++) {
 			HoldTimes times = new HoldTimes();
 			long longest = 0;

@@ -19,6 +19,7 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.test.ManualTicker;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -114,7 +115,7 @@ class HotKeysTests extends EngineFixture {
 	@Test
 	void theCountersAreThoseOfAPlainSearchForTheSmallest() {
 		Map<LockKey, Double> plain = new HashMap<>();
-		Random random = new Random(7);
+		Random random = new Random(Seeds.fixed(7));
 		for (int i = 0; i < 20_000; i++) {
 			LockKey key = LockKey.of("stock", (int) Math.abs(random.nextGaussian() * 200));
 			long nanos = SECOND + random.nextInt(1_000_000_000);

@@ -13,6 +13,7 @@ import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
 import io.distributedlock.spi.Ticker;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,7 +49,7 @@ class CommandBudgetTests {
 	@ParameterizedTest(name = "seed {0}")
 	@ValueSource(longs = { 1, 2, 3, 4, 5 })
 	void everyCommandStartsOnceWithinTheLimits(long seed) {
-		Random random = new Random(seed);
+		Random random = new Random(Seeds.fixed(seed));
 		AtomicIntegerArray starts = new AtomicIntegerArray(COMMANDS);
 		int[] expected = new int[COMMANDS];
 		for (int i = 0; i < COMMANDS; i++) {

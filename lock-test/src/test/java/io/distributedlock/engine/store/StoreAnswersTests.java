@@ -9,6 +9,7 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.ManualTicker;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,7 +27,7 @@ class StoreAnswersTests {
 
 	@Test
 	void afterAnyRunOfWordsAnOutageLastsFromTheFirstFailureAfterTheLastAnswer() {
-		Random random = new Random(18);
+		Random random = new Random(Seeds.fixed(18));
 		Duration expected = null;
 		for (int i = 0; i < 10_000; i++) {
 			long sentAt = this.answers.now();

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import io.distributedlock.LockInspector;
 import io.distributedlock.sample.SeckillTest;
 import io.distributedlock.sample.shop.ShopException;
+import io.distributedlock.test.contract.Seeds;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,7 +48,7 @@ class ShardedSaleTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4 })
 	void whoeverDiesOrGivesBackExactlyTheStockIsSold(long seed) {
-		SplittableRandom random = new SplittableRandom(seed);
+		SplittableRandom random = new SplittableRandom(Seeds.fixed(seed));
 		int stock = random.nextInt(20, 80);
 		openSplit(stock);
 		ShardedSale[] instances = { instance(), instance(), instance() };

@@ -6,6 +6,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 import io.distributedlock.sample.SeckillTest;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,7 +37,7 @@ class SagaStepsTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4, 5, 6 })
 	void inWhateverOrderStepsAreDoneAndDoneAgainTheBooksAddUp(long seed) {
-		SplittableRandom random = new SplittableRandom(seed);
+		SplittableRandom random = new SplittableRandom(Seeds.fixed(seed));
 		int stock = random.nextInt(2, SAGAS);
 		int balance = random.nextInt(1, SAGAS) * 10;
 		this.jdbc.sql("INSERT INTO article VALUES (?, ?, 10)").params(this.id, stock).update();

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,7 +126,7 @@ class RollingUpgradeTests {
 			throws IOException {
 		return new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx256m", "-cp",
 				classPath, Instance.class.getName(), name, store.name(), address, ttl.toString(), TIME.toString(),
-				String.valueOf(SEED))
+				String.valueOf(Seeds.fixed(SEED)))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 	}

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -36,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(OutputCaptureExtension.class)
 class AnnotationPlacementMatrixTests {
 
-	private static final List<Cell> CELLS = cells(new Random(26));
+	private static final List<Cell> CELLS = cells(new Random(Seeds.fixed(26)));
 
 	private static URLClassLoader loader;
 

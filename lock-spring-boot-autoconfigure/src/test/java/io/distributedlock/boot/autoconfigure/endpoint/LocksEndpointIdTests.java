@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 
 import com.jayway.jsonpath.JsonPath;
 import io.distributedlock.LockKey;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +69,7 @@ class LocksEndpointIdTests {
 
 	@Test
 	void anyIdCanBePastedOrEncoded() throws Exception {
-		Random random = new Random(9);
+		Random random = new Random(Seeds.fixed(9));
 		for (int i = 0; i < 100; i++) {
 			LockKey key = LockKey.of(text(random),
 					IntStream.range(0, random.nextInt(3)).mapToObj((j) -> text(random)).toArray());

@@ -16,6 +16,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,7 +82,7 @@ class DroppedSettingsTests {
 	@Test
 	void eachSettingComesFromTheFirstSourceThatHasItInAnySpelling() {
 		List<String> settings = List.of("ttl", "wait-time", "leak-detection-threshold", "needs.max-wait");
-		Random random = new Random(8);
+		Random random = new Random(Seeds.fixed(8));
 		for (int round = 0; round < 25; round++) {
 			List<String> spellings = List.of(".order-service-buy", ".orderServiceBuy", ".order_service_buy",
 					random.nextBoolean() ? "[OrderService.buy]" : "[order-service-buy]");

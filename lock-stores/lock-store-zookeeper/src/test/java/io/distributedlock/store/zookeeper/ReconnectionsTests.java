@@ -3,9 +3,10 @@ package io.distributedlock.store.zookeeper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -93,13 +94,14 @@ class ReconnectionsTests {
 
 	/** Cuts connections and ends sessions until the server has seen so many new ones. */
 	private void disturb(long connections) throws Exception {
+		Random random = new Random(Seeds.fresh());
 		long enough = metric("connection_request_count") + connections;
 		while (metric("connection_request_count") < enough) {
 			for (ZooKeeperLockStore store : this.stores) {
 				for (Duration ttl : TTLS) {
 					Session session = store.session(ttl);
 					if (session != null && session.isConnected()) {
-						disturb(session);
+						disturb(session, random);
 					}
 				}
 			}
@@ -107,8 +109,8 @@ class ReconnectionsTests {
 		}
 	}
 
-	private static void disturb(Session session) throws Exception {
-		if (ThreadLocalRandom.current().nextInt(3) == 0) {
+	private static void disturb(Session session, Random random) throws Exception {
+		if (random.nextInt(3) == 0) {
 			session.zk().getTestable().injectSessionExpiration();
 		}
 		else {

@@ -22,6 +22,7 @@ import javax.sql.DataSource;
 
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.test.contract.Seeds;
 import io.distributedlock.test.outage.Freezer;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -92,7 +93,7 @@ class FencingTests {
 
 	private static int lostAfterPauses(Class<? extends Shop> type, long firstProduct) throws Exception {
 		FencedApplication.createProducts(postgres, firstProduct, PAUSES);
-		Random random = new Random(SEED);
+		Random random = new Random(Seeds.fixed(SEED));
 		ExecutorService threads = Executors.newCachedThreadPool();
 		try {
 			List<Future<?>> ends = new ArrayList<>();
@@ -117,15 +118,16 @@ class FencingTests {
 	 */
 	@Test
 	void noUpdateIsLostWhenAProcessIsStopped() throws Exception {
+		long seed = Seeds.fixed(SEED);
 		Buyers.PRODUCTS.values().forEach((ids) -> FencedApplication.createProducts(postgres, ids.get(0), ids.size()));
 		Process process = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-Xmx256m",
 				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
-				Buyers.class.getName(), postgres.url(), String.valueOf(redis.port()), String.valueOf(SEED))
+				Buyers.class.getName(), postgres.url(), String.valueOf(redis.port()), String.valueOf(seed))
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		try (BufferedReader output = process.inputReader()) {
 			assertThat(output.lines().anyMatch("ready"::equals)).isTrue();
-			Random random = new Random(SEED);
+			Random random = new Random(seed);
 			for (int stops = 0; stops < 10 || (stops < 50 && lost(LateShopWithoutTransaction.class) == 0); stops++) {
 				stopOnce(process, random);
 			}

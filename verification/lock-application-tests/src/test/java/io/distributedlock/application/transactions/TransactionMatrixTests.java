@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.application.transactions.Bank.Manager;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class TransactionMatrixTests {
 
-	private static final long SEED = Long.getLong("lock.test.seed", 26);
+	private static final long SEED = 26;
 
 	@Test
 	void jdbcChangesAreCommittedUnderTheLockAndExactlyOnce() {
@@ -57,7 +58,8 @@ class TransactionMatrixTests {
 	private static void assertNoViolations(Manager manager, boolean keepFor) {
 		List<Cell> cells = cells(manager);
 		// A random order finds state that one call leaves on the thread.
-		Collections.shuffle(cells, new Random(SEED));
+		long seed = Seeds.fixed(SEED);
+		Collections.shuffle(cells, new Random(seed));
 		List<String> violations = new ArrayList<>();
 		try (Bank bank = new Bank(manager, "distributed-lock.locks.account.wait-time=0s",
 				"distributed-lock.locks.account." + (keepFor ? "keep-for=1m" : "keep=false"),
@@ -69,7 +71,7 @@ class TransactionMatrixTests {
 				}
 			}
 		}
-		assertThat(violations).as("%d of %d cells failed with seed %d", violations.size(), cells.size(), SEED)
+		assertThat(violations).as("%d of %d cells failed with seed %d", violations.size(), cells.size(), seed)
 			.isEmpty();
 	}
 

@@ -2,6 +2,7 @@ package io.distributedlock.benchmarks.worker;
 
 import java.util.SplittableRandom;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +26,7 @@ class ZipfTests {
 
 	@Test
 	void aThousandKeysAreAllChosenAndTheFirstTenTimesAsOftenAsTheTenth() {
-		SplittableRandom random = new SplittableRandom(7);
+		SplittableRandom random = new SplittableRandom(Seeds.fixed(7));
 		int[] counts = new int[Zipf.KEYS];
 		for (int i = 0; i < 1_000_000; i++) {
 			counts[Zipf.THOUSAND.pick(random.nextDouble())]++;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +18,7 @@ class TimerWheelTests {
 
 	@Test
 	void theWheelEndsThingsInTimeHoweverOftenTheyAreMoved() {
-		Random random = new Random(7);
+		Random random = new Random(Seeds.fixed(7));
 		long now = random.nextLong() / 2;
 		TimerWheel wheel = new TimerWheel(now);
 		List<Item> items = new ArrayList<>();

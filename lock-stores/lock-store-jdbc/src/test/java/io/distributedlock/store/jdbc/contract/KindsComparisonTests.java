@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,7 +45,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Sends the same random commands of all kinds to the database and to the in-memory store,
  * and demands the same answers and the same picture of the lock after each. Nothing
- * expires meanwhile. {@code -Dkinds.seed} repeats a failed run.
+ * expires meanwhile. {@code -Dlock.test.seed} repeats a failed run.
  */
 @Tag("all")
 class KindsComparisonTests {
@@ -74,7 +75,7 @@ class KindsComparisonTests {
 	}
 
 	private static void compare(HikariDataSource pool, int episodes) {
-		long seed = Long.getLong("kinds.seed", System.nanoTime());
+		long seed = Seeds.fresh();
 		InMemoryLockServer memory = InMemoryLockServer.builder().ticker(new ManualTicker()).build();
 		List<Jvm> jvms = new ArrayList<>();
 		try {

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.Set;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,7 +48,7 @@ class HostAddressesTests {
 
 	@Test
 	void rotatingAddressesRarelyReplaceTheConnections() throws UnknownHostException {
-		Random random = new Random(1);
+		Random random = new Random(Seeds.fixed(1));
 		int replacements = 0;
 		for (int lookup = 0; lookup < 300; lookup++) {
 			if (lookUp(1 + random.nextInt(3))) {

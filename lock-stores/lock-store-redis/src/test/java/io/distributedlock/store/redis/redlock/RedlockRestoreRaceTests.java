@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -151,7 +152,7 @@ class RedlockRestoreRaceTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2 })
 	void lockThatHasEndedIsNeverRenewed(long seed) {
-		Random random = new Random(seed);
+		Random random = new Random(Seeds.fixed(seed));
 		RedlockLockStore other = connect();
 		List<RenewCommand> locks = new ArrayList<>();
 		List<Long> tokens = new ArrayList<>();

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Random;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 import org.springframework.data.redis.connection.RedisNode;
 
@@ -158,7 +159,9 @@ class PrimaryTrackerTests {
 	 */
 	@Test
 	void primaryIsAlwaysThatOfTheHighestReportedEpoch() {
-		for (int seed = 0; seed < 500; seed++) {
+		long first = Seeds.fixed(0);
+		for (int episode = 0; episode < 500; episode++) {
+			long seed = first + episode;
 			Random random = new Random(seed);
 			this.tracker = new PrimaryTracker();
 			int[] known = new int[3];
