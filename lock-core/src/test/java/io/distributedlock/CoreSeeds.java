@@ -1,9 +1,9 @@
 package io.distributedlock;
 
 /**
- * Chooses and prints the seed of a random test, as {@code Seeds} in {@code lock-test} does
- * for all other modules. This module cannot use that class, because {@code lock-test}
- * depends on it.
+ * Chooses and prints the seed of a random test, as {@code Seeds} in {@code lock-test}
+ * does for all other modules. This module cannot use that class, because
+ * {@code lock-test} depends on it.
  */
 public final class CoreSeeds {
 

@@ -13,6 +13,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
@@ -180,6 +181,7 @@ class ReactiveMethodTests extends LockedProxies {
 	}
 
 	@Test
+	@Tag("timing")
 	void idleFluxIsReleasedATtlAfterItsCancellation() {
 		this.target.source = Flux.never();
 		Disposable subscription = this.shop.brief().subscribe();

@@ -26,6 +26,7 @@ import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,6 +91,7 @@ public abstract class DeadlockContractTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void cyclesOverThreeJvmsAreFoundAsAWholeByTheLastToWait() throws Exception {
 		List<Long> times = new ArrayList<>();
 		for (int round = 0; round < ROUNDS; round++) {

@@ -15,6 +15,7 @@ import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface InspectQueueContractTests extends InspectContractTests, QueueContractTests {
 
 	@ContractTest
+	@Tag("timing")
 	default void theQueueIsShownInOrder() {
 		connect("jvm-2");
 		client("jvm-1").hold(key());
@@ -37,6 +39,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aReservedLockIsShownWithTheWaiterItIsKeptFor() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -62,6 +65,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aForcedReleasePassesTheLockOn() {
 		connect("jvm-3");
 		AttemptId holder = AttemptId.random();

@@ -34,6 +34,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -319,6 +320,7 @@ public abstract class KindsContractTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void callersInStrictOrderAreServedAsTheyCame() throws Exception {
 		LockRequest fair = request("desk").withFair(true);
 		Queue<Integer> served = new ConcurrentLinkedQueue<>();

@@ -14,6 +14,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
+import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
+	@Tag("timing")
 	default void waitersAreServedInTheOrderOfTheirArrival() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -38,6 +40,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aReleasedLockIsKeptForTheFirstWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -79,6 +82,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aWaiterWhoseSignalWasLostIsServedWhenItAsksAgain() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -101,6 +105,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aWaiterThatDiesWithAReservationHoldsUpTheOthersNoLongerThanThat() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -113,6 +118,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aLockThatExpiredGoesToAWaiterThatAsks() {
 		connect("jvm-2", "jvm-3");
 		client("jvm-1").hold(key(), shortTtl());
@@ -137,6 +143,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aNewerAttemptTakesThePlaceOfTheOlderOne() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -161,6 +168,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aGrantLeavesNoPlaceInTheQueue() {
 		connect("jvm-3");
 		long sent = startClock();
@@ -172,6 +180,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void anAbandonedGrantGoesToTheFirstWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -182,6 +191,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void anAbandonedReservationGoesToTheNextWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -216,6 +226,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void abandoningAnOlderAttemptLeavesTheNewerOneItsPlace() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId older = client("jvm-2").enqueue(key());
@@ -254,6 +265,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aReleaseWithASuccessorPutsItBehindTheOthers() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -286,6 +298,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aGrantThatOthersWaitForYields() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
@@ -334,6 +347,7 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aManyTimesContendedLockIsServedRoundRobin() {
 		LockKey key = key();
 		StoreClient[] clients = { client("jvm-1"), client("jvm-2"), client("jvm-3") };

@@ -11,6 +11,7 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ class EndOfApplicationTests extends EngineFixture {
 
 	@ParameterizedTest
 	@MethodSource("kindsOfLocks")
+	@Tag("timing")
 	void aLeaseWithoutAThreadDelaysNothingAndIsRenewedUntilItIsGivenBack(LockRequest request) {
 		Lease lease = this.engine.acquireAsync(request.withTtl(Duration.ofMillis(600))).join();
 		long start = System.nanoTime();
@@ -97,6 +99,7 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void whoEndsTheApplicationWithinItsWorkIsNotWaitedForAndGivesItsLockBack() {
 		Lease lease = this.engine.acquire(stock());
 		long start = System.nanoTime();
@@ -141,6 +144,7 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aThreadThatHasEndedIsNotWaitedFor() throws Exception {
 		Thread thread = new Thread(() -> this.engine.acquire(stock()));
 		thread.start();

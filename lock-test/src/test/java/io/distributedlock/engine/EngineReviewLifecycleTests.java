@@ -22,6 +22,7 @@ import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -79,6 +80,7 @@ class EngineReviewLifecycleTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void stopWaitsForTheAnswerToAnAcquireAndGivesBackWhatItBrings() {
 		LockEngine engine = LockEngine.builder()
 			.store(this.faulty.store())
@@ -151,6 +153,7 @@ class EngineReviewLifecycleTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aListenerThatThrowsAnErrorHarmsNobody() {
 		LockListener broken = new LockListener() {
 

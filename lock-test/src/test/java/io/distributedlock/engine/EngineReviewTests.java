@@ -27,6 +27,7 @@ import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -114,6 +115,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anOutageBeforeIsNotContentionNow() {
 		LockEngine engine = engine();
 		this.faulty.otherwise((kind) -> (kind == CommandKind.ABANDON) ? Fault.holdBack() : Fault.failAfter(UNKNOWN));
@@ -129,6 +131,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aReleaseWithoutAnAnswerIsNotContention() {
 		LockEngine engine = engine();
 		Lease first = engine.acquire(this.request);
@@ -192,6 +195,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anExtensionOfAClosedLeaseDoesNotHurtItsSuccessor() {
 		LockEngine engine = engine(64);
 		Lease first = engine.acquire(this.request);
@@ -235,6 +239,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void nothingIsRenewedAfterItsDeadline() {
 		LockEngine engine = engine(64);
 		this.faulty.next(CommandKind.RENEW, Fault.holdBack());

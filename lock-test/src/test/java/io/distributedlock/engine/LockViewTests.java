@@ -12,6 +12,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -89,6 +90,7 @@ class LockViewTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLockIsHeldUntilItIsUnlockedUnlessItHasAMaxHoldOfItsOwn() {
 		LockSettings shortHold = LockSettings.NONE.withMaxHold(Duration.ofMillis(100));
 		LockEngine limiting = engine((builder) -> builder.store(this.server.connect("limiting"))

@@ -19,6 +19,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
 import org.assertj.core.api.InstanceOfAssertFactories;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -80,6 +81,7 @@ class FaultyLockStoreTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aDelayedRequestIsExecutedLate() {
 		this.faulty.next(CommandKind.ACQUIRE, Fault.delay(Duration.ofMillis(20)));
 		CompletableFuture<AcquireReply> reply = acquire().toCompletableFuture();

@@ -20,6 +20,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -174,6 +175,7 @@ class InMemoryLockServerTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aNetworkDelaysRepliesAndTimesOut() throws InterruptedException {
 		ScheduledExecutorService executor = new ScheduledThreadPoolExecutor(1);
 		try {

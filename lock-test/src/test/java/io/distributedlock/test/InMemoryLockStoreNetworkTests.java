@@ -28,8 +28,7 @@ class InMemoryLockStoreNetworkTests extends LockStoreContractTests
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return this.server.connect(instance, this.network,
-				() -> Duration.ofNanos(this.delays.nextInt(500_000)));
+		return this.server.connect(instance, this.network, () -> Duration.ofNanos(this.delays.nextInt(500_000)));
 	}
 
 	@Override

@@ -63,6 +63,7 @@ class FrozenServersTests {
 
 	@ParameterizedTest
 	@CsvSource({ "redis, redis", "postgres, db" })
+	@Tag("timing")
 	void healthTellsSoonThatAServerStandsStill(String server, String indicator) {
 		JsonNode health = whileFrozen(server, () -> shop.get("/actuator/health")).as(503);
 		assertThat(health.get("components").get(indicator).get("status").asString()).isEqualTo("DOWN");
@@ -71,6 +72,7 @@ class FrozenServersTests {
 	@ParameterizedTest
 	@CsvSource({ "redis, true, lock-store-unavailable", "postgres, true, database-unavailable",
 			"postgres, false, database-unavailable" })
+	@Tag("timing")
 	void buyersAreToldSoonToComeBackWhileAServerStandsStill(String server, boolean lock, String type) {
 		Answer answer = whileFrozen(server,
 				() -> lock ? shop.buy("frozen", "ann") : shop.buyWithoutLock("frozen", "ann"));

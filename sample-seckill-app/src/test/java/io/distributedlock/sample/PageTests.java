@@ -61,6 +61,7 @@ class PageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void settingTheStockBeginsASale() {
 		fill("product", "page-stock");
 		fill("stock", "7");
@@ -105,6 +106,7 @@ class PageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anotherProductIsNotShownWithTheFiguresOfTheOneBefore() {
 		new Client(this.port).openSale("page-before", 7);
 		fill("product", "page-before");
@@ -117,6 +119,7 @@ class PageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRefusedRunSaysWhy() {
 		fill("product", "page-target");
 		fill("targets", "http://user@127.0.0.1:" + this.port);
@@ -126,6 +129,7 @@ class PageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void figuresOfAServerThatStandsStillAreShownAsOldAndNoOthers(@TempDir Path temp) throws IOException {
 		Path directory = temp.toRealPath();
 		try (Instances instances = new Instances()) {

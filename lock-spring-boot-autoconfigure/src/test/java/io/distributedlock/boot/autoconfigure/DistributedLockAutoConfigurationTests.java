@@ -26,6 +26,7 @@ import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.OnLost;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,6 +155,7 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void deadlocksAreFoundUnlessThatIsSwitchedOff() {
 		this.memory.withPropertyValues("distributed-lock.deadlock-detection.threshold=20ms")
 			.run((context) -> assertThat(deadlock(context.getBean(LockEngine.class), Duration.ofSeconds(10))).isTrue());
@@ -222,6 +224,7 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLeaseThatABeanGivesBackWhenItIsDestroyedDelaysNothing() {
 		InMemoryLockServer server = InMemoryLockServer.builder().storeName("memory").build();
 		this.memory.withBean(InMemoryLockServer.class, () -> server).withBean(Leader.class).run((context) -> {
@@ -235,6 +238,7 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aPausedContextServesCallersAndKeepsItsLeases() {
 		this.memory.run((context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);

@@ -28,6 +28,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -154,6 +155,7 @@ class SeveralStoresTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void healthTellsTheStore() {
 		this.runner.withPropertyValues("distributed-lock.ttl=900ms").run((context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);

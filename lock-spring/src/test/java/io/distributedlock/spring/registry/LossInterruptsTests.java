@@ -7,6 +7,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,6 +54,7 @@ class LossInterruptsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whoUnlocksOneOfTwoLostLocksIsInterruptedForTheOther() {
 		Lease outer = lock("outer");
 		Lease inner = lock("inner");

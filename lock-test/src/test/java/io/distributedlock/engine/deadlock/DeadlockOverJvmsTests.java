@@ -332,6 +332,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void probesOfALongWaitBecomeRare() throws Exception {
 		LockEngine one = jvm("one");
 		LockEngine two = jvm("two");
@@ -346,6 +347,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void manyThatWaitForOneHotLockShareWhatTheStoreSaysAndHideNoCycle() throws Exception {
 		LockEngine one = jvm("one");
 		LockEngine two = jvm("two");
@@ -379,6 +381,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void whatIsNoMessageIsIgnored() throws Exception {
 		LockEngine one = jvm("one");
 		InMemoryLockStore sender = this.server.connect("stranger");
@@ -414,6 +417,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aFloodOfMessagesIsCutOff() throws Exception {
 		LockEngine one = jvm("one");
 		InMemoryLockStore sender = this.server.connect("stranger");

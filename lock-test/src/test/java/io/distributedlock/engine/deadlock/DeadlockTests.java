@@ -24,6 +24,7 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.CommandKind;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,6 +76,7 @@ class DeadlockTests extends DeadlockFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aCycleIsFoundSoonAfterTheThreshold() throws Exception {
 		Caller first = caller("first", this.engine, lock("a"), lock("b"));
 		Caller second = caller("second", this.engine, lock("b"), lock("a"));

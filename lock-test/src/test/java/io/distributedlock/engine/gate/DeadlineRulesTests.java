@@ -200,6 +200,7 @@ class DeadlineRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E6")
+	@Tag("timing")
 	void aRenewalOfAShortLeaseWhoseReplyIsLostIsTriedAgainInTime() {
 		FaultyLockStore lossy = FaultyLockStore.around(this.server.connect("lossy"));
 		LockEngine engine = engine((builder) -> builder.store(lossy.store()));

@@ -28,6 +28,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.InMemoryLockStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -212,6 +213,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void theShareIsRenewedAsOne() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
@@ -227,6 +229,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void maxHoldCountsFromWhenTheWriterCame() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300)));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
@@ -288,6 +291,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aDowngradeThatFailedIsTriedAgain() {
 		this.faults.next(CommandKind.DOWNGRADE, Fault.failBefore(new StoreException("refused", false, true, null)));
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -322,6 +326,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void anUnknownDowngradeThatNeverSucceedsEndsTheLeaseAtItsDeadline() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropRequest() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -402,6 +407,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aDowngradeWaitsForTheRenewalThatIsUnderWay() {
 		this.faults.next(CommandKind.RENEW, Fault.holdBack());
 		Lease writer = this.engine.acquire(writing().withTtl(Duration.ofSeconds(3)));

@@ -18,6 +18,7 @@ import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,6 +41,7 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void theOrderHoldsWhenAllSignalsAreLost() throws Exception {
 		this.faults.loseSignals(() -> true);
 		LockEngine other = engine(
@@ -193,6 +195,7 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aReleaseWithoutAnAnswerIsRepeatedAndTheNextIsServed() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withTtl(SHORT_TTL));
 		Future<Lease> next = waitingThread(this.engine, fair());

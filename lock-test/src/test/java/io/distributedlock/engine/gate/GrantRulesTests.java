@@ -169,6 +169,7 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
+	@Tag("timing")
 	void theWatchdogDoesNotRenewALeaseThatDoesNotWantItAlsoAfterOneThatDid() throws Exception {
 		Lease first = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(SHORT_TTL).withRenew(false));
@@ -216,6 +217,7 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E8")
+	@Tag("timing")
 	void whileAnotherJvmWaitsTheTurnEndsWithTheBlockOrItsTime() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		Set<Thread> hammering = new HashSet<>();

@@ -61,6 +61,7 @@ class HandoffBoundsTests extends EngineFixture {
 
 	@Test
 	@Tag("E8")
+	@Tag("timing")
 	void blocksGrowAndTheTurnGoesOnWhileNoOtherJvmWaits() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(4, Duration.ofMinutes(1)));
 		List<Future<?>> callers = hammer(hot, Duration.ZERO);
@@ -74,6 +75,7 @@ class HandoffBoundsTests extends EngineFixture {
 
 	@Test
 	@Tag("E8")
+	@Tag("timing")
 	void aJvmThatComesWaitsForTheTimeOfTheTurnAtMostHoweverLargeTheBlockIs() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(64, Duration.ofMillis(200)));
 		LockEngine other = otherJvm("visitor");

@@ -40,6 +40,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
+	@Tag("timing")
 	void afterItsMaxHoldALeaseIsRenewedNoMoreAndLost() {
 		AtomicInteger warned = new AtomicInteger();
 		LockEngine listening = engine(
@@ -63,6 +64,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
+	@Tag("timing")
 	void maxHoldCountsForEachLeaseFromItsOwnStart() throws Exception {
 		LockRequest request = stock().withTtl(SHORT_TTL).withMaxHold(Duration.ofSeconds(3));
 		Lease first = heldByAnother(this.engine, request);
@@ -291,6 +293,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
+	@Tag("timing")
 	void aRenewalThatCertainlyWasNotExecutedDoesNotPreventAnExtension() {
 		Lease lease = this.engine.acquire(stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.failBefore(new StoreException("away", false, true, null)));
@@ -327,6 +330,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E12")
+	@Tag("timing")
 	void aReleaseWithoutAnAnswerIsReportedAndRepeatedButNeverThrown() {
 		AtomicReference<Throwable> unconfirmed = new AtomicReference<>();
 		AtomicInteger released = new AtomicInteger();
@@ -356,6 +360,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E12")
+	@Tag("timing")
 	void aReleaseWithoutAnAnswerDoesNotStopTheNextLocalCaller() throws Exception {
 		Lease lease = heldByAnother(this.engine, stock().withTtl(Duration.ofSeconds(3)));
 		this.faults.next(CommandKind.RELEASE, Fault.dropReply());
@@ -381,6 +386,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
+	@Tag("timing")
 	void afterAnExtensionIsOverTheLeaseIsRenewedByItsOwnTtlAgain() {
 		Lease lease = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		lease.extend(Duration.ofSeconds(2));
@@ -390,6 +396,7 @@ class HoldRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLeaseOfAThreadThatHasEndedIsNotRenewedForEverAndTheLossSaysWhy() throws Exception {
 		AtomicReference<Lease> leaked = new AtomicReference<>();
 		Thread careless = new Thread(() -> leaked.set(this.engine.acquire(stock().withTtl(SHORT_TTL))));
@@ -403,6 +410,7 @@ class HoldRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aShutdownRefusesNewCallersRenewsHoldersAndWaitsForThem() throws Exception {
 		Lease held = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(20)));

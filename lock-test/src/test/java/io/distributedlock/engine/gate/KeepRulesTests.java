@@ -155,6 +155,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void workThatTookLongerThanTheTtlKeepsNothing() {
 		long start = System.nanoTime();
 		this.engine.executeWithoutResult(once(),
@@ -171,6 +172,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void theWindowMayBeShorterThanTheTtl() {
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
 		});
@@ -178,6 +180,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void afterACrashOthersCanTryAgainWhenTheTtlIsOver() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		LockRequest payment = stock().withTtl(TTL).withKeepFor(Duration.ofMinutes(10));
@@ -195,6 +198,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aNestedLeaseBringsItsOwnWindow() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(1)));
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
@@ -222,6 +226,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void workThatFailedIsNotKeptForItsWindowBecauseANestedOneWasDone() {
 		assertThatIllegalStateException()
 			.isThrownBy(() -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofDays(1)), (lease) -> {

@@ -52,6 +52,7 @@ class KeptKeysTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void callerThatWaitsAtAnEvictedKeyContinuesToWaitInTheStore() throws Exception {
 		LockEngine locks = otherJvm("jvm-2");
 		locks.executeWithoutResult(stock().withKeepFor(WINDOW), Lease::fencingToken);
@@ -71,6 +72,7 @@ class KeptKeysTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void unconfirmedKeepIsNotRetriedAfterTheLockHasExpired() {
 		StoreException outage = new StoreException("No route.", false, true, null);
 		this.faults.otherwise((kind) -> (kind == CommandKind.RELEASE) ? Fault.failBefore(outage) : Fault.none());

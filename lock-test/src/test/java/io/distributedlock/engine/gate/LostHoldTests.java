@@ -181,6 +181,7 @@ class LostHoldTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void pastItsMaxHoldAHoldTakesNobodyInButCanStillBeGivenBack() {
 		Lease outer = this.engine.acquire(stock().withMaxHold(Duration.ofMillis(50)));
 		this.engine.acquire(stock()).close();

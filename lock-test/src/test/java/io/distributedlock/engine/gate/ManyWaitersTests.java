@@ -277,6 +277,7 @@ class ManyWaitersTests extends EngineFixture {
 
 	@ParameterizedTest
 	@EnumSource(names = { "FAIR", "PERMIT" })
+	@Tag("timing")
 	void callerThatReceivedItsPlaceLateIsToldOfAnOutage(Kind kind) {
 		holdBack(OF_WAITERS);
 		List<CompletableFuture<Lease>> first = IntStream.range(0, 1100)

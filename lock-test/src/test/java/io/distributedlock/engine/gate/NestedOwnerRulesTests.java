@@ -17,6 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.EngineFixture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -95,6 +96,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void lockOfAChildIsRenewedAfterTheThreadOfItsParentHasEnded() throws Exception {
 		LockRequest request = STOCK.withTtl(SHORT_TTL).asWork();
 		Lease inner = onThread(() -> {

@@ -208,8 +208,7 @@ class OvertakingRulesTests extends EngineFixture {
 			Random random = new Random(seed + i);
 			workers.add(onThread(() -> {
 				while (System.nanoTime() < end) {
-					Duration wait = impatient ? Duration.ofNanos(random.nextLong(1, 200_000_000))
-							: WAIT;
+					Duration wait = impatient ? Duration.ofNanos(random.nextLong(1, 200_000_000)) : WAIT;
 					try (Lease lease = hot.acquire(stock().withWaitTime(wait))) {
 						assertThat(inside.incrementAndGet()).isOne();
 						assertThat(lastToken.getAndSet(lease.fencingToken())).isLessThan(lease.fencingToken());

@@ -14,6 +14,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -86,6 +87,7 @@ class PermitRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void permitsAreRenewed() throws Exception {
 		Lease first = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));

@@ -29,6 +29,7 @@ import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.ForwardingLockStore;
 import io.distributedlock.test.InMemoryLockStore;
 import io.distributedlock.test.ManualTicker;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -100,6 +101,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aWaitingWriterIsNotStarvedByReadersThatComeAgainAndAgain() throws Exception {
 		AtomicBoolean stop = new AtomicBoolean();
 		List<Future<Integer>> readers = new ArrayList<>();
@@ -192,6 +194,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aReaderThatStaysTooLongLosesItsLeaseAndTheOthersKeepTheirs() throws Exception {
 		LockRequest brief = reading().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300));
 		Lease first = heldByAnother(this.engine, brief);
@@ -229,6 +232,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRoomIsRenewedOnceForAllAndAsLongAsAnybodyIsIn() throws Exception {
 		Lease first = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
@@ -241,6 +245,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aReaderThatIsNotRenewedEndsAfterItsTtlWhateverOthersDo() throws Exception {
 		Lease renewed = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease single = heldByAnother(this.engine, reading().withTtl(SHORT_TTL).withRenew(false));

@@ -321,6 +321,7 @@ class WaiterRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aStoreThatIsSilentDoesNotKeepACallerLongerThanItsWaitAndOneCommand() {
 		this.faults.otherwise((kind) -> Fault.dropRequest());
 		long start = System.nanoTime();

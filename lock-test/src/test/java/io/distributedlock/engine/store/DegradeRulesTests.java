@@ -175,6 +175,7 @@ class DegradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLocalLockIsRenewedWithoutTheStore() throws Exception {
 		outage();
 		try (Lease lease = this.degrading.acquire(stock().withTtl(SHORT_TTL))) {

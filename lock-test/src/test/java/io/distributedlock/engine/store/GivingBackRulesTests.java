@@ -47,6 +47,7 @@ class GivingBackRulesTests extends EngineFixture {
 	 * once more. That question is answered when the lock is on its way back.
 	 */
 	@Test
+	@Tag("timing")
 	void anOlderQuestionThatIsAnsweredMeanwhileDoesNotMakeTheLockLost() throws Exception {
 		LockRequest fair = stock().withFair(true).withWaitTime(WAIT);
 		Lease before = heldByAnother(this.slow, fair);
@@ -68,6 +69,7 @@ class GivingBackRulesTests extends EngineFixture {
 	 */
 	@ParameterizedTest
 	@MethodSource("kinds")
+	@Tag("timing")
 	void aQuestionWithoutAnAnswerDoesNotMakeTheLockLost(LockRequest request, CommandKind question, CommandKind release)
 			throws Exception {
 		this.store.next(question, Fault.failAfter(new StoreException("The connection was reset", true, true, null)));

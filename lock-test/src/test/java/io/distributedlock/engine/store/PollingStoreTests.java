@@ -73,6 +73,7 @@ class PollingStoreTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLoneJvmUsesMostOfTheTime() throws Exception {
 		LockEngine jvm = polling("a");
 		AtomicLong leases = new AtomicLong();

@@ -13,6 +13,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.sample.Client;
 import io.distributedlock.sample.SeckillTest;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -120,6 +121,7 @@ class ShopApiTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aBuyerThatCouldNotBeServedInTimeIsToldSoAtOnce() throws Exception {
 		this.shop.openSale("api-shed", 1);
 		LockRequest request = LockRequest.of(ShopService.STOCK, "api-shed").withWaitTime(Duration.ofMinutes(1));

@@ -34,6 +34,7 @@ class AuditCostTests {
 	private static final int BEANS = 2000;
 
 	@Test
+	@Tag("timing")
 	void auditTakesLessTimeThanTheRestOfStartup(@TempDir Path directory) throws IOException {
 		Map<String, String> sources = IntStream.range(0, BEANS)
 			.boxed()

@@ -13,6 +13,7 @@ import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.engine.Servers.Store;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ class StopAndStartTests {
 
 	@ParameterizedTest
 	@EnumSource(names = { "LETTUCE", "JEDIS" })
+	@Tag("timing")
 	void waitingCallersAreSignalledAfterStart(Store store) {
 		// Polling is too slow for this test.
 		ApplicationContextRunner application = servers.application(store)
@@ -83,6 +85,7 @@ class StopAndStartTests {
 
 	@ParameterizedTest
 	@EnumSource(names = { "LETTUCE", "JEDIS", "REDLOCK" })
+	@Tag("timing")
 	void leaseIsRenewedAndReleasedOnTemporaryConnectionsWhileStopped(Store store) {
 		servers.application(store).withPropertyValues("distributed-lock.shutdown.timeout=0s").run((context) -> {
 			Lease lease = context.getBean(LockTemplate.class)

@@ -157,6 +157,7 @@ class WorkAtShutdownTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void callerThatWaitsForAnotherInstanceIsRejectedAfterTheShutdownTimeout() {
 		ApplicationContextRunner application = servers.application(Store.LETTUCE)
 			.withPropertyValues("distributed-lock.shutdown.timeout=200ms", "distributed-lock.command-timeout=1s");

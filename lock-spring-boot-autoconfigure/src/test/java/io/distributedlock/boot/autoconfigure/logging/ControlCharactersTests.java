@@ -9,6 +9,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.incident.LockIncidentAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -29,6 +30,7 @@ class ControlCharactersTests {
 	private static final String RAW = "a\nSECOND\u001b[31m";
 
 	@Test
+	@Tag("timing")
 	void leakLossAndBreachReportsAreEscaped(CapturedOutput output) {
 		new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,

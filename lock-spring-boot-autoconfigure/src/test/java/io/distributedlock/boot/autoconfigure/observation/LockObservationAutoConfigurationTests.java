@@ -16,6 +16,7 @@ import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.test.simple.SimpleSpan;
 import io.micrometer.tracing.test.simple.SimpleTracer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -57,6 +58,7 @@ class LockObservationAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void theSpanOfAnAcquireBeganWhenTheCallerBeganToWait() {
 		this.runner.withUserConfiguration(Tracing.class).run((context) -> {
 			context.getBean(LockListener.class).onAcquired(this.lease, Duration.ofSeconds(5));

@@ -20,6 +20,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -118,6 +119,7 @@ class DegradedInRedisTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void adaptiveTtlIsUsedByMethodsWithoutRenewal() {
 		runner().withBean(Quick.class)
 			.withPropertyValues("distributed-lock.locks.quick.adaptive-ttl.enabled=true",

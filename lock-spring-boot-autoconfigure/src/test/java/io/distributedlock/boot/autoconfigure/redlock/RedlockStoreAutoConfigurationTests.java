@@ -19,6 +19,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -124,6 +125,7 @@ class RedlockStoreAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anSslBundleSwitchesTlsOnForJedis() throws Exception {
 		RedlockConnectionDetails details = new Details(tlsPorts, SslBundle
 			.of(new PemSslStoreBundle(null, PemSslStoreDetails.forCertificate("file:" + certificate.file()))));

@@ -40,6 +40,7 @@ class BatchesOnEtcdTests {
 	private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
 	@Test
+	@Tag("timing")
 	void aThousandLocksAtOnceTakeAFractionOfTheTime() {
 		Assumptions.assumeTrue(EtcdServer.isInstalled(), EtcdServer.INSTALL);
 		try (EtcdServer etcd = EtcdServer.start(); StoreFixture jvm = StoreFixture.of(etcd)) {

@@ -78,6 +78,7 @@ class DayInAMinuteTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void thousandsOfLostConnectionsAndChangesOfRolesLeaveNothingBehind() throws Exception {
 		run(ROUNDS / 10);
 		Figures before = figures();

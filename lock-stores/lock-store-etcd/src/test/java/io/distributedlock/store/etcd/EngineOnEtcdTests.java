@@ -100,6 +100,7 @@ class EngineOnEtcdTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHotKeyCostsEtcdAFractionOfAWritePerCriticalSection() throws Exception {
 		EtcdServer etcd = single();
 		LockEngine engine = engine(List.of(etcd.endpoint()));
@@ -118,6 +119,7 @@ class EngineOnEtcdTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void threadsWithKeysOfTheirOwnShareTheWritesOfEtcd() throws Exception {
 		EtcdServer etcd = single();
 		LockEngine engine = engine(List.of(etcd.endpoint()));
@@ -195,6 +197,7 @@ class EngineOnEtcdTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whenOneMemberHangsLocksAreStillGranted() throws Exception {
 		EtcdCluster etcd = cluster();
 		LockEngine engine = engine(etcd.endpoints());

@@ -108,6 +108,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anAcquireThatNobodyAbandonsEndsWithItsTtl() {
 		StoreFixture one = connect();
 		StoreFixture two = connect();
@@ -152,6 +153,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aCoolingThatNobodySeesToIsEndedByWhoAsksForTheLock() {
 		StoreFixture one = connect();
 		coolDownWithoutAnswer(one);
@@ -285,6 +287,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void theLocksOfAKilledJvmAreFreeWithinTheBound() throws Exception {
 		Process holder = holder(2);
 		long killed = System.nanoTime();
@@ -297,6 +300,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aPausedJvmLosesItsLocksWithinTheBoundAndIsTold() throws Exception {
 		Process holder = holder(2);
 		try (BufferedReader said = holder.inputReader()) {

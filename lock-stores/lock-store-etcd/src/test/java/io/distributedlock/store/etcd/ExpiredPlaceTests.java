@@ -28,6 +28,7 @@ class ExpiredPlaceTests {
 	private static final LockKey KEY = LockKey.of("stock", 42);
 
 	@Test
+	@Tag("timing")
 	void aPlaceThatEndsWhileItIsAskedForAgainIsTakenAnew() {
 		Assumptions.assumeTrue(EtcdServer.isInstalled(), EtcdServer.INSTALL);
 		try (EtcdServer etcd = EtcdServer.start();

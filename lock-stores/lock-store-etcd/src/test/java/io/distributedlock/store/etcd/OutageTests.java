@@ -56,6 +56,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aKeyThatWasReleasedInAnOutageIsFreeSoonAfterIt() throws Exception {
 		EtcdServer etcd = open(EtcdServer.start());
 		Gateway gateway = open(new Gateway(etcd.port(), LONG));
@@ -90,6 +91,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void signalsArriveAfterAChangeOfRolesAndALostConnection() throws Exception {
 		GuardedEtcd etcd = open(new GuardedEtcd());
 		Gateway gateway = open(new Gateway(etcd.port(), LONG));

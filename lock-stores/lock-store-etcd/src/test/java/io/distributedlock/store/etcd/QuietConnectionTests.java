@@ -48,6 +48,7 @@ class QuietConnectionTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aJobThatDoesNotWaitGetsItsLockAfterEachPause() throws InterruptedException {
 		Assumptions.assumeTrue(EtcdServer.isInstalled(), EtcdServer.INSTALL);
 		EtcdCluster etcd = open(EtcdCluster.start(3));

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -157,6 +158,7 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void areNotWaitedForAnyMoreWhenTheStoreHasStarted() {
 		HikariDataSource pool = pool((one) -> one.setMaximumPoolSize(1));
 		this.open.add(StoreFixture.builder(pool).listen(false).build());

@@ -42,6 +42,7 @@ class DayInAMinuteTests {
 	private static final int POOL = 16;
 
 	@Test
+	@Tag("timing")
 	void afterThousandsOfReconnectionsAllIsAsItWas() throws SQLException {
 		ConnectionIntervals hurried = new ConnectionIntervals(Duration.ofMillis(1), Duration.ofMillis(1),
 				Duration.ofSeconds(1), Duration.ofMillis(200));

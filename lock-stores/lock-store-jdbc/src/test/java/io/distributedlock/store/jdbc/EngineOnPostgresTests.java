@@ -112,6 +112,7 @@ class EngineOnPostgresTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whenTheServerIsKilledUnder16ThreadsEveryCallEndsInTimeAndAfterwardsAllWorksAgain() throws Exception {
 		Outage outage = new Outage(engine());
 		outage.awaitSuccesses(100);
@@ -125,6 +126,7 @@ class EngineOnPostgresTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whenTheServerIsPausedUnder16ThreadsEveryCallEndsInTimeAndAfterwardsAllWorksAgain() throws Exception {
 		Outage outage = new Outage(engine());
 		outage.awaitSuccesses(100);

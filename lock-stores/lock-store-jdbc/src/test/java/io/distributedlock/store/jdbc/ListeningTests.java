@@ -40,6 +40,7 @@ class ListeningTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void isNotEndedByAServerThatEndsIdleSessions() {
 		server.query("CREATE DATABASE idle");
 		server.query("ALTER DATABASE idle SET idle_session_timeout = '2s'");

@@ -86,6 +86,7 @@ class PgBouncerTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aReleasedLockIsTakenOverByAnotherInstanceWithin100Milliseconds() throws Exception {
 		String url = bouncer("transaction").url();
 		LockEngine one = engine(url);

@@ -30,6 +30,7 @@ class QuietNightTests {
 	private static final int RUNS = Integer.getInteger("lock.test.runs", 4);
 
 	@Test
+	@Tag("timing")
 	void aJobThatDoesNotWaitNeverFails() throws Exception {
 		ConnectionIntervals usual = ConnectionIntervals.USUAL;
 		ConnectionIntervals intervals = (MEMORY.compareTo(usual.idle().multipliedBy(2)) > 0) ? usual

@@ -11,6 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.Sessions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,6 +23,7 @@ import static org.awaitility.Awaitility.await;
 class SecondIdleConnectionTests {
 
 	@Test
+	@Tag("timing")
 	void oneThatWasSlowOnceIsUsedAgainBeforeAFirewallForgetsIt() {
 		List<String> asked = new CopyOnWriteArrayList<>();
 		try (HikariDataSource pool = new HikariDataSource() {

@@ -129,6 +129,7 @@ class TransactionTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aPoolWithoutAConnectionToSpareIsNamedInTheCheck() {
 		try (HikariDataSource pool = Databases.pool(server.url(), 1);
 				JdbcLockStore store = StoreFixture.builder(pool).commandTimeout(Duration.ofMillis(300)).build();
@@ -175,6 +176,7 @@ class TransactionTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRowThatSomebodyHoldsLockedMakesAnAcquireFailInTimeAndWithoutEffect() throws SQLException {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			AttemptId before = AttemptId.random();
@@ -250,6 +252,7 @@ class TransactionTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRowThatSomebodyHoldsLockedDoesNotHoldUpThoseThatShareItsTransaction() throws SQLException {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			LockKey locked = LockKey.of("stock", this.key.parts().get(0), 7);
@@ -332,6 +335,7 @@ class TransactionTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aJvmThatStopsInTheMiddleOfATransactionHoldsUpTheOthersForASecondOnly() {
 		CountDownLatch reached = new CountDownLatch(1);
 		CountDownLatch goOn = new CountDownLatch(1);

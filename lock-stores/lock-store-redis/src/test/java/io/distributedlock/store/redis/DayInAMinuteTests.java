@@ -46,6 +46,7 @@ class DayInAMinuteTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("timing")
 	void nothingIsLeftOfAllThatBroke(String client) {
 		try (RedisServerProcess redis = RedisServerProcess.start()) {
 			List<StoreFixture> jvms = IntStream.range(0, JVMS)

@@ -81,6 +81,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHotKeyCostsRedisAFractionOfACommandPerCriticalSectionAndAnotherJvmStillGetsItsTurn() throws Exception {
 		LockEngine crowd = engine();
 		// Connections and scripts are there before anything is counted.
@@ -138,6 +139,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whileRedisIsAwayEveryCallEndsInTimeAndAfterwardsAllWorksAgain() throws Exception {
 		LockEngine engine = engine();
 		Duration wait = Duration.ofMillis(800);
@@ -218,6 +220,7 @@ class EngineOnRedisTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHolderWhoseRecordIsDeletedBehindItsBackIsToldWithinOneRenewalInterval() {
 		Queue<LockLostException> heard = new ConcurrentLinkedQueue<>();
 		LockEngine engine = engine(new LockListener() {

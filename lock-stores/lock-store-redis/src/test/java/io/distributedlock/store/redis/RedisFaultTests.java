@@ -28,6 +28,7 @@ import io.netty.bootstrap.Bootstrap;
 import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -88,6 +89,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("timing")
 	void everyCommandEndsByItsTimeoutWhileTheServerIsFrozen(String client) {
 		StoreFixture one = connect(client);
 		one.acquire(LockKey.of("warm"), this.a);
@@ -117,6 +119,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void onlyWhatWasSentMayHaveBeenExecuted() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(LockKey.of("warm"), this.a);
@@ -300,6 +303,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("timing")
 	void aServerThatIsSlowWhenTheStoreIsBuiltIsAskedAgain(String client) {
 		this.redis.freeze();
 		CompletableFuture.delayedExecutor(1300, TimeUnit.MILLISECONDS).execute(this.redis::thaw);
@@ -307,6 +311,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aJvmThatIsSlowToOpenItsFirstConnectionTriesAgain() {
 		AtomicBoolean first = new AtomicBoolean(true);
 		// Holds up the I/O thread as loading classes does, so that no timeout of Lettuce
@@ -385,6 +390,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void serverClockThatWasSetIsNoticedAndTheCommandIsSentAgainAtOnce() {
 		StoreFixture one = connect("lettuce");
 		one.acquire(LockKey.of("warm"), this.a);

@@ -16,6 +16,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -109,6 +110,7 @@ class SheddingOnRedisTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whoIsRefusedCouldNotHaveBeenServedAndWhoCouldIsLetIn() throws Exception {
 		Lease held = this.jvms.get(0).acquireAsync(shed(Duration.ofHours(1))).get(10, TimeUnit.SECONDS);
 		for (int i = 0; i < LINE; i++) {

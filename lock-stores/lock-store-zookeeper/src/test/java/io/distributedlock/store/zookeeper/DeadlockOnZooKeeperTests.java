@@ -93,6 +93,7 @@ class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aMessageThatNobodyReadsIsDeletedAlsoIfItsSenderWasCutOffMeanwhile() throws Exception {
 		String mailbox = "/distributed-lock/jvm/dead!";
 		try (Wire wire = new Wire(server.port());

@@ -183,6 +183,7 @@ class FaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whatJvmsThatAllDiedHaveLeftIsSweptAway() throws Exception {
 		ZooKeeperServerProcess server = ZooKeeperServerProcess.start();
 		Cluster cluster = cluster(server, server.connectString());

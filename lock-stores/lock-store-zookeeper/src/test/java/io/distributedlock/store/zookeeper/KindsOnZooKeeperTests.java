@@ -72,6 +72,7 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aThousandLocksComeTogetherFasterThanOneByOne() {
 		LockEngine jvm = jvm(0);
 		List<LockRequest> many = IntStream.range(0, 1000).mapToObj((i) -> request("many", i)).toList();

@@ -220,6 +220,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whatCannotBeTakenBackKeepsNobodyWaitingAndIsTakenBackWhenItCanBe() throws Exception {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", TTL);
 		ZooKeeperLockStore other = store(this.direct, "jvm-2", TTL);
@@ -303,6 +304,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aServerThatFallsSilentIsLeftForAnotherOneLongBeforeTheSessionEnds() {
 		Duration ttl = Duration.ofSeconds(20);
 		try (ZooKeeperLockStore store = store(this.both, "jvm-1", ttl)) {

@@ -15,6 +15,7 @@ import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -75,6 +76,7 @@ class PermissionsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void toCreateInTheNamespaceIsAllThatTheUserNeeds() {
 		try (ZooKeeperLockStore store = ZooKeeperLockStore.builder(server.connectString())
 			.namespace("locks")

@@ -61,6 +61,7 @@ class ReconnectionsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void thousandsOfReconnectionsAndNewSessionsLeaveNothingBehind() throws Exception {
 		// With its address given twice, the client does not pause before it asks the same
 		// server again.

@@ -59,6 +59,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHealthyApplicationGetsNoFinding() {
 		try (RedisServerProcess durable = RedisServerProcess.start("--appendonly", "yes");
 				Instance healthy = new Instance(durable.port(), LOCKS + "stock.needs.critical=true",
@@ -70,6 +71,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aKeyWithMoreDemandThanItCanServeIsNotAdvisedToWaitLonger() {
 		callers(12, 25,
 				() -> shop.work(LockRequest.of("hot", 1).withWaitTime(Duration.ofMillis(60)), Duration.ofMillis(80)));
@@ -78,6 +80,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aWaitTimeBelowTheUsualHoldIsFound() {
 		LockRequest hasty = LockRequest.of("hasty").withWaitTime(Duration.ofMillis(10));
 		callers(1, 5, () -> shop.work(hasty, Duration.ofMillis(100)));
@@ -95,12 +98,14 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aTtlThatWorkWithoutRenewalNearlyUsesUpIsFound() {
 		shop.work(LockRequest.of("tight").withRenew(false).withTtl(Duration.ofSeconds(2)), Duration.ofMillis(1700));
 		await().untilAsserted(() -> assertThat(shop.findings("TTL_BELOW_HOLD")).contains("tight", "withRenew(true)"));
 	}
 
 	@Test
+	@Tag("timing")
 	void workThatOutlivesItsTtlIsReportedWithItsOwnDuration() {
 		Lease lease = shop.hold(LockRequest.of("overrun").withRenew(false).withTtl(Duration.ofSeconds(1)));
 		await().untilAsserted(() -> assertThat(shop.json("locks/advice", "findings[?(@.subject == 'overrun')].seen"))
@@ -110,6 +115,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLongJobIsNotHeldAgainstTheTtlOfAShortOneOfTheSameName() {
 		shop.work(LockRequest.of("jobs", "long").withRenew(false), Duration.ofSeconds(2));
 		shop.work(LockRequest.of("jobs", "short").withRenew(false).withTtl(Duration.ofSeconds(2)), Duration.ZERO);
@@ -117,6 +123,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aTtlNearAPauseOfTheJvmAndNearTheCommandTimeoutIsFound() throws Exception {
 		shop.locks().check(LockRequest.of("brief").withTtl(Duration.ofSeconds(2)));
 		new ProcessBuilder("sh", "-c", "kill -STOP $0; sleep 1; kill -CONT $0",
@@ -148,6 +155,7 @@ class AdvisorTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aSlowStoreIsFound() {
 		try (Instance fresh = new Instance(redis.port())) {
 			callers(1, 3, () -> {

@@ -67,6 +67,7 @@ class IncidentTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anInstanceThatHoldsNothingIsDownWhileAcquiresFailAndUpAgainWithoutAnyCaller() {
 		redis.freeze();
 		try {
@@ -84,6 +85,7 @@ class IncidentTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aFailedRenewalDoesNotKeepAnInstanceDownAfterTheOutage() {
 		Lease lease = here.hold(LockRequest.of("renewed").withTtl(Duration.ofSeconds(3)));
 		redis.freeze();
@@ -115,6 +117,7 @@ class IncidentTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHolderThatHangsIsReportedWithBothStacksAndAgainWhenItComesBack(CapturedOutput log) {
 		here.hold(LockRequest.of("export", "quick")).close();
 		CompletableFuture<Void> partner = new CompletableFuture<>();
@@ -148,6 +151,7 @@ class IncidentTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void waitersSeeWhoHoldsTheKeySinceWhenAndThatItRenewsNoLonger() {
 		LockRequest stock = LockRequest.of("stock", 42)
 			.withTtl(Duration.ofSeconds(8))

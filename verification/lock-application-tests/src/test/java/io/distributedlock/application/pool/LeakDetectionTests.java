@@ -25,6 +25,7 @@ import static org.awaitility.Awaitility.await;
 class LeakDetectionTests {
 
 	@Test
+	@Tag("timing")
 	void theConnectionThatListensIsNotReportedAsALeak(CapturedOutput output) {
 		try (PostgresServer server = PostgresServer.start();
 				ConfigurableApplicationContext application = new SpringApplicationBuilder(

@@ -99,6 +99,7 @@ class SessionsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void thingsOfTheSameTtlShareALease() {
 		Session first = session(Duration.ofSeconds(5));
 		assertThat(session(Duration.ofMillis(4500))).isSameAs(first);
@@ -119,6 +120,7 @@ class SessionsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLeaseThatNothingDependsOnIsGivenUpAfterAWhile() {
 		Session session = session(Duration.ofSeconds(1));
 		await().pollInterval(Duration.ofMillis(20)).atMost(Duration.ofSeconds(10)).until(() -> {

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockRequest;
@@ -58,6 +59,7 @@ class ConnectionFailuresTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void callersAreToldWhatThePoolSaidToThoseBeforeThem() throws Exception {
 		CountDownLatch patience = new CountDownLatch(1);
 		AtomicInteger refusals = new AtomicInteger();

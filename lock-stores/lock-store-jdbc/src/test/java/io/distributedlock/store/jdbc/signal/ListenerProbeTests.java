@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 import javax.sql.DataSource;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.spi.StoreOptions;
@@ -37,6 +38,7 @@ class ListenerProbeTests {
 	private final List<Duration> away = new CopyOnWriteArrayList<>();
 
 	@Test
+	@Tag("timing")
 	void itIsTakenForMomentsOnlyAndLessAndLessOften() {
 		StoreOptions options = StoreOptions.defaults().withCommandTimeout(TIMEOUT);
 		TableNames names = new TableNames(TableNames.DEFAULT);

@@ -89,6 +89,7 @@ class QuietNightTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aJobEachHalfMinuteFindsItsConnectionsAlive() throws InterruptedException {
 		Map<String, ServersBehindGateways> proxies = Map.of("single", behind("single", MEMORY), "cluster",
 				behind("cluster", MEMORY));

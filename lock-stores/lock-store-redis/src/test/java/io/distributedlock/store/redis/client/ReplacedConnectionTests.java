@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.client;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -24,6 +25,7 @@ import static org.awaitility.Awaitility.await;
 class ReplacedConnectionTests {
 
 	@Test
+	@Tag("timing")
 	void whatWasUnderWayOnTheOldConnectionIsAnsweredNonetheless() throws Exception {
 		try (RedisServerProcess redis = RedisServerProcess.start();
 				HoldingProxy proxy = new HoldingProxy(redis.port());

@@ -33,6 +33,7 @@ class SilentNodeTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("timing")
 	void locksOnOtherNodesGoOn(String client) {
 		try (RedisClusterGroup cluster = RedisClusterGroup.start();
 				StoreFixture jvm = StoreFixture.of(cluster.connections(client))) {
@@ -69,6 +70,7 @@ class SilentNodeTests {
 	 * Here its replica hangs too, so the speed of a failover has no influence.
 	 */
 	@Test
+	@Tag("timing")
 	void lettuceClosesTheConnectionAfterOneCommandTimeout() {
 		try (RedisClusterGroup cluster = RedisClusterGroup.start();
 				StoreFixture jvm = StoreFixture.of(cluster.connections("lettuce"))) {

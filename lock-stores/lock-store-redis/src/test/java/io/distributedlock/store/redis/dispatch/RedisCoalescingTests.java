@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -76,6 +77,7 @@ class RedisCoalescingTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void manyThreadsOnKeysOfTheirOwnNeedFewerScriptCallsThanOperations() throws Exception {
 		ExecutorService threads = Executors.newFixedThreadPool(THREADS);
 		List<Future<?>> done = new ArrayList<>();
@@ -111,6 +113,7 @@ class RedisCoalescingTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void keyThatHoldsSomethingElseFailsOnlyItsOwnOperation() {
 		this.redis.command("RPUSH", "lock:l:mixed:7", "no lock");
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
@@ -255,6 +258,7 @@ class RedisCoalescingTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void manyRenewalsGoInBatchesAndEachHasItsOwnAnswer() {
 		List<RenewCommand> commands = new ArrayList<>();
 		for (int i = 0; i < 1000; i++) {

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
@@ -208,6 +209,7 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void releaseReservesForTheNextWaiterSignalsItAndOnlyItCanClaim() {
 		one.acquire(this.key, this.a);
 		assertThat(((Refused) two.enqueue(this.key, this.b)).queued()).isTrue();
@@ -260,6 +262,7 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void deadWaiterIsSkipped() {
 		StoreFixture dying = StoreFixture.lettuce(redis.port()).awaitSignals("dying");
 		one.acquire(this.key, this.a);
@@ -275,6 +278,7 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void queueExpiresWithItsWaiters() {
 		one.acquire(this.key, this.a);
 		two.enqueue(this.key, this.b);
@@ -421,6 +425,7 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void inspectionTellsAllAndChangesNothing() {
 		assertThat(StoreFixture.get(one.store().inspect(this.key, Duration.ofSeconds(1)))).isEmpty();
 		Granted granted = (Granted) one.acquire(this.key, this.a);

@@ -134,6 +134,7 @@ class RedlockEngineTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void whileAMajorityIsAwayEveryCallEndsInTimeAndAfterwardsAllWorksAgain() throws Exception {
 		LockEngine engine = engine();
 		Duration wait = Duration.ofMillis(800);
@@ -205,6 +206,7 @@ class RedlockEngineTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aLeaseIsRenewedWithTwoServersFrozenAndLostWithThreeThatForgot() {
 		LockEngine engine = engine();
 		LockKey key = LockKey.of("long");

@@ -143,6 +143,7 @@ class RedlockFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aFrozenServerDoesNotDelayAMajority() {
 		RedlockLockStore store = connect();
 		this.redlock.server(1).freeze();

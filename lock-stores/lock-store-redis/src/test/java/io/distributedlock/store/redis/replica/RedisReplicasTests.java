@@ -184,6 +184,7 @@ class RedisReplicasTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("timing")
 	void renewalsDoNotStandInLineBehindCallsThatWantGrants(String client) {
 		try (StoreFixture one = connect(client,
 				(store) -> store.waitReplicas(2).replicaTimeout(Duration.ofMillis(600)))) {
@@ -285,6 +286,7 @@ class RedisReplicasTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void manyGrantsShareAWait() {
 		try (StoreFixture one = connect("lettuce", (store) -> store.waitReplicas(2))) {
 			List<CompletionStage<AcquireReply>> replies = new ArrayList<>();
@@ -318,6 +320,7 @@ class RedisReplicasTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aHandoffWithinTheJvmNeedsNoReplicas() throws InterruptedException {
 		LockRequest request = LockRequest.of(this.key, LockSettings.NONE).withWaitTime(Duration.ofSeconds(10));
 		AtomicInteger holders = new AtomicInteger();

@@ -58,6 +58,7 @@ class LockedRowsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "mariadb", "mysql" })
+	@Tag("timing")
 	void aJvmThatStopsInTheMiddleOfATransactionHoldsUpTheOthersForSecondsOnly(String driver) {
 		CountDownLatch reached = new CountDownLatch(1);
 		CountDownLatch goOn = new CountDownLatch(1);
@@ -95,6 +96,7 @@ class LockedRowsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRowThatSomebodyHoldsLockedDoesNotHoldUpTheRenewalsOfOtherLocks() throws SQLException {
 		try (Commands commands = commands(); Connection rude = pool.getConnection()) {
 			List<RenewCommand> renewals = new ArrayList<>();
@@ -115,6 +117,7 @@ class LockedRowsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aRowThatSomebodyHoldsLockedDoesNotHoldUpTheAcquiresOfOtherLocks() throws SQLException {
 		try (Commands commands = commands(); Connection rude = pool.getConnection()) {
 			LockKey locked = LockKey.of("stock", this.name);
@@ -141,6 +144,7 @@ class LockedRowsTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void renewalsAndReleasesDoNotQueueBehindAcquiresThatWaitForLockedRows() throws SQLException {
 		try (Commands commands = commands(); Connection rude = pool.getConnection()) {
 			LockKey held = LockKey.of("stock", this.name);
