@@ -21,6 +21,7 @@ import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.operation.HolderRecord;
 import io.distributedlock.store.redis.operation.RestoreOperation;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -150,7 +151,7 @@ class RedlockRestoreRaceTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2 })
 	void lockThatHasEndedIsNeverRenewed(long seed) {
-		Random random = new Random(seed);
+		Random random = new Random(Seeds.fixed(seed));
 		RedlockLockStore other = connect();
 		List<RenewCommand> locks = new ArrayList<>();
 		List<Long> tokens = new ArrayList<>();
