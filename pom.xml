@@ -585,5 +585,44 @@
 				<module>verification/lock-container-tests</module>
 			</modules>
 		</profile>
+		<!-- Test coverage: mvn -B verify -Pcoverage -pl verification/lock-coverage -am -->
+		<profile>
+			<id>coverage</id>
+			<modules>
+				<module>verification/lock-coverage</module>
+			</modules>
+			<properties>
+				<jacoco-maven-plugin.version>0.8.16</jacoco-maven-plugin.version>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.jacoco</groupId>
+						<artifactId>jacoco-maven-plugin</artifactId>
+						<version>${jacoco-maven-plugin.version}</version>
+						<executions>
+							<execution>
+								<id>agent</id>
+								<goals>
+									<goal>prepare-agent</goal>
+								</goals>
+								<configuration>
+									<propertyName>jacoco.agent</propertyName>
+									<includes>
+										<include>io.distributedlock.*</include>
+									</includes>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<artifactId>maven-surefire-plugin</artifactId>
+						<configuration>
+							<argLine>${surefire.jvm.args} @{jacoco.agent}</argLine>
+						</configuration>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 	</profiles>
 </project>
