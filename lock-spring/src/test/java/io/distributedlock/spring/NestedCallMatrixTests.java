@@ -14,6 +14,7 @@ import io.distributedlock.spring.NestedCalls.Kind;
 import io.distributedlock.spring.NestedCalls.Level;
 import io.distributedlock.spring.NestedCalls.Outcome;
 import io.distributedlock.spring.NestedCalls.Variant;
+import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,8 +27,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * and no call may wait for a lock of a call that it is nested in.
  */
 class NestedCallMatrixTests extends LockedProxies {
-
-	private static final long SEED = Long.getLong("lock.test.seed", 26);
 
 	private final ExecutorService threads = Executors.newFixedThreadPool(8);
 
@@ -55,7 +54,7 @@ class NestedCallMatrixTests extends LockedProxies {
 	@ValueSource(booleans = { true, false })
 	void mutualExclusionAtDepthThree(boolean innermostCallsPause) throws Exception {
 		Hooks.enableAutomaticContextPropagation();
-		Random random = new Random(SEED);
+		Random random = new Random(Seeds.fixed(26));
 		verify(innermostCallsPause,
 				IntStream.range(0, 150)
 					.mapToObj((i) -> List.of(level(random, "a", false), level(random), level(random)))
@@ -103,7 +102,7 @@ class NestedCallMatrixTests extends LockedProxies {
 			check.get().ifPresent(failures::add);
 		}
 		assertThat(failures)
-			.withFailMessage("%d of %d cells failed with seed %d:%n%s", failures.size(), cells.size(), SEED,
+			.withFailMessage("%d of %d cells failed:%n%s", failures.size(), cells.size(),
 					String.join(System.lineSeparator(), failures))
 			.isEmpty();
 	}
