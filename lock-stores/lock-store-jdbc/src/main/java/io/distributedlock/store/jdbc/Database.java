@@ -13,10 +13,10 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
-import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
+import io.distributedlock.store.jdbc.database.SqlDialect.Pipelining;
 import io.distributedlock.store.jdbc.database.TableNames;
 
 /**
@@ -47,7 +47,7 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 		}
 		catch (SQLException ex) {
 			throw JdbcErrors.of(ex, Phase.OPENING)
-				.exception(ex, Phase.OPENING, "of the DataSource " + source.getClass().getName(), Dialect.H2);
+				.exception(ex, Phase.OPENING, "of the DataSource " + source.getClass().getName(), null);
 		}
 		catch (RuntimeException ex) {
 			throw new StoreException("The DataSource " + source.getClass().getName()
@@ -61,14 +61,13 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 			Dialect dialect = Dialect.of(meta.getDatabaseProductName());
 			Sessions sessions = new Sessions(source, dialect, JdbcErrors.address(meta.getURL()));
 			sessions.learn(connection);
-			boolean postgres = dialect == Dialect.POSTGRESQL;
-			boolean joins = postgres && PostgresDriver.joinsStatements(connection);
-			boolean several = joins || (postgres && PostgresDriver.acceptsSeveralStatements(connection));
-			Database found = new Database(sessions, several, joins, find(connection, dialect, names));
+			Pipelining pipelining = dialect.sql().pipelining(connection);
+			Database found = new Database(sessions, pipelining != Pipelining.NONE,
+					pipelining == Pipelining.ONE_TRANSACTION, find(connection, dialect, names));
 			if (autoCommit) {
 				return found;
 			}
-			boolean doubtful = looks > 1 && names.isOpen() && mayHaveLostItsSchema(connection, dialect);
+			boolean doubtful = looks > 1 && names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection);
 			connection.commit();
 			// While this connection is not given back, the pool gives another one.
 			Database other = doubtful
@@ -77,23 +76,7 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 			return (other != null) ? other : found;
 		}
 		catch (SQLException ex) {
-			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", Dialect.H2);
-		}
-	}
-
-	/**
-	 * Whoever has asked this connection before us for the kind of the database, as JPA
-	 * does when it starts, may have made the pool roll back what it had set. Then its
-	 * schema is the server's default.
-	 */
-	private static boolean mayHaveLostItsSchema(Connection connection, Dialect dialect) throws SQLException {
-		if (dialect != Dialect.POSTGRESQL) {
-			return false;
-		}
-		try (PreparedStatement statement = connection
-			.prepareStatement("SELECT source IN ('session', 'client') FROM pg_settings WHERE name = 'search_path'");
-				ResultSet result = statement.executeQuery()) {
-			return !result.next() || !result.getBoolean(1);
+			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", null);
 		}
 	}
 

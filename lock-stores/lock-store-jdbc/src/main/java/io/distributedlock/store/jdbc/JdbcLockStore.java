@@ -17,7 +17,6 @@ import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.TableNames;
@@ -107,8 +106,10 @@ public final class JdbcLockStore extends JdbcCommands
 	}
 
 	private @Nullable PostgresListener listener(Builder builder, TableNames tables) {
-		return (builder.listen && this.sessions.dialect() == Dialect.POSTGRESQL) ? new PostgresListener(this.sessions,
-				tables, this.signals, this.options, this.name, builder.intervals, builder.listenTurn) : null;
+		return (builder.listen && this.sessions.dialect().sql().supportsNotifications())
+				? new PostgresListener(this.sessions, tables, this.signals, this.options, this.name, builder.intervals,
+						builder.listenTurn)
+				: null;
 	}
 
 	/**

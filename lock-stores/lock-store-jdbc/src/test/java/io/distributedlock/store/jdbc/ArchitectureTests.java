@@ -10,6 +10,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
+import io.distributedlock.store.jdbc.database.Dialect;
+import io.distributedlock.store.jdbc.database.SqlDialect;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -87,6 +91,32 @@ class ArchitectureTests {
 			.should()
 			.dependOnClassesThat()
 			.resideInAnyPackage("org.postgresql..")
+			.check(MAIN);
+	}
+
+	@Test
+	void codeDoesNotBranchOnTheDialect() {
+		noClasses().that()
+			.doNotBelongToAnyOf(Dialect.class)
+			.should()
+			.accessTargetWhere(describe("identifies a dialect",
+					(access) -> (access.getTargetOwner().isEquivalentTo(Dialect.class)
+							&& access.getName().matches("[A-Z0-9_]+|isMySql|name|ordinal|valueOf"))
+							|| (access.getTargetOwner().isAssignableTo(SqlDialect.class)
+									&& access.getName().matches("displayName|matches"))))
+			.because("what differs between databases belongs in a method of SqlDialect")
+			.check(MAIN);
+	}
+
+	@Test
+	void dialectClassesAreUsedOnlyThroughTheirInterface() {
+		// The two PostgreSQL classes send the limits of their dialect in combined
+		// statements.
+		noClasses().that()
+			.haveNameNotMatching(".*\\.(\\w*Dialect(\\$.*)?|PostgresReader|PostgresLockStatements)")
+			.should()
+			.dependOnClassesThat()
+			.implement(SqlDialect.class)
 			.check(MAIN);
 	}
 

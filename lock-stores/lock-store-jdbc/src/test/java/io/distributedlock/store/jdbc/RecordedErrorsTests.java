@@ -36,7 +36,8 @@ class RecordedErrorsTests {
 			group("Vendor codes with the state " + state, codes, (code) -> classify("", state, code));
 		}
 		group("Second code in an Oracle message", codes,
-				(code) -> classify("ORA-00604: first\nORA-%05d: second\nORA-00054: third".formatted(code), "60000", 604));
+				(code) -> classify("ORA-00604: first\nORA-%05d: second\nORA-00054: third".formatted(code), "60000",
+						604));
 		group("First code in an Oracle message", codes, (code) -> classify("ORA-00942: second", "", code));
 		recordTypes(0);
 		recordTypes(942);

@@ -72,7 +72,8 @@ class RecordedSqlTests {
 			"sqlserver, Microsoft SQL Server" })
 	void callsMatchTheRecording(String name, String product) throws SQLException {
 		this.database = new RecordingDatabase(product);
-		step("schema", () -> String.join("\n--\n", JdbcLockStore.schemaStatements(this.database.source(), "app.locks")));
+		step("schema",
+				() -> String.join("\n--\n", JdbcLockStore.schemaStatements(this.database.source(), "app.locks")));
 		recordUnusualSetups();
 		start(Set.of());
 		step("check", this.store::check);
@@ -111,13 +112,16 @@ class RecordedSqlTests {
 				acquire(LockKey.of("many", "2"), new AttemptId(3, 2)),
 				acquire(LockKey.of("many", "3"), new AttemptId(3, 3)));
 		command("acquire three keys",
-				() -> this.store.acquireEach(three).stream().reduce((a, b) -> a.thenCompose((done) -> b)).orElseThrow());
+				() -> this.store.acquireEach(three)
+					.stream()
+					.reduce((a, b) -> a.thenCompose((done) -> b))
+					.orElseThrow());
 	}
 
 	private void recordSharedLocks() {
 		LockKey key = LockKey.of("catalog", "1");
-		command("acquire a read lock",
-				() -> this.store.acquireShared(new SharedAcquireCommand(key, HOLDER, Share.READERS, TTL, false, TIMEOUT)));
+		command("acquire a read lock", () -> this.store
+			.acquireShared(new SharedAcquireCommand(key, HOLDER, Share.READERS, TTL, false, TIMEOUT)));
 		command("renew a read lock",
 				() -> this.store.renewShared(List.of(new RenewCommand(key, HOLDER, TTL.plus(TTL), TIMEOUT))));
 		command("release a read lock",
@@ -136,7 +140,8 @@ class RecordedSqlTests {
 		command("enqueue again", () -> this.store.acquireOrEnqueue(acquire(KEY, new AttemptId(5, 5))));
 		command("force release", () -> this.store.forceRelease(KEY, token, TIMEOUT));
 		command("abandon", () -> this.store.abandon(new AbandonCommand(KEY, new AttemptId(5, 5), TIMEOUT)));
-		// Some queries start after one second. An update has no expected text to wait for.
+		// Some queries start after one second. An update has no expected text to wait
+		// for.
 		long updateAt = System.nanoTime() + Duration.ofSeconds(Recordings.UPDATE ? 5 : 0).toNanos();
 		Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
 			this.store.send(this.store.instanceId(), "message");
@@ -153,7 +158,8 @@ class RecordedSqlTests {
 		Duration idle = traits.isEmpty() ? SHORT : TTL;
 		step("start " + traits, () -> {
 			this.store = JdbcLockStore.builder(this.database.source())
-				.instanceId("jvm").listen(this.listen)
+				.instanceId("jvm")
+				.listen(this.listen)
 				.commandTimeout(TIMEOUT)
 				.queueEntryTtl(Duration.ofMinutes(5))
 				.intervals(new ConnectionIntervals(SHORT, SHORT, SHORT, idle))

@@ -182,7 +182,8 @@ final class RecordingDatabase implements AutoCloseable {
 
 	private @Nullable Object receive(Method method, Object[] arguments) throws InterruptedException {
 		String text = this.notifications.poll((arguments != null) ? (int) arguments[0] : 0, TimeUnit.MILLISECONDS);
-		return (text != null) ? new PGNotification[] { Proxies.of(PGNotification.class, (called, none) -> text) } : null;
+		return (text != null) ? new PGNotification[] { Proxies.of(PGNotification.class, (called, none) -> text) }
+				: null;
 	}
 
 	/**
@@ -240,11 +241,12 @@ final class RecordingDatabase implements AutoCloseable {
 		public @Nullable Object apply(Method method, Object[] arguments) throws SQLException {
 			return switch (method.getName()) {
 				case "createStatement" -> Proxies.of(Statement.class, new StatementCalls(""));
-				case "prepareStatement" -> Proxies.of(PreparedStatement.class, new StatementCalls((String) arguments[0]));
+				case "prepareStatement" ->
+					Proxies.of(PreparedStatement.class, new StatementCalls((String) arguments[0]));
 				case "createArrayOf" -> Proxies.of(Array.class,
 						(called, none) -> called.getName().equals("getArray") ? arguments[1] : arguments[0]);
-				case "getMetaData" -> Proxies.of(DatabaseMetaData.class,
-						(called, none) -> called.getName().equals("getURL") ? "jdbc:test" : RecordingDatabase.this.product);
+				case "getMetaData" -> Proxies.of(DatabaseMetaData.class, (called,
+						none) -> called.getName().equals("getURL") ? "jdbc:test" : RecordingDatabase.this.product);
 				case "getAutoCommit" -> this.autoCommit;
 				case "getTransactionIsolation" -> has(Trait.UNUSUAL_SETTINGS) ? Connection.TRANSACTION_REPEATABLE_READ
 						: Connection.TRANSACTION_READ_COMMITTED;

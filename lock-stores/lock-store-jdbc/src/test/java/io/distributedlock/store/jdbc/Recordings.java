@@ -25,7 +25,8 @@ final class Recordings {
 				Files.createDirectories(file.getParent());
 				Files.writeString(file, actual);
 			}
-			assertThat(actual.lines().toList()).as("%s (if the change is intended, run with -Dlock.test.record=true)", file)
+			assertThat(actual.lines().toList())
+				.as("%s (if the change is intended, run with -Dlock.test.record=true)", file)
 				.containsExactlyElementsOf(Files.readAllLines(file));
 		}
 		catch (IOException ex) {

@@ -4,9 +4,9 @@ import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 
@@ -73,26 +73,9 @@ public enum JdbcErrors {
 	/** Anything else. */
 	OTHER(false, "The database could not do what the lock store asked for.");
 
-	private static final Set<String> CONFLICT_STATES = Set.of("40001", "40P01", "40000", "23505", "23000", "90131");
-
-	private static final Set<Integer> CONFLICT_CODES = Set.of(1213, 1062, 2627, 2601, 60, 8177);
-
-	private static final Set<String> BUSY_STATES = Set.of("55P03", "57014", "HYT00", "70100");
-
-	private static final Set<Integer> BUSY_CODES = Set.of(1205, 1222, 54, 30006, 50200, 57014, 1969, 3024, 1317);
-
-	private static final Set<String> NO_TABLE_STATES = Set.of("42P01", "42S02", "42S03", "42S04");
-
-	private static final Set<String> UNPREPARED_STATES = Set.of("26000", "42P05");
-
-	private static final Set<String> READ_ONLY_STATES = Set.of("25006", "90097");
-
-	private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1456, 1792, 1836, 1874, 3906, 16000);
-
-	private static final Set<Integer> BINARY_LOG_CODES = Set.of(1598, 1665);
-
-	/** What Oracle's messages begin with, once for each error. */
-	private static final Pattern ORACLE = Pattern.compile("ORA-(\\d{5})");
+	/** The first one applies if the state and the code of an error disagree. */
+	private static final List<JdbcErrors> PRECEDENCE = List.of(BUSY, CONFLICT, NO_TABLE, READ_ONLY, BINARY_LOG,
+			UNPREPARED, DENIED, REJECTED, NO_CONNECTION, CONNECTION);
 
 	/** Druid's SQL firewall reports neither a state nor a code. */
 	private static final String DRUID_FIREWALL = "sql injection violation";
@@ -133,52 +116,55 @@ public enum JdbcErrors {
 			return REJECTED;
 		}
 		JdbcErrors known = of(error, (error.getSQLState() != null) ? error.getSQLState() : "", error.getErrorCode());
-		// The driver has the code of the first, which may only say where it went wrong,
-		// as ORA-00604 does. The reason follows.
-		Matcher following = ORACLE.matcher((error.getMessage() != null) ? error.getMessage() : "");
-		while (known == null && following.find()) {
-			known = of(error, "", Integer.parseInt(following.group(1)));
+		String message = (error.getMessage() != null) ? error.getMessage() : "";
+		for (Dialect dialect : Dialect.values()) {
+			for (int code : dialect.sql().codesInMessage(message)) {
+				known = (known != null) ? known : of(error, "", code);
+			}
 		}
 		return known;
 	}
 
+	/**
+	 * Applies the rules of all dialects, because the database is unknown until the first
+	 * connection succeeds.
+	 */
 	private static @Nullable JdbcErrors of(SQLException error, String state, int code) {
 		boolean vendorCodes = !state.startsWith("08") && code > 0;
-		if (BUSY_STATES.contains(state) || (vendorCodes && isBusy(state, code))) {
-			return BUSY;
+		Set<JdbcErrors> found = EnumSet.of(ofStandardState(state));
+		for (Dialect dialect : Dialect.values()) {
+			found.add(dialect.sql().classifyState(state));
+			if (vendorCodes) {
+				found.add(dialect.sql().classifyCode(code, state));
+			}
 		}
-		if (CONFLICT_STATES.contains(state) || (vendorCodes && CONFLICT_CODES.contains(code))) {
-			return CONFLICT;
+		if (error instanceof SQLRecoverableException || error instanceof SQLTransientConnectionException) {
+			found.add(CONNECTION);
 		}
-		if (NO_TABLE_STATES.contains(state) || (vendorCodes && (code == 942 || code == 208))) {
-			return NO_TABLE;
-		}
-		if (READ_ONLY_STATES.contains(state) || (vendorCodes && READ_ONLY_CODES.contains(code))) {
-			return READ_ONLY;
-		}
-		if (vendorCodes && BINARY_LOG_CODES.contains(code)) {
-			return BINARY_LOG;
-		}
-		if (UNPREPARED_STATES.contains(state)) {
-			return UNPREPARED;
-		}
-		if (state.equals("42501") || state.startsWith("28")
-				|| (vendorCodes && (code == 1142 || code == 1044 || code == 1031 || code == 1017 || code == 229))) {
-			return DENIED;
-		}
-		// 57: the administrator ends connections; 53: there are too many.
-		if (state.startsWith("08") || state.startsWith("57P") || state.startsWith("53")
-				|| error instanceof SQLRecoverableException || error instanceof SQLTransientConnectionException) {
-			return CONNECTION;
+		for (JdbcErrors kind : PRECEDENCE) {
+			if (found.contains(kind)) {
+				return kind;
+			}
 		}
 		return (error instanceof SQLTimeoutException) ? BUSY : null;
 	}
 
 	/**
-	 * SQL Server calls a deadlock 1205, which is a lock wait in MySQL.
+	 * Classifies the states that several databases share.
 	 */
-	private static boolean isBusy(String state, int code) {
-		return BUSY_CODES.contains(code) && !(code == 1205 && state.equals("40001"));
+	private static JdbcErrors ofStandardState(String state) {
+		if (state.startsWith("08")) {
+			return CONNECTION;
+		}
+		return switch (state) {
+			case "HYT00" -> BUSY;
+			case "40000", "40001", "23000", "23505" -> CONFLICT;
+			case "42S02" -> NO_TABLE;
+			case "25006" -> READ_ONLY;
+			case "26000" -> UNPREPARED;
+			case "42501" -> DENIED;
+			default -> state.startsWith("28") ? DENIED : OTHER;
+		};
 	}
 
 	/** Whether the same statements may pass a moment later. */
@@ -210,9 +196,11 @@ public enum JdbcErrors {
 
 	/**
 	 * Makes the exception for an operation.
+	 * @param dialect null if the database is not known yet
 	 */
-	public StoreException exception(Throwable error, Phase phase, String address, Dialect dialect) {
-		String message = this.advice.contains("%s") ? String.format(this.advice, dialect.script()) : this.advice;
+	public StoreException exception(Throwable error, Phase phase, String address, @Nullable Dialect dialect) {
+		String script = (dialect != null) ? dialect.script() : "schema-<database>.sql";
+		String message = this.advice.contains("%s") ? String.format(this.advice, script) : this.advice;
 		return new StoreException(message + " [database " + address + "; driver: " + firstLine(error) + "]",
 				mayHaveExecuted(phase), this.retryable, error);
 	}

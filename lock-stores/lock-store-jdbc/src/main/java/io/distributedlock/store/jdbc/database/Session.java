@@ -2,7 +2,6 @@ package io.distributedlock.store.jdbc.database;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 
 import javax.sql.DataSource;
 
@@ -30,10 +29,9 @@ public final class Session implements AutoCloseable {
 	/** Whether there is a transaction that was neither committed nor rolled back. */
 	private boolean undecided;
 
-	private @Nullable MySqlSettings settings;
+	private SessionSetup.@Nullable Undo transactionUndo;
 
-	/** Whether the driver was kept from asking first. */
-	private boolean askedFirst;
+	private SessionSetup.@Nullable Undo driverUndo;
 
 	private volatile Phase phase = Phase.OPENING;
 
@@ -60,7 +58,7 @@ public final class Session implements AutoCloseable {
 		try {
 			networkTimeout = sessions.limit(connection, deadline);
 			before = settle(connection);
-			if (sessions.isolationToSet() && !sessions.isolationIsOfTransaction()) {
+			if (sessions.isolationToSet()) {
 				isolation = connection.getTransactionIsolation();
 				connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
 			}
@@ -73,12 +71,7 @@ public final class Session implements AutoCloseable {
 			throw ex;
 		}
 		Session session = new Session(connection, before, isolation, networkTimeout);
-		if (sessions.asksFirst()) {
-			session.askAtOnce();
-		}
-		if (!autoCommit) {
-			session.begin(sessions);
-		}
+		session.prepare(sessions.setup(), autoCommit);
 		session.phase = Phase.WORKING;
 		session.undecided = !autoCommit;
 		return session;
@@ -113,32 +106,11 @@ public final class Session implements AutoCloseable {
 		}
 	}
 
-	private void askAtOnce() throws SQLException {
+	private void prepare(SessionSetup setup, boolean autoCommit) throws SQLException {
 		try {
-			PostgresDriver.askFirst(this.connection, false);
-			this.askedFirst = true;
-		}
-		catch (SQLException | RuntimeException ex) {
-			discard(ex);
-			throw ex;
-		}
-	}
-
-	/**
-	 * Sets what is to hold for a transaction. In MySQL and MariaDB a server that waits
-	 * for this client for long ends the connection, and with it the transaction, so that
-	 * a host that was lost in the middle leaves no rows locked.
-	 */
-	private void begin(Sessions sessions) throws SQLException {
-		if (!sessions.isMySql() && !(sessions.isolationToSet() && sessions.isolationIsOfTransaction())) {
-			return;
-		}
-		try (Statement statement = this.connection.createStatement()) {
-			if (sessions.isMySql()) {
-				this.settings = MySqlSettings.prepare(statement, sessions.isolationVariable());
-			}
-			else {
-				statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+			this.driverUndo = setup.configureDriver(this.connection);
+			if (!autoCommit) {
+				this.transactionUndo = setup.beginTransaction(this.connection);
 			}
 		}
 		catch (SQLException | RuntimeException | Error ex) {
@@ -255,10 +227,8 @@ public final class Session implements AutoCloseable {
 
 	private void restore() {
 		try {
-			if (this.settings != null) {
-				try (Statement statement = this.connection.createStatement()) {
-					this.settings.apply(statement);
-				}
+			if (this.transactionUndo != null) {
+				this.transactionUndo.run();
 			}
 			if (this.connection.getAutoCommit() != this.autoCommit) {
 				this.connection.setAutoCommit(this.autoCommit);
@@ -266,8 +236,8 @@ public final class Session implements AutoCloseable {
 			if (this.isolation != Sessions.UNKNOWN) {
 				this.connection.setTransactionIsolation(this.isolation);
 			}
-			if (this.askedFirst) {
-				PostgresDriver.askFirst(this.connection, true);
+			if (this.driverUndo != null) {
+				this.driverUndo.run();
 			}
 			Sessions.restoreLimit(this.connection, this.networkTimeout);
 		}

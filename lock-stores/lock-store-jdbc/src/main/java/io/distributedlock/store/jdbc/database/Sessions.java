@@ -8,7 +8,6 @@ import java.sql.Statement;
 
 import javax.sql.DataSource;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,11 +32,9 @@ public final class Sessions {
 
 	private final ConnectionFailures failures = new ConnectionFailures();
 
-	private volatile @Nullable Boolean otherIsolation;
+	private volatile boolean otherIsolation;
 
-	private volatile boolean asksFirst;
-
-	private volatile String isolationVariable = "transaction_isolation";
+	private volatile SessionSetup setup = SessionSetup.NONE;
 
 	private volatile boolean networkTimeouts = true;
 
@@ -58,11 +55,8 @@ public final class Sessions {
 	 * trip for the isolation.
 	 */
 	public void learn(Connection connection) throws SQLException {
-		this.asksFirst = this.dialect == Dialect.POSTGRESQL && PostgresDriver.asksFirst(connection);
 		this.otherIsolation = connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
-		if (isMySql()) {
-			this.isolationVariable = MySqlSettings.isolationVariable(connection);
-		}
+		this.setup = this.dialect.sql().sessionSetup(connection, this.otherIsolation);
 	}
 
 	/**
@@ -76,10 +70,10 @@ public final class Sessions {
 
 	/**
 	 * Returns whether a connection leads to a read-only server, such as a former primary.
-	 * Always false for H2 and Oracle.
+	 * Always false if the database does not report it.
 	 */
 	public boolean isReadOnly(Connection connection) throws SQLException {
-		if (this.dialect == Dialect.H2 || this.dialect == Dialect.ORACLE) {
+		if (!this.dialect.sql().reportsReadOnly()) {
 			return false;
 		}
 		try (Statement statement = connection.createStatement();
@@ -100,37 +94,17 @@ public final class Sessions {
 		return this.address;
 	}
 
-	/** Whether the driver has to be kept from asking first. */
-	boolean asksFirst() {
-		return this.asksFirst;
+	SessionSetup setup() {
+		return this.setup;
 	}
 
 	public ConnectionFailures failures() {
 		return this.failures;
 	}
 
+	/** Whether the isolation level has to be changed through the driver. */
 	boolean isolationToSet() {
-		return Boolean.TRUE.equals(this.otherIsolation);
-	}
-
-	String isolationVariable() {
-		return this.isolationVariable;
-	}
-
-	/**
-	 * Whether the isolation is set only for explicit transactions, by a statement instead
-	 * of through the driver. PostgreSQL sets it for one transaction, because a pooler may
-	 * pass the session to another client. MySQL and MariaDB use {@link MySqlSettings}.
-	 * Single statements have the isolation of the connection. In PostgreSQL a strict one
-	 * makes some of them fail, which are then tried again; in MySQL it would lock the
-	 * gaps between rows too.
-	 */
-	boolean isolationIsOfTransaction() {
-		return isMySql() || this.dialect == Dialect.POSTGRESQL;
-	}
-
-	boolean isMySql() {
-		return this.dialect.isMySql();
+		return this.otherIsolation && !this.setup.setsIsolation();
 	}
 
 	/**
@@ -150,8 +124,8 @@ public final class Sessions {
 		if (!this.networkTimeouts) {
 			return UNKNOWN;
 		}
-		long left = (this.dialect == Dialect.POSTGRESQL) ? Math.max(1, (deadline - System.nanoTime()) / 1_000_000)
-				: seconds(deadline) * 1000L;
+		long left = this.dialect.sql().hasMillisecondTimeouts()
+				? Math.max(1, (deadline - System.nanoTime()) / 1_000_000) : seconds(deadline) * 1000L;
 		try {
 			int before = connection.getNetworkTimeout();
 			connection.setNetworkTimeout(Runnable::run, (int) left + SLACK_MILLIS);

@@ -130,9 +130,7 @@ public final class LockTransaction {
 			return;
 		}
 		List<Signal> news = changed.stream().flatMap((row) -> row.signals().stream()).toList();
-		// MySQL and MariaDB would continue to wait for a row after the client has
-		// disconnected, and keep the other rows of this transaction locked.
-		int timeoutSeconds = this.tables.dialect().isMySql() ? Sessions.seconds(deadline) : 0;
+		int timeoutSeconds = this.tables.dialect().sql().usesWriteTimeout() ? Sessions.seconds(deadline) : 0;
 		this.tables.write(session.connection(), changed, timeoutSeconds);
 		this.signals.leave(session.connection(), news, now, timeoutSeconds);
 		if (timeoutSeconds > 0 && System.nanoTime() - deadline >= 0) {

@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.PollingSessions;
 import io.distributedlock.store.jdbc.database.Session;
@@ -267,7 +266,7 @@ public final class Messages implements AutoCloseable {
 	}
 
 	private void send(Connection connection, List<Message> messages) throws SQLException {
-		if (this.tables.dialect() == Dialect.POSTGRESQL) {
+		if (this.tables.dialect().sql().supportsNotifications()) {
 			Notifications.sendMessages(connection, this.tables.names(), messages);
 			if (this.notified.getAsBoolean()) {
 				return;

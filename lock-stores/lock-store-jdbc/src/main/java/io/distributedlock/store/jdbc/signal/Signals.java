@@ -19,7 +19,6 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.row.Signal;
 import io.distributedlock.store.jdbc.sql.LockTables;
@@ -182,7 +181,7 @@ public final class Signals {
 	 * by those who wait when they ask again.
 	 */
 	public void send(Session session, List<Signal> signals) {
-		if (signals.isEmpty() || this.tables.dialect() != Dialect.POSTGRESQL) {
+		if (signals.isEmpty() || !this.tables.dialect().sql().supportsNotifications()) {
 			return;
 		}
 		try {

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.row.LockRow;
 
 /**
@@ -16,13 +15,11 @@ public interface LockReader {
 
 	/**
 	 * Returns what reads the tables of a database.
-	 * @param severalStatements whether one call may contain several statements
+	 * @param severalStatements whether one call may contain several of PostgreSQL's
+	 * statements
 	 */
 	static LockReader of(LockTables tables, boolean severalStatements) {
-		if (tables.dialect() != Dialect.POSTGRESQL) {
-			return new PlainReader(tables);
-		}
-		return severalStatements ? new PostgresReader(tables) : PostgresReader.withSeparateStatements(tables);
+		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables);
 	}
 
 	/**

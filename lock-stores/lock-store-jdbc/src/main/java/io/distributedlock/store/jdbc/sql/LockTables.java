@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 import io.distributedlock.store.jdbc.database.Dialect;
+import io.distributedlock.store.jdbc.database.SqlDialect.InsertMode;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Signal;
@@ -25,7 +26,7 @@ public final class LockTables {
 	private static final String COLUMNS = "lock_key, lock_state, attempt, instance, first_token, last_token, expires_at,"
 			+ " waited";
 
-	private static final String VALUES = "(?, ?, ?, ?, ?, ?, ?, ?)";
+	private static final String PARAMETERS = "?, ?, ?, ?, ?, ?, ?, ?";
 
 	/** Becomes no lock's key: keys are percent-encoded. */
 	private static final String MAILBOX = "!";
@@ -43,15 +44,16 @@ public final class LockTables {
 	public LockTables(Dialect dialect, TableNames names) {
 		this.dialect = dialect;
 		this.names = names.comparedWith(dialect.key());
-		// A duplicate is an error, but for PostgreSQL, where that would be noise in the
-		// log. There the count tells. It is not written with VALUES, which the driver may
-		// join into one statement (reWriteBatchedInserts) without a count for each row.
-		this.insertRow = "INSERT INTO " + names.locks() + " (" + COLUMNS + ") " + ((dialect == Dialect.POSTGRESQL)
-				? "SELECT ?, ?, ?, ?, ?, ?, ?, ? ON CONFLICT DO NOTHING" : "VALUES " + VALUES);
+		this.insertRow = insert(1);
 		this.updateRow = "UPDATE " + names.locks() + " SET lock_state = ?, attempt = ?, instance = ?, first_token = ?,"
 				+ " last_token = ?, expires_at = ?, waited = ? WHERE lock_key = " + this.names.key()
 				+ " AND last_token = ? AND expires_at = ?";
 		this.claims = new ClaimTables(this.names);
+	}
+
+	private String insert(int rows) {
+		return "INSERT INTO " + this.names.locks() + " (" + COLUMNS + ") "
+				+ this.dialect.sql().insertValues(PARAMETERS, rows);
 	}
 
 	public Dialect dialect() {
@@ -138,7 +140,7 @@ public final class LockTables {
 	 */
 	public void write(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
 		List<LockRow> added = rows.stream().filter((row) -> row.isChanged() && !row.read().stored()).toList();
-		if (this.dialect.isMySql()) {
+		if (this.dialect.sql().insertMode() == InsertMode.MULTI_ROW) {
 			insertAndCount(connection, added, timeoutSeconds);
 		}
 		else {
@@ -166,23 +168,18 @@ public final class LockTables {
 				}
 				statement.addBatch();
 			}
-			requireOneEach(statement.executeBatch(), !insert || this.dialect != Dialect.POSTGRESQL);
+			requireOneEach(statement.executeBatch(), !insert || this.dialect.sql().insertMode() == InsertMode.BATCH);
 		}
 	}
 
 	/**
-	 * In MySQL and MariaDB: MariaDB's driver writes each duplicate into the log, with the
-	 * key, although it only means that somebody else was faster. So a duplicate is no
-	 * error but a change, which counts twice and is undone with the transaction. One
-	 * statement for many rows, since a batch may come back without counts.
+	 * Inserts several rows per statement. The update count reveals a duplicate.
 	 */
 	private void insertAndCount(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
 		int done = 0;
 		while (done < rows.size()) {
 			List<LockRow> next = rows.subList(done, done + Integer.highestOneBit(rows.size() - done));
-			String sql = "INSERT INTO " + this.names.locks() + " (" + COLUMNS + ") VALUES "
-					+ (VALUES + ", ").repeat(next.size() - 1) + VALUES + " ON DUPLICATE KEY UPDATE waited = waited + 1";
-			try (PreparedStatement statement = connection.prepareStatement(sql)) {
+			try (PreparedStatement statement = connection.prepareStatement(insert(next.size()))) {
 				limit(statement, timeoutSeconds);
 				int at = 1;
 				for (LockRow row : next) {
@@ -267,7 +264,7 @@ public final class LockTables {
 	 * @return attempts whose grants were ended by force
 	 */
 	public List<String> readWord(Connection connection, String instance) throws SQLException {
-		String sql = "SELECT attempt FROM " + this.names.waiters() + " " + this.dialect.pollHint()
+		String sql = "SELECT attempt FROM " + this.names.waiters() + " " + this.dialect.sql().pollHint()
 				+ " WHERE lock_key = " + this.names.key();
 		List<String> attempts = new ArrayList<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -288,10 +285,10 @@ public final class LockTables {
 	 */
 	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys)
 			throws SQLException {
-		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.pollHint()
+		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.sql().pollHint()
 				+ " WHERE lock_key IN " + this.names.placeholders(keys)
 				+ " AND lock_state = 'R' AND instance = ? UNION ALL SELECT lock_key, attempt FROM "
-				+ this.names.claims() + " " + this.dialect.pollHint() + " WHERE lock_key IN "
+				+ this.names.claims() + " " + this.dialect.sql().pollHint() + " WHERE lock_key IN "
 				+ this.names.placeholders(keys) + " AND claim_state = 'R' AND instance = ?";
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {

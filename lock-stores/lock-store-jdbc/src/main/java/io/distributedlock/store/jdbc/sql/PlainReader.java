@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-import io.distributedlock.store.jdbc.database.Dialect;
+import io.distributedlock.store.jdbc.database.SqlDialect;
 import io.distributedlock.store.jdbc.row.LockRow;
 
 /**
@@ -18,8 +18,9 @@ record PlainReader(LockTables tables) implements LockReader {
 	@Override
 	public Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis)
 			throws SQLException {
-		// H2 would keep the timeout for the connection.
-		int seconds = (this.tables.dialect() == Dialect.H2) ? 0 : (int) Math.max(1, (timeoutMillis + 999) / 1000);
+		SqlDialect dialect = this.tables.dialect().sql();
+		dialect.limitTransaction(connection, keys.size(), timeoutMillis);
+		int seconds = dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
 		Map<String, LockRow> rows = this.tables.rows(connection, keys, !wait, seconds);
 		Set<String> locked = wait ? Set.of() : locked(connection, keys, rows);
 		long sent = System.nanoTime();

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 import io.distributedlock.spi.support.ServerClock;
+import io.distributedlock.store.jdbc.database.PostgresDialect;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.TableNames;
@@ -132,7 +133,7 @@ public final class PostgresLockStatements {
 	private void bind(PreparedStatement statement, Connection connection, Kind kind, List<Request> requests,
 			long deadline) throws SQLException {
 		statement.setLong(1, Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
-		statement.setLong(2, PostgresReader.lockTimeout(requests.size()));
+		statement.setLong(2, PostgresDialect.lockTimeout(requests.size()));
 		statement.setArray(3, connection.createArrayOf("varchar", requests.stream().map(Request::key).toArray()));
 		statement.setArray(4, connection.createArrayOf("varchar", requests.stream().map(Request::attempt).toArray()));
 		statement.setArray(5, connection.createArrayOf("int8",

@@ -1,9 +1,6 @@
 package io.distributedlock.store.jdbc.sql;
 
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -11,12 +8,10 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
-import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.Claim.Kind;
 import io.distributedlock.store.jdbc.row.ExclusiveCommands;
 import io.distributedlock.store.jdbc.row.LockRow;
@@ -47,16 +42,10 @@ public final class StartupChecks {
 
 	public List<String> run() {
 		Session session = null;
-		List<String> advice = new ArrayList<>();
 		try {
 			session = this.sessions.open(false, System.nanoTime() + this.options.commandTimeout().toNanos());
 			tryTables(session);
-			if (this.tables.dialect() == Dialect.POSTGRESQL) {
-				checkDurability(session, advice);
-				if (!session.hadAutoCommit() && !this.tables.names().given().contains(".")) {
-					checkSchema(session, advice);
-				}
-			}
+			List<String> advice = this.tables.dialect().sql().checkSettings(session, this.tables.names(), this.address);
 			session.rollback();
 			return advice;
 		}
@@ -113,42 +102,6 @@ public final class StartupChecks {
 		row.enqueue(Kind.FAIR, caller, 0);
 		row.end();
 		this.tables.write(session.connection(), List.of(row), 0);
-	}
-
-	/**
-	 * The schema was looked up on the first connection. If somebody has rolled that one
-	 * back before, it had lost what the pool has set.
-	 */
-	private void checkSchema(Session session, List<String> advice) throws SQLException {
-		TableNames names = this.tables.names();
-		List<String> schemas = new ArrayList<>();
-		try (PreparedStatement statement = session.connection()
-			.prepareStatement("SELECT n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
-					+ " WHERE c.relname = lower(?) AND has_schema_privilege(n.oid, 'USAGE') ORDER BY 1")) {
-			statement.setString(1, names.given());
-			try (ResultSet result = statement.executeQuery()) {
-				while (result.next()) {
-					schemas.add(result.getString(1));
-				}
-			}
-		}
-		if (schemas.size() > 1) {
-			advice.add("PostgreSQL at " + this.address + " has a table " + names.given() + " in each of the schemas "
-					+ String.join(", ", schemas) + ", and the pool has no auto-commit, so that its connections can lose"
-					+ " the schema that it has set. Locks are in " + names.locks()
-					+ ". Let all instances say so: distributed-lock.jdbc.table=" + names.locks());
-		}
-	}
-
-	private void checkDurability(Session session, List<String> advice) throws SQLException {
-		try (PreparedStatement statement = session.connection().prepareStatement("SELECT current_setting('fsync')");
-				ResultSet result = statement.executeQuery()) {
-			result.next();
-			if (result.getString(1).equals("off")) {
-				advice.add("PostgreSQL at " + this.address + " has fsync = off: after a crash of its host it may have"
-						+ " forgotten locks that are held, and give them to others. Set fsync = on.");
-			}
-		}
 	}
 
 }

@@ -5,13 +5,19 @@ import java.sql.BatchUpdateException;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 
+import javax.sql.DataSource;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.store.jdbc.Proxies;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * What the errors of six databases mean.
@@ -107,6 +113,15 @@ class JdbcErrorsTests {
 		assertThat(JdbcErrors.of(empty, Phase.OPENING)).isEqualTo(JdbcErrors.NO_CONNECTION);
 		assertThat(JdbcErrors.of(empty, Phase.OPENING).exception(empty, Phase.OPENING, "db", Dialect.H2).isRetryable())
 			.isTrue();
+	}
+
+	@Test
+	void missingTableNamesNoParticularScriptWhileTheDatabaseIsUnknown() {
+		DataSource source = Proxies.of(DataSource.class, (method, arguments) -> {
+			throw new SQLException("the pool's initial statement failed", "42P01");
+		});
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> JdbcLockStore.builder(source).build())
+			.withMessageContaining("schema-<database>.sql");
 	}
 
 	private static JdbcErrors of(String state, int code) {

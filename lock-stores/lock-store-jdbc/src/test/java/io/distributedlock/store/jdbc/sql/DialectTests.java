@@ -37,7 +37,7 @@ class DialectTests {
 
 	@ParameterizedTest
 	@CsvSource({ "PostgreSQL, POSTGRESQL", "MySQL, MYSQL", "MariaDB, MARIADB", "H2, H2", "Oracle, ORACLE",
-			"Microsoft SQL Server, SQLSERVER" })
+			"Microsoft SQL Server, SQLSERVER", "MySQL (MariaDB), MARIADB" })
 	void aDatabaseIsKnownByTheNameThatItsDriverGives(String product, Dialect dialect) {
 		assertThat(Dialect.of(product)).isEqualTo(dialect);
 	}

@@ -1,0 +1,134 @@
+package io.distributedlock.store.jdbc.database;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * MySQL 8 or later.
+ */
+class MySqlDialect implements SqlDialect {
+
+	@Override
+	public String displayName() {
+		return "MySQL";
+	}
+
+	@Override
+	public boolean matches(String product) {
+		return product.contains("mysql") && !product.contains("mariadb");
+	}
+
+	@Override
+	public String clock() {
+		// The time zone of the session has no effect. The query starts with a variable,
+		// so
+		// that the ProxySQL rule for the driver's own queries of variables also matches
+		// it.
+		return "SELECT @@read_only, @@innodb_read_only, @@hostname, @@port,"
+				+ " TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+	}
+
+	@Override
+	public long readClock(ResultSet result) throws SQLException {
+		return result.getLong(5);
+	}
+
+	@Override
+	public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
+		return (isOn(result.getString(1)) || isOn(result.getString(2)))
+				? result.getString(3) + ":" + result.getString(4) : null;
+	}
+
+	private static boolean isOn(String setting) {
+		return !setting.equals("0") && !setting.equalsIgnoreCase("OFF");
+	}
+
+	@Override
+	public String schemaOfTable() {
+		return "SELECT CONCAT('`', REPLACE(DATABASE(), '`', '``'), '`') FROM DUAL WHERE ? <> ''";
+	}
+
+	@Override
+	public String lockHint(boolean skip) {
+		return "FORCE INDEX (PRIMARY)";
+	}
+
+	@Override
+	public InsertMode insertMode() {
+		// A batch may return no update counts.
+		return InsertMode.MULTI_ROW;
+	}
+
+	@Override
+	public String insertValues(String parameters, int rows) {
+		// MariaDB's driver logs each duplicate key as an error. An update counts twice
+		// instead, and is rolled back with the transaction.
+		return SqlDialect.super.insertValues(parameters, rows) + " ON DUPLICATE KEY UPDATE waited = waited + 1";
+	}
+
+	@Override
+	public SessionSetup sessionSetup(Connection connection, boolean otherIsolation) throws SQLException {
+		return new Setup(MySqlSettings.isolationVariable(connection));
+	}
+
+	@Override
+	public boolean usesWriteTimeout() {
+		// The server would continue to wait for a row after the client has disconnected,
+		// and keep the other rows of the transaction locked.
+		return true;
+	}
+
+	@Override
+	public JdbcErrors classifyState(String state) {
+		return (state.equals("70100")) ? JdbcErrors.BUSY : JdbcErrors.OTHER;
+	}
+
+	@Override
+	public JdbcErrors classifyCode(int code, String state) {
+		return switch (code) {
+			// With the state 40001, this code is a deadlock in SQL Server.
+			case 1205 -> (state.equals("40001")) ? JdbcErrors.OTHER : JdbcErrors.BUSY;
+			case 1317, 3024 -> JdbcErrors.BUSY;
+			case 1062, 1213 -> JdbcErrors.CONFLICT;
+			case 1290, 1792, 1836, 1874 -> JdbcErrors.READ_ONLY;
+			case 1598, 1665 -> JdbcErrors.BINARY_LOG;
+			case 1044, 1142 -> JdbcErrors.DENIED;
+			default -> JdbcErrors.OTHER;
+		};
+	}
+
+	/**
+	 * Applies {@link MySqlSettings} to each transaction. A stricter isolation level would
+	 * also lock the gaps between rows, and without the idle timeout a lost host would
+	 * keep rows locked.
+	 *
+	 * @param isolationVariable the server's name for the isolation variable
+	 */
+	private record Setup(String isolationVariable) implements SessionSetup {
+
+		@Override
+		public Undo beginTransaction(Connection connection) throws SQLException {
+			try (Statement statement = connection.createStatement()) {
+				MySqlSettings previous = MySqlSettings.prepare(statement, this.isolationVariable);
+				return () -> restore(connection, previous);
+			}
+		}
+
+		private static void restore(Connection connection, MySqlSettings previous) throws SQLException {
+			try (Statement statement = connection.createStatement()) {
+				previous.apply(statement);
+			}
+		}
+
+		@Override
+		public boolean setsIsolation() {
+			return true;
+		}
+
+	}
+
+}
