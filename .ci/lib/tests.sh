@@ -42,13 +42,17 @@ test_results() {
 
 # Runs a Maven command, and writes its test results to $work/NAME.results. The suffix separates the reports of runs.
 record_tests() {
-  local name=$1 status
+  local name=$1 status logged
   shift
   find . -path "*/target/surefire-reports/*-$name.*" -delete
-  "$@" -Dmaven.test.failure.ignore "-Dsurefire.reportNameSuffix=$name" 2>&1 |
+  "$@" -Dmaven.test.failure.ignore "-Dsurefire.reportNameSuffix=$name" 2>&1 | tee "$work/$name.log" |
     sed -u -e '/^\(\[INFO\] \)\{0,1\}Download\(ing\|ed\) from /d' -e '/^Progress (/d'
   status=${PIPESTATUS[0]}
   test_results "$name" >"$work/$name.results"
+  # A report can overwrite another one, for example if two JVMs run parts of one class. That must not hide a failure.
+  logged=$(grep -aoE 'Tests run: [0-9]+, Failures: [0-9]+, Errors: [0-9]+, Skipped: [0-9]+$' "$work/$name.log" |
+    awk '{ failures += $5 + $7 } END { print failures + 0 }')
+  ((logged <= $(count_tests "$name" '^failed'))) || fail "Maven logged $logged failed tests, but the reports lack some of them"
   return "$status"
 }
 
