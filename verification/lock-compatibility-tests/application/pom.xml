@@ -68,23 +68,10 @@
 		</dependency>
 		<!-- A Redis for the test. -->
 		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${distributed-lock.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
 			<groupId>org.signal</groupId>
 			<artifactId>embedded-redis</artifactId>
 			<version>0.9.1</version>
 			<scope>test</scope>
-			<exclusions>
-				<exclusion>
-					<groupId>*</groupId>
-					<artifactId>*</artifactId>
-				</exclusion>
-			</exclusions>
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.boot</groupId>

@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +36,7 @@ class MixedClusterTests {
 		}
 		assertThat(classPaths).hasSizeGreaterThan(1);
 		List<Hold> holds = new ArrayList<>();
-		try (RedisServerProcess redis = RedisServerProcess.start()) {
+		try (LocalRedis redis = LocalRedis.start()) {
 			List<Process> instances = new ArrayList<>();
 			try {
 				for (Path classPath : classPaths) {

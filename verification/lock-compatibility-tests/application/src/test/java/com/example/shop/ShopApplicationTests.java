@@ -11,7 +11,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -38,7 +37,7 @@ class ShopApplicationTests {
 	@ParameterizedTest
 	@MethodSource("clients")
 	void twoInstancesSellEachItemOnce(String client) throws Exception {
-		try (RedisServerProcess redis = RedisServerProcess.start();
+		try (LocalRedis redis = LocalRedis.start();
 				ConfigurableApplicationContext one = start(redis, client, "always");
 				ConfigurableApplicationContext two = start(redis, client, "never")) {
 			assertThat(buyFromManyThreads(one.getBean(Shop.class), two.getBean(Shop.class)))
@@ -57,7 +56,7 @@ class ShopApplicationTests {
 		}
 	}
 
-	private static ConfigurableApplicationContext start(RedisServerProcess redis, String client, String makeTables) {
+	private static ConfigurableApplicationContext start(LocalRedis redis, String client, String makeTables) {
 		return new SpringApplicationBuilder(ShopApplication.class).main(ShopApplication.class)
 			.run("--server.port=0", "--server.address=127.0.0.1", "--spring.data.redis.host=127.0.0.1",
 					"--spring.data.redis.port=" + redis.port(), "--spring.data.redis.client-type=" + client,
