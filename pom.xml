@@ -32,6 +32,7 @@
 		<module>lock-core</module>
 		<module>verification/lock-embedded-postgres</module>
 		<module>lock-test</module>
+		<module>verification/lock-test-support</module>
 		<!-- Built two at a time: the longest begins first, and beside it the one whose tests mostly wait. -->
 		<module>lock-stores/lock-store-redis</module>
 		<module>lock-stores/lock-store-zookeeper</module>
@@ -169,6 +170,11 @@
 			<dependency>
 				<groupId>io.distributedlock</groupId>
 				<artifactId>lock-test</artifactId>
+				<version>${project.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.distributedlock</groupId>
+				<artifactId>lock-test-support</artifactId>
 				<version>${project.version}</version>
 			</dependency>
 			<dependency>

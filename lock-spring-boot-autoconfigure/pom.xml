@@ -179,23 +179,7 @@
 		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-etcd</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-zookeeper</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<!-- With snappy-java: what the server in ZooKeeper's jar needs beside it. -->

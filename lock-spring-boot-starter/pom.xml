@@ -45,9 +45,7 @@
 		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<!-- Only for the server binary in it. -->

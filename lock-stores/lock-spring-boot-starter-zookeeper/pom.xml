@@ -41,9 +41,7 @@
 		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-zookeeper</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<dependency>

@@ -62,19 +62,10 @@
 			<type>pom</type>
 			<scope>test</scope>
 		</dependency>
-		<!-- For the servers in it. -->
+		<!-- Starts the servers. -->
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-jdbc</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<dependency>

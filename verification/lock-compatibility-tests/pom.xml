@@ -53,7 +53,7 @@
 			<artifactId>lock-test</artifactId>
 			<scope>test</scope>
 		</dependency>
-		<!-- For the servers in them. -->
+		<!-- The servers and their launchers. -->
 		<dependency>
 			<groupId>io.distributedlock</groupId>
 			<artifactId>lock-embedded-postgres</artifactId>
@@ -63,30 +63,7 @@
 		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-etcd</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-jdbc</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
-			<scope>test</scope>
-		</dependency>
-		<dependency>
-			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-zookeeper</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<!-- What the server in ZooKeeper's jar needs. -->

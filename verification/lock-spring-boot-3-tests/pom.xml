@@ -92,12 +92,10 @@
 			<artifactId>spring-boot-testcontainers</artifactId>
 			<scope>test</scope>
 		</dependency>
-		<!-- For the server in it. -->
+		<!-- Starts the servers. -->
 		<dependency>
 			<groupId>io.distributedlock</groupId>
-			<artifactId>lock-store-redis</artifactId>
-			<version>${project.version}</version>
-			<type>test-jar</type>
+			<artifactId>lock-test-support</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<dependency>

@@ -47,7 +47,9 @@ class SharedClassesTests {
 	@Test
 	void everyMemberThatTheyUseIsThere() {
 		assertThat(SpringBootVersion.getVersion()).startsWith("3.5.");
-		JavaClasses classes = new ClassFileImporter().importPackages("io.distributedlock");
+		JavaClasses classes = new ClassFileImporter()
+			.withImportOption((location) -> !location.contains("/lock-test-support/"))
+			.importPackages("io.distributedlock");
 		assertThat(classes).hasSizeGreaterThan(400)
 			.extracting(JavaClass::getName)
 			.contains("io.distributedlock.spring.DistributedLockInterceptor",

@@ -1,4 +1,4 @@
-package io.distributedlock.store.etcd;
+package io.distributedlock.testsupport;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The kinds of lock that can be kept, with their store commands.
  */
-enum KeptKind {
+public enum KeptKind {
 
 	EXCLUSIVE, PERMIT;
 
@@ -31,7 +31,7 @@ enum KeptKind {
 	private static final int CONCURRENT = 200;
 
 	/** Acquires a key and releases it with a window. */
-	CompletableFuture<Void> keep(SharedLockStore store, LockKey key, Duration window) {
+	public CompletableFuture<Void> keep(SharedLockStore store, LockKey key, Duration window) {
 		AttemptId attempt = AttemptId.random();
 		return acquire(store, key, attempt).thenCompose((reply) -> {
 			assertThat(reply).isInstanceOf(AcquireReply.Granted.class);
@@ -39,25 +39,25 @@ enum KeptKind {
 		});
 	}
 
-	CompletableFuture<AcquireReply> acquire(SharedLockStore store, LockKey key, AttemptId attempt) {
+	public CompletableFuture<AcquireReply> acquire(SharedLockStore store, LockKey key, AttemptId attempt) {
 		return ((this == EXCLUSIVE) ? store.acquire(new AcquireCommand(key, attempt, TTL, 1, false, TIMEOUT))
 				: store
 					.acquireShared(new SharedAcquireCommand(key, attempt, new Share.Permits(1), TTL, false, TIMEOUT)))
 			.toCompletableFuture();
 	}
 
-	CompletableFuture<Void> release(SharedLockStore store, LockKey key, AttemptId attempt, Duration window) {
+	public CompletableFuture<Void> release(SharedLockStore store, LockKey key, AttemptId attempt, Duration window) {
 		ReleaseCommand command = new ReleaseCommand(key, attempt, window, TIMEOUT);
 		return ((this == EXCLUSIVE) ? store.release(command) : store.releaseShared(command)).toCompletableFuture()
 			.thenAccept((reply) -> assertThat(reply).isInstanceOf(ReleaseReply.Released.class));
 	}
 
-	boolean isGranted(SharedLockStore store, LockKey key) {
+	public boolean isGranted(SharedLockStore store, LockKey key) {
 		return acquire(store, key, AttemptId.random()).join() instanceof AcquireReply.Granted;
 	}
 
 	/** Runs a command for a range of numbered keys, many at a time. */
-	static void forEach(int from, int to, IntFunction<CompletableFuture<?>> command) {
+	public static void forEach(int from, int to, IntFunction<CompletableFuture<?>> command) {
 		for (int first = from; first < to; first += CONCURRENT) {
 			CompletableFuture
 				.allOf(IntStream.range(first, Math.min(to, first + CONCURRENT))

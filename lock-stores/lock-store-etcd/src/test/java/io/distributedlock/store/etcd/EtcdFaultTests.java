@@ -32,6 +32,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.KeptKind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

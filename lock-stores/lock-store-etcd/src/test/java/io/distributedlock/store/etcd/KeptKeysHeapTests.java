@@ -1,37 +1,22 @@
 package io.distributedlock.store.etcd;
 
-import java.lang.management.ManagementFactory;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.IntFunction;
-
 import javax.management.JMException;
-import javax.management.ObjectName;
 
-import io.distributedlock.LockKey;
-import io.distributedlock.spi.AcquireReply;
-import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.store.etcd.server.EtcdServer;
+import io.distributedlock.testsupport.KeptKeysHeap;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 /**
- * Measures the heap that a kept key retains, in the instance that keeps it and in one
- * that is rejected. Every second key is a permit. {@code -Dlock.test.keys} sets the
- * number of measured keys.
+ * Runs the measurement of {@link KeptKeysHeap} on etcd.
  */
 @Tag("all")
 class KeptKeysHeapTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KeptKeysHeapTests.class);
-
-	private static final int KEYS = Integer.getInteger("lock.test.keys", 6000);
 
 	/** Fills the bounded caches before the measurement. */
 	private static final int WARM_UP = 4200;
@@ -42,50 +27,8 @@ class KeptKeysHeapTests {
 		try (EtcdServer etcd = EtcdServer.start();
 				StoreFixture keeper = StoreFixture.of(etcd);
 				StoreFixture other = StoreFixture.of(etcd)) {
-			measure(keeper.store, other.store);
+			KeptKeysHeap.measure(keeper.store, other.store, WARM_UP, logger);
 		}
-	}
-
-	private static void measure(SharedLockStore keeper, SharedLockStore other) throws JMException {
-		IntFunction<CompletableFuture<?>> keep = (number) -> kind(number).keep(keeper, key(number),
-				Duration.ofHours(24));
-		IntFunction<CompletableFuture<?>> duplicate = (number) -> kind(number)
-			.acquire(other, key(number), AttemptId.random())
-			.thenAccept((reply) -> assertThat(reply).isInstanceOf(AcquireReply.Refused.class));
-		KeptKind.forEach(0, WARM_UP, keep);
-		KeptKind.forEach(0, WARM_UP, duplicate);
-		long before = usedHeap();
-		KeptKind.forEach(WARM_UP, WARM_UP + KEYS, keep);
-		long kept = usedHeap();
-		KeptKind.forEach(WARM_UP, WARM_UP + KEYS, duplicate);
-		long rejected = usedHeap();
-		logger.info("{} keys: {} bytes per kept key, {} bytes per rejected key", KEYS, (kept - before) / KEYS,
-				(rejected - kept) / KEYS);
-		assertThat((kept - before) / KEYS).as("bytes per kept key").isLessThan(80);
-		assertThat((rejected - kept) / KEYS).as("bytes per rejected key").isLessThan(80);
-	}
-
-	private static KeptKind kind(int number) {
-		return KeptKind.values()[number % 2];
-	}
-
-	private static LockKey key(int number) {
-		return LockKey.of("payment", number);
-	}
-
-	/**
-	 * Returns the size of the live objects, without the int arrays with which a collector
-	 * fills gaps.
-	 */
-	private static long usedHeap() throws JMException {
-		String histogram = (String) ManagementFactory.getPlatformMBeanServer()
-			.invoke(new ObjectName("com.sun.management:type=DiagnosticCommand"), "gcClassHistogram",
-					new Object[] { null }, new String[] { String[].class.getName() });
-		return histogram.lines()
-			.map((line) -> line.trim().split(" +"))
-			.filter((columns) -> columns[0].endsWith(":") && !columns[3].equals("[I") && !columns[3].contains("Filler"))
-			.mapToLong((columns) -> Long.parseLong(columns[2]))
-			.sum();
 	}
 
 }

@@ -10,6 +10,7 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.server.EtcdServer;
+import io.distributedlock.testsupport.KeptKind;
 import io.etcd.jetcd.options.LeaseOption;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;

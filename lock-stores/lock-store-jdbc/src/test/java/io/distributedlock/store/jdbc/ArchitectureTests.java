@@ -22,6 +22,7 @@ class ArchitectureTests {
 
 	private static final JavaClasses MAIN = new ClassFileImporter()
 		.withImportOption(new ImportOption.DoNotIncludeTests())
+		.withImportOption((location) -> !location.contains("/lock-test-support/"))
 		.importPackages(ROOT);
 
 	@Test

@@ -20,6 +20,7 @@ class ArchitectureTests {
 
 	private static final JavaClasses MAIN = new ClassFileImporter()
 		.withImportOption(new ImportOption.DoNotIncludeTests())
+		.withImportOption((location) -> !location.contains("/lock-test-support/"))
 		.importPackages("io.distributedlock.store.zookeeper");
 
 	@Test

@@ -14,6 +14,7 @@ import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.NodeText;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
+import io.distributedlock.testsupport.KeptKind;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.Ids;

@@ -1,5 +1,7 @@
 package io.distributedlock.benchmarks.server;
 
+import java.time.Duration;
+
 /**
  * What a server has done so far.
  *
@@ -29,6 +31,11 @@ public record Counters(long commands, double commandMicros, double cpuMicros, lo
 	public Counters since(Counters earlier) {
 		return new Counters(this.commands - earlier.commands, this.commandMicros - earlier.commandMicros,
 				this.cpuMicros - earlier.cpuMicros, this.syncs - earlier.syncs);
+	}
+
+	/** Returns the processor time that a process has used so far. */
+	static double cpuMicrosOf(ProcessHandle process) {
+		return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e3;
 	}
 
 }

@@ -1,16 +1,12 @@
 package io.distributedlock.benchmarks.server;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,10 +34,10 @@ public final class EtcdServer implements BenchServer {
 
 	private final Address address;
 
-	private final ServerProcess process;
+	private final io.distributedlock.store.etcd.server.EtcdServer process;
 
-	private EtcdServer(Address address, ServerProcess process) {
-		this.address = address;
+	private EtcdServer(io.distributedlock.store.etcd.server.EtcdServer process) {
+		this.address = new Address("127.0.0.1", process.port());
 		this.process = process;
 	}
 
@@ -50,10 +46,7 @@ public final class EtcdServer implements BenchServer {
 	 * @return where it is, empty if it is not on the PATH
 	 */
 	public static Optional<Path> program() {
-		return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-			.map((directory) -> Path.of(directory, "etcd"))
-			.filter(Files::isExecutable)
-			.findFirst();
+		return Optional.ofNullable(io.distributedlock.store.etcd.server.EtcdServer.program("etcd"));
 	}
 
 	/**
@@ -61,27 +54,8 @@ public final class EtcdServer implements BenchServer {
 	 * @return the server
 	 */
 	public static EtcdServer start() {
-		Path program = program().orElseThrow(() -> new IllegalStateException("There is no etcd on the PATH."));
-		Address address = new Address("127.0.0.1", ServerProcess.freePort());
-		String clients = "http://" + address;
-		String peers = "http://127.0.0.1:" + ServerProcess.freePort();
-		Path directory = ServerProcess.newDirectory("etcd");
-		ServerProcess process = ServerProcess.start(directory,
-				List.of(program.toString(), "--name=bench", "--data-dir=" + directory.resolve("data"),
-						"--listen-client-urls=" + clients, "--advertise-client-urls=" + clients,
-						"--listen-peer-urls=" + peers, "--initial-advertise-peer-urls=" + peers,
-						"--initial-cluster=bench=" + peers),
-				() -> isHealthy(address));
-		return new EtcdServer(address, process);
-	}
-
-	private static boolean isHealthy(Address address) {
-		try {
-			return ask(address, "/health", null).contains("true");
-		}
-		catch (IOException ex) {
-			return false;
-		}
+		// The default level of etcd, which the launcher would lower.
+		return new EtcdServer(io.distributedlock.store.etcd.server.EtcdServer.start("--log-level", "info"));
 	}
 
 	private static String ask(Address address, String path, @Nullable String body) throws IOException {
@@ -128,7 +102,8 @@ public final class EtcdServer implements BenchServer {
 	@Override
 	public Counters counters() {
 		String metrics = ask("/metrics", null);
-		return new Counters(sum(REQUESTS, metrics), Double.NaN, this.process.cpuMicros(), sum(SYNCS, metrics));
+		return new Counters(sum(REQUESTS, metrics), Double.NaN, Counters.cpuMicrosOf(this.process.handle()),
+				sum(SYNCS, metrics));
 	}
 
 	private static long sum(Pattern pattern, String metrics) {

@@ -1,19 +1,15 @@
 package io.distributedlock.benchmarks.server;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Arrays;
 
 import io.distributedlock.benchmarks.peer.Address;
 import io.distributedlock.benchmarks.peer.Database;
 import io.distributedlock.store.jdbc.JdbcLockStore;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
@@ -39,13 +35,13 @@ public final class PostgresServer implements BenchServer {
 			CREATE EXTENSION pg_stat_statements
 			""";
 
-	private final EmbeddedPostgres process;
+	private final io.distributedlock.store.jdbc.server.PostgresServer process;
 
 	private final Connection connection;
 
 	private long ownStatements;
 
-	private PostgresServer(EmbeddedPostgres process) throws SQLException {
+	private PostgresServer(io.distributedlock.store.jdbc.server.PostgresServer process) throws SQLException {
 		this.process = process;
 		this.connection = DriverManager.getConnection(Database.url(address()), Database.NAME, Database.NAME);
 		execute(SCHEMA);
@@ -63,30 +59,24 @@ public final class PostgresServer implements BenchServer {
 	 * @return the server
 	 */
 	public static PostgresServer start() {
-		try {
-			EmbeddedPostgres process = EmbeddedPostgres.builder()
-				.setServerConfig("listen_addresses", "127.0.0.1")
-				.setServerConfig("max_connections", "200")
-				// The embedded server would not write to disk.
-				.setServerConfig("fsync", "on")
-				.setServerConfig("synchronous_commit", "on")
-				.setServerConfig("full_page_writes", "on")
+		// The shutdown hook of the benchmarks closes it. A second hook would race with
+		// that.
+		var process = io.distributedlock.store.jdbc.server.PostgresServer
+			.start((builder) -> builder.setRegisterShutdownHook(false)
 				// Counts statements.
-				.setServerConfig("shared_preload_libraries", "pg_stat_statements")
-				.start();
+				.setServerConfig("shared_preload_libraries", "pg_stat_statements"));
+		try {
 			return new PostgresServer(process);
 		}
-		catch (IOException ex) {
-			throw new UncheckedIOException("PostgreSQL did not start", ex);
-		}
-		catch (SQLException ex) {
+		catch (SQLException | RuntimeException ex) {
+			process.close();
 			throw new IllegalStateException("PostgreSQL does not do what it should", ex);
 		}
 	}
 
 	@Override
 	public Address address() {
-		return new Address("127.0.0.1", this.process.getPort());
+		return new Address("127.0.0.1", this.process.port());
 	}
 
 	@Override
@@ -116,7 +106,7 @@ public final class PostgresServer implements BenchServer {
 			.stream(query("SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE pid <> pg_backend_pid()")
 				.split(","))
 			.flatMap((pid) -> ProcessHandle.of(Long.parseLong(pid)).stream())
-			.mapToDouble((process) -> process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e3)
+			.mapToDouble(Counters::cpuMicrosOf)
 			.sum();
 		return new Counters(statements - this.ownStatements, Double.NaN, cpuMicros, syncs);
 	}
@@ -150,13 +140,12 @@ public final class PostgresServer implements BenchServer {
 	public void close() {
 		try {
 			this.connection.close();
-			this.process.close();
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException(ex);
+		}
+		finally {
+			this.process.close();
 		}
 	}
 

@@ -1,39 +1,31 @@
 package io.distributedlock.benchmarks.server;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 import io.distributedlock.benchmarks.peer.Address;
+import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooKeeper;
-import org.apache.zookeeper.server.ZooKeeperServerMain;
 
 /**
  * One node of ZooKeeper in a JVM of its own, that writes to disk as it does by default.
  */
 public final class ZooKeeperServer implements BenchServer {
 
-	private static final String CONFIGURATION = """
-			tickTime=2000
-			dataDir=%s
-			clientPort=%d
-			clientPortAddress=127.0.0.1
-			admin.enableServer=false
-			4lw.commands.whitelist=mntr,srvr
-			""";
+	private static final Duration TICK = Duration.ofSeconds(2);
 
-	private static final int TIMEOUT_MILLIS = 10_000;
+	// 60 connections is the default of ZooKeeper, which the launcher would lift.
+	private static final Map<String, String> SETTINGS = Map.of("maxClientCnxns", "60", "4lw.commands.whitelist",
+			"mntr,srvr");
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
 	private static final int SESSION_MILLIS = 30_000;
 
@@ -45,16 +37,16 @@ public final class ZooKeeperServer implements BenchServer {
 
 	private final Address address;
 
-	private final ServerProcess process;
+	private final ZooKeeperServerProcess process;
 
 	private final ZooKeeper client;
 
 	private long pings;
 
-	private ZooKeeperServer(Address address, ServerProcess process) throws IOException {
-		this.address = address;
+	private ZooKeeperServer(ZooKeeperServerProcess process) throws IOException {
+		this.address = new Address("127.0.0.1", process.port());
 		this.process = process;
-		this.client = new ZooKeeper(address.toString(), SESSION_MILLIS, (event) -> {
+		this.client = new ZooKeeper(process.connectString(), SESSION_MILLIS, (event) -> {
 		});
 	}
 
@@ -63,52 +55,11 @@ public final class ZooKeeperServer implements BenchServer {
 	 * @return the server
 	 */
 	public static ZooKeeperServer start() {
-		Address address = new Address("127.0.0.1", ServerProcess.freePort());
-		Path directory = ServerProcess.newDirectory("zookeeper");
-		Path configuration = directory.resolve("zoo.cfg");
 		try {
-			Files.writeString(configuration, CONFIGURATION.formatted(directory.resolve("data"), address.port()));
-			ServerProcess process = ServerProcess.start(directory,
-					List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx512m", "-cp",
-							classPath(), ZooKeeperServerMain.class.getName(), configuration.toString()),
-					() -> isReady(address));
-			return new ZooKeeperServer(address, process);
+			return new ZooKeeperServer(ZooKeeperServerProcess.start(TICK, SETTINGS, List.of("-Xmx512m")));
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException("ZooKeeper did not start", ex);
-		}
-	}
-
-	private static String classPath() {
-		return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-			.map((entry) -> entry.endsWith("*") ? entry : Path.of(entry).toAbsolutePath().toString())
-			.collect(Collectors.joining(File.pathSeparator));
-	}
-
-	private static boolean isReady(Address address) {
-		try {
-			return ask(address, "srvr").contains("Mode: standalone");
-		}
-		catch (IOException ex) {
-			return false;
-		}
-	}
-
-	/** Sends one of the words that the server answers to without a session. */
-	private static String ask(Address address, String word) throws IOException {
-		try (Socket socket = new Socket(address.host(), address.port())) {
-			socket.setSoTimeout(TIMEOUT_MILLIS);
-			socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
-			return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-		}
-	}
-
-	private String ask(String word) {
-		try {
-			return ask(this.address, word);
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException("ZooKeeper at " + this.address + " failed", ex);
 		}
 	}
 
@@ -119,7 +70,7 @@ public final class ZooKeeperServer implements BenchServer {
 
 	@Override
 	public String version() {
-		Matcher matcher = VERSION.matcher(ask("srvr"));
+		Matcher matcher = VERSION.matcher(this.process.command("srvr", TIMEOUT));
 		return "ZooKeeper " + (matcher.find() ? matcher.group(1) : "of unknown version");
 	}
 
@@ -143,9 +94,9 @@ public final class ZooKeeperServer implements BenchServer {
 
 	@Override
 	public Counters counters() {
-		String figures = ask("mntr");
-		return new Counters(find(REQUESTS, figures) - this.pings, Double.NaN, this.process.cpuMicros(),
-				find(SYNCS, figures));
+		String figures = this.process.command("mntr", TIMEOUT);
+		return new Counters(find(REQUESTS, figures) - this.pings, Double.NaN,
+				Counters.cpuMicrosOf(this.process.handle()), find(SYNCS, figures));
 	}
 
 	private static long find(Pattern pattern, String figures) {

@@ -74,7 +74,12 @@ public final class EtcdServer implements AutoCloseable {
 		return program("etcd") != null && program("etcdctl") != null;
 	}
 
-	static @Nullable Path program(String name) {
+	/**
+	 * Finds a program on the PATH.
+	 * @param name the name of the program
+	 * @return its path, or null if it is not installed
+	 */
+	public static @Nullable Path program(String name) {
 		String path = System.getenv("PATH");
 		for (String directory : ((path != null) ? path : "").split(File.pathSeparator)) {
 			Path program = Path.of(directory, name);
@@ -252,17 +257,21 @@ public final class EtcdServer implements AutoCloseable {
 	 * Stops the process in its tracks, until {@link #thaw()}.
 	 */
 	public void freeze() {
-		Freezer.freeze(running());
+		Freezer.freeze(handle());
 	}
 
 	/**
 	 * Lets a stopped process go on.
 	 */
 	public void thaw() {
-		Freezer.thaw(running());
+		Freezer.thaw(handle());
 	}
 
-	private ProcessHandle running() {
+	/**
+	 * Returns the process of the server.
+	 * @return the process that was started last
+	 */
+	public ProcessHandle handle() {
 		Process running = this.process;
 		if (running == null) {
 			throw new IllegalStateException("etcd does not run");

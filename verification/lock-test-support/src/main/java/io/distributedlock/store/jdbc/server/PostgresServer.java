@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -34,14 +35,17 @@ public final class PostgresServer implements AutoCloseable {
 
 	private final int port;
 
+	private final UnaryOperator<EmbeddedPostgres.Builder> customizer;
+
 	private EmbeddedPostgres process;
 
 	private boolean dead;
 
-	private PostgresServer(Path directory, EmbeddedPostgres process) {
+	private PostgresServer(Path directory, UnaryOperator<EmbeddedPostgres.Builder> customizer) throws IOException {
 		this.directory = directory;
-		this.process = process;
-		this.port = process.getPort();
+		this.customizer = customizer;
+		this.process = launch(0);
+		this.port = this.process.getPort();
 	}
 
 	/**
@@ -49,9 +53,17 @@ public final class PostgresServer implements AutoCloseable {
 	 * @return the server
 	 */
 	public static PostgresServer start() {
+		return start(UnaryOperator.identity());
+	}
+
+	/**
+	 * Starts a server with additional settings on a free port.
+	 * @param customizer changes the settings each time the server starts
+	 * @return the server
+	 */
+	public static PostgresServer start(UnaryOperator<EmbeddedPostgres.Builder> customizer) {
 		try {
-			Path directory = Files.createTempDirectory("lock-postgres");
-			return new PostgresServer(directory, launch(directory, 0));
+			return new PostgresServer(Files.createTempDirectory("lock-postgres"), customizer);
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
@@ -77,16 +89,16 @@ public final class PostgresServer implements AutoCloseable {
 			Files.createFile(copy.resolve("data/standby.signal"));
 			Files.writeString(copy.resolve("data/postgresql.auto.conf"),
 					"primary_conninfo = 'host=127.0.0.1 port=" + this.port + " user=postgres'\n");
-			return new PostgresServer(copy, launch(copy, 0));
+			return new PostgresServer(copy, this.customizer);
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
 	}
 
-	private static EmbeddedPostgres launch(Path directory, int port) throws IOException {
+	private EmbeddedPostgres launch(int port) throws IOException {
 		EmbeddedPostgres.Builder builder = EmbeddedPostgres.builder()
-			.setDataDirectory(directory.resolve("data"))
+			.setDataDirectory(this.directory.resolve("data"))
 			.setCleanDataDirectory(false)
 			.setServerConfig("listen_addresses", "127.0.0.1")
 			.setServerConfig("fsync", "on")
@@ -100,7 +112,7 @@ public final class PostgresServer implements AutoCloseable {
 		if (port != 0) {
 			builder.setPort(port);
 		}
-		return builder.start();
+		return this.customizer.apply(builder).start();
 	}
 
 	/**
@@ -189,7 +201,7 @@ public final class PostgresServer implements AutoCloseable {
 	public void restart() {
 		try {
 			Files.deleteIfExists(this.directory.resolve("data/postmaster.pid"));
-			this.process = launch(this.directory, this.port);
+			this.process = launch(this.port);
 			this.dead = false;
 		}
 		catch (IOException ex) {

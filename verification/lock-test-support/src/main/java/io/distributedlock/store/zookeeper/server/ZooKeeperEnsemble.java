@@ -30,7 +30,8 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
 		}
 		for (int id = 1; id <= 3; id++) {
 			this.servers.add(new ZooKeeperServerProcess(all.get(id - 1), members.toString(), id, tick,
-					Map.of("minSessionTimeout", "500", "maxSessionTimeout", "120000"), false));
+					Map.of("minSessionTimeout", "500", "maxSessionTimeout", "120000"),
+					ZooKeeperServerProcess.testOptions(false)));
 		}
 		this.servers.forEach(ZooKeeperServerProcess::launch);
 		this.servers.forEach(ZooKeeperServerProcess::awaitService);

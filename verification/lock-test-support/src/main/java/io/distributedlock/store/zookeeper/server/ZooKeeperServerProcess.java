@@ -41,10 +41,10 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 	private @Nullable Process process;
 
 	ZooKeeperServerProcess(int port, String ensemble, int id, Duration tick, Map<String, String> settings,
-			boolean durable) {
+			List<String> options) {
 		this.port = port;
 		this.alone = ensemble.isEmpty();
-		this.options = durable ? List.of() : List.of("-Dzookeeper.forceSync=no");
+		this.options = List.copyOf(options);
 		try {
 			this.directory = Files.createTempDirectory("zookeeper-" + port + "-");
 			StringBuilder configuration = new StringBuilder();
@@ -92,18 +92,38 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 	 * @return the running server, on a free port
 	 */
 	public static ZooKeeperServerProcess start(Duration tick, Map<String, String> settings, boolean durable) {
+		return start(tick, settings, testOptions(durable));
+	}
+
+	/**
+	 * Starts a server whose JVM has only the given options.
+	 * @param tick its {@code tickTime}
+	 * @param settings further lines of its configuration, which override the others
+	 * @param options the options of its JVM
+	 * @return the running server, on a free port
+	 */
+	public static ZooKeeperServerProcess start(Duration tick, Map<String, String> settings, List<String> options) {
 		try {
-			return startOnFreePort(tick, settings, durable);
+			return startOnFreePort(tick, settings, options);
 		}
 		catch (IllegalStateException ex) {
 			// Somebody may have taken the port meanwhile.
-			return startOnFreePort(tick, settings, durable);
+			return startOnFreePort(tick, settings, options);
 		}
 	}
 
+	static List<String> testOptions(boolean durable) {
+		List<String> options = new ArrayList<>(List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+				"-Dzookeeper.serverCnxnFactory=" + DataFirstConnections.class.getName()));
+		if (!durable) {
+			options.add("-Dzookeeper.forceSync=no");
+		}
+		return options;
+	}
+
 	private static ZooKeeperServerProcess startOnFreePort(Duration tick, Map<String, String> settings,
-			boolean durable) {
-		ZooKeeperServerProcess server = new ZooKeeperServerProcess(freePort(), "", 0, tick, settings, durable);
+			List<String> options) {
+		ZooKeeperServerProcess server = new ZooKeeperServerProcess(freePort(), "", 0, tick, settings, options);
 		server.restart();
 		return server;
 	}
@@ -131,9 +151,7 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 	}
 
 	void launch() {
-		List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java", "-Xmx192m",
-				"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-		command.add("-Dzookeeper.serverCnxnFactory=" + DataFirstConnections.class.getName());
+		List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
 		command.addAll(this.options);
 		command.addAll(List.of("-cp", System.getProperty("java.class.path"),
 				this.alone ? "org.apache.zookeeper.server.ZooKeeperServerMain"
@@ -205,9 +223,20 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 	 * @return what the server said
 	 */
 	public String command(String word) {
+		return command(word, Duration.ofSeconds(2));
+	}
+
+	/**
+	 * Sends a command of four letters.
+	 * @param word the command
+	 * @param timeout how long to wait for the connection, and for the reply
+	 * @return the reply
+	 */
+	public String command(String word, Duration timeout) {
 		try (Socket socket = new Socket()) {
-			socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), this.port), 1000);
-			socket.setSoTimeout(2000);
+			socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), this.port),
+					(int) timeout.toMillis());
+			socket.setSoTimeout((int) timeout.toMillis());
 			socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
 			return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 		}
@@ -233,17 +262,25 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 	}
 
 	/**
+	 * Returns the process of the server.
+	 * @return the process that was started last
+	 */
+	public ProcessHandle handle() {
+		return process().toHandle();
+	}
+
+	/**
 	 * Stops the process in its tracks; connections stay open.
 	 */
 	public void freeze() {
-		Freezer.freeze(process().toHandle());
+		Freezer.freeze(handle());
 	}
 
 	/**
 	 * Lets the process go on.
 	 */
 	public void thaw() {
-		Freezer.thaw(process().toHandle());
+		Freezer.thaw(handle());
 	}
 
 	/**
