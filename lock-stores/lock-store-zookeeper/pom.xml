@@ -79,4 +79,27 @@
 			<scope>test</scope>
 		</dependency>
 	</dependencies>
+
+	<build>
+		<plugins>
+			<plugin>
+				<artifactId>maven-jar-plugin</artifactId>
+				<executions>
+					<!-- The released "tests" jar, which contains the server launchers. -->
+					<execution>
+						<id>test-jar</id>
+						<goals>
+							<goal>test-jar</goal>
+						</goals>
+						<configuration>
+							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
+							<includes>
+								<include>io/distributedlock/store/zookeeper/server/**</include>
+							</includes>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+		</plugins>
+	</build>
 </project>
