@@ -16,6 +16,7 @@ import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.HeldRequest;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.ManualTicker;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 
 /**
@@ -40,9 +41,15 @@ public abstract class ManualClockFixture extends EngineFixture {
 
 	protected final List<Consumer<Lease>> acquisitionCallbacks = new CopyOnWriteArrayList<>();
 
-	protected final LockEngine local = engineOn(this.store.store());
+	protected LockEngine local;
 
-	protected final LockEngine remote = engineOn(this.records.connect("remote"));
+	protected LockEngine remote;
+
+	@BeforeEach
+	void createEngines() {
+		this.local = engineOn(this.store.store());
+		this.remote = engineOn(this.records.connect("remote"));
+	}
 
 	private LockEngine engineOn(LockStore store) {
 		return engine((builder) -> builder.store(store)

@@ -22,7 +22,11 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 public enum KeptKind {
 
-	EXCLUSIVE, PERMIT;
+	/** An exclusive lock. */
+	EXCLUSIVE,
+
+	/** One permit of a semaphore. */
+	PERMIT;
 
 	private static final Duration TTL = Duration.ofSeconds(10);
 
