@@ -32,6 +32,7 @@
 		<module>lock-core</module>
 		<module>verification/lock-embedded-postgres</module>
 		<module>lock-test</module>
+		<module>verification/lock-test-support</module>
 		<!-- Built two at a time: the longest begins first, and beside it the one whose tests mostly wait. -->
 		<module>lock-stores/lock-store-redis</module>
 		<module>lock-stores/lock-store-zookeeper</module>
@@ -173,6 +174,11 @@
 			<dependency>
 				<groupId>io.distributedlock</groupId>
 				<artifactId>lock-test</artifactId>
+				<version>${project.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.distributedlock</groupId>
+				<artifactId>lock-test-support</artifactId>
 				<version>${project.version}</version>
 			</dependency>
 			<dependency>
@@ -641,6 +647,45 @@
 			<modules>
 				<module>verification/lock-container-tests</module>
 			</modules>
+		</profile>
+		<!-- Test coverage: mvn -B verify -Pcoverage -pl verification/lock-coverage -am -->
+		<profile>
+			<id>coverage</id>
+			<modules>
+				<module>verification/lock-coverage</module>
+			</modules>
+			<properties>
+				<jacoco-maven-plugin.version>0.8.16</jacoco-maven-plugin.version>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.jacoco</groupId>
+						<artifactId>jacoco-maven-plugin</artifactId>
+						<version>${jacoco-maven-plugin.version}</version>
+						<executions>
+							<execution>
+								<id>agent</id>
+								<goals>
+									<goal>prepare-agent</goal>
+								</goals>
+								<configuration>
+									<propertyName>jacoco.agent</propertyName>
+									<includes>
+										<include>io.distributedlock.*</include>
+									</includes>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<artifactId>maven-surefire-plugin</artifactId>
+						<configuration>
+							<argLine>${surefire.jvm.args} @{jacoco.agent}</argLine>
+						</configuration>
+					</plugin>
+				</plugins>
+			</build>
 		</profile>
 	</profiles>
 </project>

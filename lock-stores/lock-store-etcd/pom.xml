@@ -29,6 +29,11 @@
 			<scope>test</scope>
 		</dependency>
 		<dependency>
+			<groupId>io.distributedlock</groupId>
+			<artifactId>lock-test-support</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
 			<groupId>org.junit.jupiter</groupId>
 			<artifactId>junit-jupiter</artifactId>
 			<scope>test</scope>
@@ -60,12 +65,14 @@
 			<plugin>
 				<artifactId>maven-jar-plugin</artifactId>
 				<executions>
+					<!-- The released "tests" jar, which contains the server launchers. -->
 					<execution>
 						<id>test-jar</id>
 						<goals>
 							<goal>test-jar</goal>
 						</goals>
 						<configuration>
+							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
 							<includes>
 								<include>io/distributedlock/store/etcd/server/**</include>
 							</includes>

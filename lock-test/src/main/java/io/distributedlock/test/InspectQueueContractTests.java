@@ -14,6 +14,8 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.ContractTest;
+import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface InspectQueueContractTests extends InspectContractTests, QueueContractTests {
 
 	@ContractTest
+	@Tag("timing")
 	default void theQueueIsShownInOrder() {
 		connect("jvm-2");
 		client("jvm-1").hold(key());
@@ -36,6 +39,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aReservedLockIsShownWithTheWaiterItIsKeptFor() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -61,6 +65,7 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
+	@Tag("timing")
 	default void aForcedReleasePassesTheLockOn() {
 		connect("jvm-3");
 		AttemptId holder = AttemptId.random();
@@ -90,11 +95,12 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 		List<StoreClient> clients = Stream.of("jvm-1", "jvm-2", "jvm-3", "jvm-4").map(this::client).toList();
 		Duration reservation = ((QueueingLockStore) client("jvm-1").store()).reservation();
 		Duration safe = reservation.dividedBy(2);
+		long seed = Seeds.fixed(0);
 		int compared = 0;
 		// More episodes where a busy machine leaves time for few commands in each.
 		for (int episode = 0; episode < 30 || (episode < 200 && compared <= 300); episode++) {
 			LockKey next = LockKey.of("contract", key().parts().get(0), episode);
-			ModelComparison comparison = new ModelComparison(clients, next, episode);
+			ModelComparison comparison = new ModelComparison(clients, next, seed + episode);
 			long start = startClock();
 			// Later, a reservation may have expired in the store, but not in memory.
 			for (int i = 0; i < 100 && Duration.ofNanos(nanoTime() - start).compareTo(safe) < 0; i++) {

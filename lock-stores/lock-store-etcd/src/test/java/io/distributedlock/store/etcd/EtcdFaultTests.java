@@ -32,6 +32,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.KeptKind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -108,6 +109,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void anAcquireThatNobodyAbandonsEndsWithItsTtl() {
 		StoreFixture one = connect();
 		StoreFixture two = connect();
@@ -152,6 +154,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aCoolingThatNobodySeesToIsEndedByWhoAsksForTheLock() {
 		StoreFixture one = connect();
 		coolDownWithoutAnswer(one);
@@ -285,6 +288,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void theLocksOfAKilledJvmAreFreeWithinTheBound() throws Exception {
 		Process holder = holder(2);
 		long killed = System.nanoTime();
@@ -297,6 +301,7 @@ class EtcdFaultTests {
 	}
 
 	@Test
+	@Tag("timing")
 	void aPausedJvmLosesItsLocksWithinTheBoundAndIsTold() throws Exception {
 		Process holder = holder(2);
 		try (BufferedReader said = holder.inputReader()) {
