@@ -3,6 +3,7 @@ package io.distributedlock;
 import java.time.Duration;
 import java.util.List;
 
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,7 @@ public class DeadlockDetectedException extends LockException {
 		StringBuilder message = new StringBuilder("Deadlock over ").append(cycle.size())
 			.append((cycle.size() == 1) ? " caller" : " callers")
 			.append(", so that lock '")
-			.append(key)
+			.append(key.toDisplayString())
 			.append("' was not acquired: ");
 		for (int i = 0; i < cycle.size(); i++) {
 			Participant caller = cycle.get(i);
@@ -50,11 +51,11 @@ public class DeadlockDetectedException extends LockException {
 				.append("' of ")
 				.append(caller.instance().isEmpty() ? "this instance" : caller.instance())
 				.append(", holds '")
-				.append(caller.holds())
+				.append(Printable.ofId(caller.holds()))
 				.append("' and has waited ")
 				.append(caller.waited().toMillis())
 				.append("ms for '")
-				.append(caller.waitsFor())
+				.append(Printable.ofId(caller.waitsFor()))
 				.append('\'');
 		}
 		return message

@@ -130,7 +130,7 @@ public final class LockContext {
 		if (innermost.size() > 1) {
 			throw new IllegalStateException("This code holds several locks of the name '" + Printable.of(name)
 					+ "', which were taken together: "
-					+ innermost.stream().map((lease) -> "'" + lease.key() + "'").toList()
+					+ innermost.stream().map((lease) -> "'" + lease.key().toDisplayString() + "'").toList()
 					+ ". Say which is meant: LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
 		}
 		return innermost.stream().findFirst();
@@ -142,13 +142,15 @@ public final class LockContext {
 	}
 
 	/**
-	 * Returns the innermost lease of a key around the running code.
+	 * Returns the innermost lease of a key around the running code. With a
+	 * {@link LockTenantResolver}, a key without a tenant refers to the lock of the
+	 * thread's tenant. If the thread has none, it refers to the lock that is held.
 	 * @param key what is locked
 	 * @return the lease, which may be lost; empty if the code does not hold that key
 	 */
 	public static Optional<Lease> current(LockKey key) {
 		LockOwner owner = CURRENT.get();
-		List<Lease> leases = (owner != null) ? owner.leasesInScope(key) : List.of();
+		List<Lease> leases = (owner != null) ? owner.leasesInScope(owner.heldKey(key)) : List.of();
 		return leases.isEmpty() ? Optional.empty() : Optional.of(leases.get(leases.size() - 1));
 	}
 
@@ -175,7 +177,7 @@ public final class LockContext {
 	 * @throws LockLostException if it had one and lost it
 	 */
 	public static void assertHeld(LockKey key) {
-		current(key).orElseThrow(() -> missing(key.toString(), "no lease of that key")).assertHeld();
+		current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lease of that key")).assertHeld();
 	}
 
 	private static IllegalStateException missing(String lock, String held) {

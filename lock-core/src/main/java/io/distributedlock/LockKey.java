@@ -38,20 +38,31 @@ public final class LockKey {
 	/** Is never part of an encoded name or part. */
 	private static final char HASHED = '~';
 
+	/** Begins the part that scoping puts before the other parts of a key. */
+	private static final String TENANT_PREFIX = "@tenant=";
+
+	private static final String ENCODED_TENANT_PREFIX = ":%40tenant%3D";
+
 	private final String name;
 
 	private final String id;
 
 	/**
-	 * Null if they can be read from the id, as they mostly can: they would be a third of
-	 * what a key costs, and only operators look at them.
+	 * Null if all can be read from the id, as it mostly can: the parts would be a third
+	 * of what a key costs, and only operators look at them.
 	 */
-	private final @Nullable List<String> hashedParts;
+	private final @Nullable Details details;
 
 	private LockKey(String name, List<String> parts) {
 		this.name = name;
 		this.id = id(name, parts);
-		this.hashedParts = (this.id.indexOf(HASHED) >= 0) ? parts : null;
+		this.details = (this.id.indexOf(HASHED) >= 0) ? new Details(parts, null, null) : null;
+	}
+
+	private LockKey(String name, String id, Details details) {
+		this.name = name;
+		this.id = id;
+		this.details = details;
 	}
 
 	/**
@@ -140,25 +151,6 @@ public final class LockKey {
 		}
 	}
 
-	private static String decode(String encoded) {
-		if (encoded.indexOf('%') < 0) {
-			return encoded;
-		}
-		byte[] bytes = new byte[encoded.length()];
-		int length = 0;
-		for (int i = 0; i < encoded.length(); i++) {
-			char c = encoded.charAt(i);
-			if (c == '%') {
-				bytes[length++] = (byte) HexFormat.fromHexDigits(encoded, i + 1, i + 3);
-				i += 2;
-			}
-			else {
-				bytes[length++] = (byte) c;
-			}
-		}
-		return new String(bytes, 0, length, StandardCharsets.UTF_8);
-	}
-
 	private static boolean isPlain(char c) {
 		return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z')
 				|| PLAIN_PUNCTUATION.indexOf(c) >= 0;
@@ -187,11 +179,76 @@ public final class LockKey {
 	 * @return the parts as text, unmodifiable, empty for one lock per name
 	 */
 	public List<String> parts() {
-		if (this.hashedParts != null) {
-			return this.hashedParts;
+		if (this.details != null) {
+			return this.details.parts();
 		}
 		String[] encoded = this.id.split(":");
-		return Arrays.stream(encoded).skip(1).map(LockKey::decode).toList();
+		return Arrays.stream(encoded).skip(1).map(Printable::decode).toList();
+	}
+
+	/**
+	 * Returns the key of this lock for a tenant, as a {@link LockTenantResolver} creates
+	 * it. Its first part is {@code @tenant=} followed by the tenant. A resolver does not
+	 * scope the result again.
+	 * @param tenant the tenant, which replaces the one that this key has
+	 * @return the key
+	 * @throws IllegalArgumentException if the tenant is null or blank
+	 */
+	public LockKey forTenant(String tenant) {
+		if (tenant == null || tenant.isBlank()) {
+			throw new IllegalArgumentException("The tenant of lock '" + toDisplayString() + "' is null or blank."
+					+ " Specify a tenant, or use LockRequest.asGlobal() if all tenants share this lock.");
+		}
+		return withoutTenant().scoped(tenant, null);
+	}
+
+	/**
+	 * Returns the tenant that this key is scoped to.
+	 * @return the tenant, or {@code null} if there is none
+	 */
+	public @Nullable String tenant() {
+		String tenant = isScoped() ? parts().get(0).substring(TENANT_PREFIX.length()) : "";
+		return tenant.isEmpty() ? null : tenant;
+	}
+
+	/**
+	 * Returns the key that the application specified.
+	 * @return the key before it was scoped, or this key if it is not scoped
+	 */
+	public LockKey withoutTenant() {
+		LockKey unscoped = (this.details != null) ? this.details.unscoped() : null;
+		return (unscoped != null) ? unscoped : this;
+	}
+
+	/**
+	 * Returns whether this key is the result of scoping. The text of a part cannot make
+	 * this true, so input cannot select the lock of another tenant.
+	 */
+	boolean isScoped() {
+		return this.details != null && this.details.unscoped() != null;
+	}
+
+	@Nullable LockTenantResolver resolver() {
+		return (this.details != null) ? this.details.resolver() : null;
+	}
+
+	LockKey scoped(String tenant, @Nullable LockTenantResolver resolver) {
+		List<String> parts = new ArrayList<>(parts());
+		parts.add(0, TENANT_PREFIX + tenant);
+		return new LockKey(this.name, id(this.name, parts), new Details(List.copyOf(parts), this, resolver));
+	}
+
+	/**
+	 * Returns the stored form of a key that needs no tenant from the resolver. A global
+	 * key that begins like a scoped one gets the empty tenant, which no caller can have.
+	 */
+	LockKey resolvedBy(LockTenantResolver resolver) {
+		if (isScoped()) {
+			return (resolver() == resolver) ? this
+					: new LockKey(this.name, this.id, new Details(parts(), withoutTenant(), resolver));
+		}
+		List<String> parts = (this.details != null || this.id.contains(ENCODED_TENANT_PREFIX)) ? parts() : List.of();
+		return (!parts.isEmpty() && parts.get(0).startsWith(TENANT_PREFIX)) ? scoped("", resolver) : this;
 	}
 
 	/**
@@ -203,6 +260,23 @@ public final class LockKey {
 	 */
 	public String id() {
 		return this.id;
+	}
+
+	/**
+	 * Returns the name and the parts as they were written, joined by colons, for messages
+	 * and logs. Control characters are escaped, and a hash replaces parts of more than
+	 * {@value #MAX_ID_LENGTH} characters. Different keys can have the same text, so use
+	 * {@link #id()} as an identifier.
+	 * @return the text, which is safe to log
+	 */
+	public String toDisplayString() {
+		if (this.details != null) {
+			String text = this.name + (parts().isEmpty() ? "" : ":") + String.join(":", parts());
+			if (text.length() <= MAX_ID_LENGTH) {
+				return Printable.of(text);
+			}
+		}
+		return Printable.ofId(this.id);
 	}
 
 	@Override
@@ -217,10 +291,21 @@ public final class LockKey {
 
 	/**
 	 * Returns the {@linkplain #id() id}, which is safe to log.
+	 * @see #toDisplayString()
 	 */
 	@Override
 	public String toString() {
 		return this.id;
+	}
+
+	/**
+	 * What a hashed or scoped key knows in addition to its id.
+	 *
+	 * @param parts all parts, including that of the tenant
+	 * @param unscoped the key before it was scoped, or null if it is only hashed
+	 * @param resolver the resolver of the engine that uses the key, or null
+	 */
+	private record Details(List<String> parts, @Nullable LockKey unscoped, @Nullable LockTenantResolver resolver) {
 	}
 
 }

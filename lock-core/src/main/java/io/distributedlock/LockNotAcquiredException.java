@@ -51,7 +51,7 @@ public class LockNotAcquiredException extends LockException {
 			case PREDICTED_TIMEOUT -> "was not acquired: too many callers are waiting";
 			case SHUTTING_DOWN -> "was not acquired: this instance is shutting down";
 		};
-		return "Lock '" + key + "' " + what + (detail.isEmpty() ? "" : " (" + detail + ")");
+		return "Lock '" + key.toDisplayString() + "' " + what + (detail.isEmpty() ? "" : " (" + detail + ")");
 	}
 
 	/**

@@ -56,6 +56,9 @@ public final class LockOwner {
 	/** Shared by the owners of one call, and empty for the other kinds. */
 	private final List<Lease> keptInCall;
 
+	/** Whether this owner has ever opened a lease whose key is scoped to a tenant. */
+	private volatile boolean scoped;
+
 	private LockOwner(String description, @Nullable Thread thread) {
 		this.description = description;
 		this.thread = (thread != null) ? new WeakReference<>(thread) : null;
@@ -167,6 +170,12 @@ public final class LockOwner {
 		return this.enclosing.isEmpty() ? own : Stream.concat(enclosingLeases(key).stream(), own.stream()).toList();
 	}
 
+	/** Returns the key, or its scoped form if this owner runs under such a lease. */
+	LockKey heldKey(LockKey key) {
+		LockKey held = (this.scoped || !this.enclosing.isEmpty()) ? TenantKeys.find(key, leasesInScope(null)) : null;
+		return (held != null) ? held : key;
+	}
+
 	/**
 	 * Returns whether this is the owner of a thread.
 	 * @return false for explicit and nested owners
@@ -267,6 +276,9 @@ public final class LockOwner {
 	 * a thread's leases, only these enclose the asynchronous calls that the thread starts
 	 */
 	public void opened(Lease lease, boolean work) {
+		if (lease.key().isScoped()) {
+			this.scoped = true;
+		}
 		this.mutex.lock();
 		try {
 			this.open.add(lease, work || !isThread());

@@ -28,14 +28,17 @@ public final class LockRequest {
 
 	private final boolean work;
 
+	private final boolean global;
+
 	private LockRequest(LockKey key, LockSettings settings, LockMode mode, @Nullable LockOwner owner, boolean declared,
-			boolean work) {
+			boolean work, boolean global) {
 		this.key = Objects.requireNonNull(key, "key");
 		this.settings = Objects.requireNonNull(settings, "settings");
 		this.mode = Objects.requireNonNull(mode, "mode");
 		this.owner = owner;
 		this.declared = declared;
 		this.work = work;
+		this.global = global;
 	}
 
 	/**
@@ -46,7 +49,7 @@ public final class LockRequest {
 	 * @throws IllegalArgumentException see {@link LockKey#of}
 	 */
 	public static LockRequest of(String name, @Nullable Object... keyParts) {
-		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false);
+		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false, false);
 	}
 
 	/**
@@ -57,7 +60,7 @@ public final class LockRequest {
 	 * @return the request
 	 */
 	public static LockRequest of(LockKey key, LockSettings settings) {
-		return new LockRequest(key, settings, LockMode.WRITE, null, false, false);
+		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false);
 	}
 
 	/**
@@ -178,7 +181,7 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withMode(LockMode mode) {
-		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work);
+		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work, this.global);
 	}
 
 	/**
@@ -197,7 +200,7 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withOwner(@Nullable LockOwner owner) {
-		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work);
+		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work, this.global);
 	}
 
 	/**
@@ -208,7 +211,7 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asDeclared() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work);
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work, this.global);
 	}
 
 	/**
@@ -219,11 +222,39 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asWork() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true);
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true, this.global);
+	}
+
+	/**
+	 * Returns a request for a lock that all tenants share. A {@link LockTenantResolver}
+	 * does not scope its key, and the caller needs no tenant.
+	 * @return the new request
+	 */
+	public LockRequest asGlobal() {
+		return new LockRequest(this.key.withoutTenant(), this.settings, this.mode, this.owner, this.declared, this.work,
+				true);
+	}
+
+	/**
+	 * Returns a request for the lock of the given tenant instead of the caller's tenant,
+	 * for example in a job that processes one tenant after the other.
+	 * @param tenant the tenant
+	 * @return the new request
+	 * @throws IllegalArgumentException if the tenant is null or blank
+	 * @see LockKey#forTenant
+	 */
+	public LockRequest forTenant(String tenant) {
+		return new LockRequest(this.key.forTenant(tenant), this.settings, this.mode, this.owner, this.declared,
+				this.work, false);
+	}
+
+	LockRequest withKey(LockKey changed) {
+		return (changed == this.key) ? this
+				: new LockRequest(changed, this.settings, this.mode, this.owner, this.declared, this.work, this.global);
 	}
 
 	private LockRequest with(LockSettings changed) {
-		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work);
+		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work, this.global);
 	}
 
 	/**
@@ -275,13 +306,21 @@ public final class LockRequest {
 	}
 
 	/**
+	 * Returns whether this request is exempt from scoping by tenant.
+	 * @return true after {@link #asGlobal()}
+	 */
+	public boolean isGlobal() {
+		return this.global;
+	}
+
+	/**
 	 * Requests are equal if they ask for the same, in the same way, on behalf of the same
 	 * owner.
 	 */
 	@Override
 	public boolean equals(@Nullable Object other) {
 		return other instanceof LockRequest request && this.key.equals(request.key)
-				&& this.settings.equals(request.settings) && this.mode == request.mode && this.owner == request.owner;
+				&& this.settings.equals(request.settings) && this.mode == request.mode && this.owner == request.owner && this.global == request.global;
 	}
 
 	@Override
@@ -291,7 +330,7 @@ public final class LockRequest {
 
 	@Override
 	public String toString() {
-		return "LockRequest[" + this.key + ", " + this.mode + ", " + this.settings
+		return "LockRequest[" + this.key.toDisplayString() + (this.global ? ", global, " : ", ") + this.mode + ", " + this.settings
 				+ ((this.owner != null) ? ", " + this.owner : "") + "]";
 	}
 

@@ -8,6 +8,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.function.Consumer;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Takes and holds distributed locks. All methods are safe for use by many threads.
  * <p>
@@ -28,6 +30,9 @@ import java.util.function.Consumer;
  * <p>
  * The locks of two templates, or of two stores of one, are different locks, also if their
  * keys are equal.
+ * <p>
+ * With a {@link LockTenantResolver}, each acquisition scopes its keys to the tenant of the
+ * caller, and throws {@link IllegalStateException} if there is none.
  */
 public interface LockTemplate {
 
@@ -188,7 +193,7 @@ public interface LockTemplate {
 	default Optional<Lease> current(LockRequest request) {
 		LockOwner owner = (request.owner() != null) ? request.owner() : LockContext.owner();
 		String store = request.settings().store();
-		return owner.leasesInScope(request.key())
+		return owner.leasesInScope(request.isGlobal() ? request.key() : owner.heldKey(request.key()))
 			.stream()
 			.filter((lease) -> store == null || store.equals(lease.store()))
 			.reduce((outer, inner) -> inner);
@@ -235,5 +240,14 @@ public interface LockTemplate {
 	 * settings contradict the configuration, or the store cannot do what it asks for
 	 */
 	void check(LockRequest request);
+
+	/**
+	 * Returns the resolver that scopes the keys of this template. A template that
+	 * delegates to another one must delegate this method as well.
+	 * @return the resolver, or {@code null} if keys are not scoped to tenants
+	 */
+	default @Nullable LockTenantResolver tenantResolver() {
+		return null;
+	}
 
 }

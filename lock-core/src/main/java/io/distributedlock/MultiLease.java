@@ -28,16 +28,17 @@ public interface MultiLease extends AutoCloseable {
 
 	/**
 	 * Returns the lease of one of the locks.
-	 * @param key which lock
+	 * @param key which lock; it needs a tenant only if the lock is held for several
 	 * @return its lease
 	 * @throws IllegalArgumentException if there is no such lock among them
 	 */
 	default Lease lease(LockKey key) {
+		LockKey scoped = TenantKeys.only(key, TenantKeys.scopedFrom(key, leases()));
 		return leases().stream()
-			.filter((lease) -> lease.key().equals(key))
+			.filter((lease) -> lease.key().equals((scoped != null) ? scoped : key))
 			.findFirst()
 			.orElseThrow(() -> new IllegalArgumentException(
-					"Lock '" + key + "' is not among these: " + leases().stream().map(Lease::key).toList() + "."));
+					"Lock '" + key.toDisplayString() + "' is not among these: " + leases().stream().map((lease) -> lease.key().toDisplayString()).toList() + "."));
 	}
 
 	/**

@@ -34,8 +34,10 @@ import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
+import io.distributedlock.TenantKeys;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.acquire.AsyncAcquire;
 import io.distributedlock.engine.acquire.AsyncMultiAcquire;
@@ -80,6 +82,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private final @Nullable Executions executions;
 
+	private final @Nullable LockTenantResolver tenantResolver;
+
 	private LockEngine(Builder builder) {
 		this.parts = EngineParts.create(builder.configuration());
 		this.targets = this.parts.targets();
@@ -88,6 +92,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		this.beforeAcquire = builder.beforeAcquire;
 		this.preparation = builder.preparation;
 		this.executions = builder.executions;
+		this.tenantResolver = builder.tenantResolver;
 		this.parts.context().listeners().notify((listener) -> listener.onStart(this));
 	}
 
@@ -192,7 +197,22 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	// ---- Acquiring
 
 	@Override
-	public Lease acquire(LockRequest request) {
+	public @Nullable LockTenantResolver tenantResolver() {
+		return this.tenantResolver;
+	}
+
+	private LockRequest scope(LockRequest request) {
+		return TenantKeys.scope(this.tenantResolver, request);
+	}
+
+	private Collection<LockRequest> scope(Collection<LockRequest> requests) {
+		LockTenantResolver resolver = this.tenantResolver;
+		return (resolver != null) ? TenantKeys.scope(resolver, requests, resolver::currentTenant) : requests;
+	}
+
+	@Override
+	public Lease acquire(LockRequest given) {
+		LockRequest request = scope(given);
 		LockSettings settings = this.targets.settings(request);
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
@@ -234,7 +254,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public Optional<Lease> current(LockRequest request) {
-		List<LeaseHandle> open = openLeases(request);
+		LockRequest scoped = TenantKeys.scopeLookup(this.tenantResolver, request);
+		List<LeaseHandle> open = (scoped != null) ? openLeases(scoped) : List.of();
 		return open.isEmpty() ? Optional.empty() : Optional.of(open.get(open.size() - 1));
 	}
 
@@ -249,7 +270,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	@Override
-	public CompletableFuture<Lease> acquireAsync(LockRequest request) {
+	public CompletableFuture<Lease> acquireAsync(LockRequest given) {
+		LockRequest request = scope(given);
 		LockSettings settings = this.targets.settings(request);
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
@@ -258,7 +280,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	@Override
-	public <T, E extends Exception> T execute(LockRequest request, LockCallback<T, E> work) throws E {
+	public <T, E extends Exception> T execute(LockRequest given, LockCallback<T, E> work) throws E {
+		LockRequest request = scope(given);
 		if (this.executions != null) {
 			return this.executions.execute(this, request.asWork(), keeps(request), work);
 		}
@@ -279,7 +302,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public MultiLease acquireAll(Collection<LockRequest> requests) {
-		List<Target> targets = this.targets.sorted(requests);
+		List<Target> targets = this.targets.sorted(scope(requests));
 		this.beforeAcquire.run();
 		LeaseGroup leases = new MultiAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()), targets)
 			.run();
@@ -291,7 +314,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public CompletableFuture<MultiLease> acquireAllAsync(Collection<LockRequest> requests) {
-		List<Target> targets = this.targets.sorted(requests);
+		List<Target> targets = this.targets.sorted(scope(requests));
 		this.beforeAcquire.run();
 		LockOwner bound = LockContext.boundOwner();
 		LockOwner owner = Targets.ownerOf(targets, (bound != null) ? bound : LockOwner.create("async"));
@@ -301,7 +324,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
-		List<LockRequest> asked = requests.stream().map(LockRequest::asWork).toList();
+		List<LockRequest> asked = scope(requests).stream().map(LockRequest::asWork).toList();
 		if (this.executions != null && !asked.isEmpty()) {
 			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
 		}
@@ -322,7 +345,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public List<LockOutcome> tryAcquireEach(Collection<LockRequest> requests) {
-		List<Target> targets = this.targets.each(requests);
+		List<Target> targets = this.targets.each(scope(requests));
 		if (targets.isEmpty()) {
 			return List.of();
 		}
@@ -546,6 +569,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 		private @Nullable Executions executions;
 
+		private @Nullable LockTenantResolver tenantResolver;
+
 		private Builder() {
 		}
 
@@ -603,6 +628,17 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder policies(Function<String, LockPolicy> byName) {
 			this.policies = byName;
+			return this;
+		}
+
+		/**
+		 * Scopes every key to the tenant of its caller. This changes the keys in the
+		 * store, so engines with and without a resolver share only their global locks.
+		 * @param resolver the resolver, or null to use keys as they are (the default)
+		 * @return this builder
+		 */
+		public Builder tenantResolver(@Nullable LockTenantResolver resolver) {
+			this.tenantResolver = resolver;
 			return this;
 		}
 

@@ -14,6 +14,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.TenantKeys;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.gate.HeldOtherwiseException;
 import io.distributedlock.engine.gate.LeaseHandle;
@@ -128,18 +129,21 @@ final class LockView implements Lock {
 	@Override
 	public void unlock() {
 		LockOwner owner = (this.request.owner() != null) ? this.request.owner() : LockContext.owner();
-		if (unlock(this.request, owner)) {
-			return;
+		LockRequest scoped = TenantKeys.scopeLookup(this.engine.tenantResolver(), this.request);
+		if (scoped == null || !(unlock(scoped, owner) || unlockInCall(scoped, owner))) {
+			throw new IllegalMonitorStateException("Lock '" + ((scoped != null) ? scoped : this.request).key().toDisplayString()
+					+ "' is not held by " + owner + ((this.request.mode() == LockMode.READ) ? " to read" : ""));
 		}
-		// The operators of one reactive call may lock and unlock as different owners.
+	}
+
+	/** The operators of one reactive call may lock and unlock as different owners. */
+	private boolean unlockInCall(LockRequest scoped, LockOwner owner) {
 		for (Lease locked : owner.keptInCall()) {
-			if (locked.key().equals(this.request.key())
-					&& unlock(this.request.withOwner(locked.owner()), locked.owner())) {
-				return;
+			if (locked.key().equals(scoped.key()) && unlock(scoped.withOwner(locked.owner()), locked.owner())) {
+				return true;
 			}
 		}
-		throw new IllegalMonitorStateException("Lock '" + this.request.key() + "' is not held by " + owner
-				+ ((this.request.mode() == LockMode.READ) ? " to read" : ""));
+		return false;
 	}
 
 	/** Closes the innermost lease of an owner, but never one that only encloses it. */
@@ -166,7 +170,7 @@ final class LockView implements Lock {
 		return other instanceof LockView that && this.engine == that.engine
 				&& this.request.key().equals(that.request.key()) && this.request.mode() == that.request.mode()
 				&& this.request.settings().equals(that.request.settings())
-				&& this.request.owner() == that.request.owner();
+				&& this.request.owner() == that.request.owner() && this.request.isGlobal() == that.request.isGlobal();
 	}
 
 	@Override
@@ -176,7 +180,7 @@ final class LockView implements Lock {
 
 	@Override
 	public String toString() {
-		return ((this.request.mode() == LockMode.READ) ? "ReadLock[" : "Lock[") + this.request.key() + "]";
+		return ((this.request.mode() == LockMode.READ) ? "ReadLock[" : "Lock[") + this.request.key().toDisplayString() + "]";
 	}
 
 }

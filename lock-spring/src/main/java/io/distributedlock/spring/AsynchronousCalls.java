@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.TenantKeys;
 import io.distributedlock.spring.future.FutureCall;
 import io.distributedlock.spring.future.MethodThreads;
 import io.distributedlock.spring.method.LockOperation;
@@ -69,8 +70,15 @@ final class AsynchronousCalls {
 		if (requests == null) {
 			return invocation.proceed();
 		}
+		LockTemplate template = this.locks.get();
+		try {
+			requests = TenantKeys.scope(template.tenantResolver(), requests);
+		}
+		catch (IllegalStateException ex) {
+			return CompletableFuture.failedFuture(ex);
+		}
 		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get())
-			.start(this.locks.get(), requests);
+			.start(template, requests);
 	}
 
 }

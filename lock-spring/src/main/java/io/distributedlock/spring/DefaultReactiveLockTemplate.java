@@ -2,18 +2,17 @@ package io.distributedlock.spring;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.reactive.ReactiveSection;
+import io.distributedlock.spring.reactive.SubscriberTenant;
 import io.distributedlock.spring.transaction.TransactionRule;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -45,42 +44,49 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	@Override
 	public Mono<Lease> acquire(LockRequest request) {
-		return Mono.deferContextual((context) -> begin(request, context).heldForGood())
+		return one(List.of(request), (scoped, context) -> begin(scoped.get(0), context).heldForGood())
 			.map(DefaultReactiveLockTemplate::lease);
 	}
 
 	@Override
 	public <T> Mono<T> execute(LockRequest request, Function<Lease, ? extends Mono<T>> work) {
-		return Mono.deferContextual((context) -> ReactiveSection.<T>one(() -> begin(request.asWork(), context),
+		return one(List.of(request.asWork()), (scoped, context) -> ReactiveSection.<T>one(() -> begin(scoped.get(0), context),
 				(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
 	}
 
 	@Override
 	public <T> Flux<T> executeMany(LockRequest request, Function<Lease, ? extends Publisher<T>> work) {
-		return Flux.deferContextual((context) -> ReactiveSection.<T>many(() -> begin(request.asWork(), context),
+		return many(List.of(request.asWork()), (scoped, context) -> ReactiveSection.<T>many(() -> begin(scoped.get(0), context),
 				(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
 	}
 
 	@Override
 	public Mono<MultiLease> acquireAll(Collection<LockRequest> requests) {
-		List<LockRequest> asked = atLeastOne(requests);
-		return Mono.deferContextual((context) -> beginAll(asked, context).heldForGood())
+		return one(atLeastOne(requests), (scoped, context) -> beginAll(scoped, context).heldForGood())
 			.map(DefaultReactiveLockTemplate::leases);
 	}
 
 	@Override
 	public <T> Mono<T> executeAll(Collection<LockRequest> requests, Function<MultiLease, ? extends Mono<T>> work) {
-		List<LockRequest> asked = ofWork(requests);
-		return Mono.deferContextual((context) -> ReactiveSection.<T>one(() -> beginAll(asked, context),
+		return one(ofWork(requests), (scoped, context) -> ReactiveSection.<T>one(() -> beginAll(scoped, context),
 				(section, held) -> section.bound(() -> work.apply(leases(held))), Mono::error));
 	}
 
 	@Override
 	public <T> Flux<T> executeAllMany(Collection<LockRequest> requests,
 			Function<MultiLease, ? extends Publisher<T>> work) {
-		List<LockRequest> asked = ofWork(requests);
-		return Flux.deferContextual((context) -> ReactiveSection.<T>many(() -> beginAll(asked, context),
+		return many(ofWork(requests), (scoped, context) -> ReactiveSection.<T>many(() -> beginAll(scoped, context),
 				(section, held) -> section.bound(() -> work.apply(leases(held))), Mono::error));
+	}
+
+	private <T> Mono<T> one(List<LockRequest> requests, BiFunction<List<LockRequest>, ContextView, Mono<T>> section) {
+		return Mono.deferContextual(
+				(context) -> SubscriberTenant.one(this.locks, requests, (scoped) -> section.apply(scoped, context)));
+	}
+
+	private <T> Flux<T> many(List<LockRequest> requests, BiFunction<List<LockRequest>, ContextView, Flux<T>> section) {
+		return Flux.deferContextual(
+				(context) -> SubscriberTenant.many(this.locks, requests, (scoped) -> section.apply(scoped, context)));
 	}
 
 	private static List<LockRequest> atLeastOne(Collection<LockRequest> requests) {
@@ -111,7 +117,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	private ReactiveSection beginAll(List<LockRequest> requests, ContextView context) {
 		checkTransaction(requests, context);
-		Set<LockKey> kept = requests.stream().filter(this::keeps).map(LockRequest::key).collect(Collectors.toSet());
+		List<LockRequest> kept = requests.stream().filter(this::keeps).toList();
 		return ReactiveSection.beginAll(this.locks, requests, (held) -> keep(held, kept), context,
 				requests.get(0).key().name());
 	}
@@ -123,11 +129,9 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 		}
 	}
 
-	private static void keep(HeldLocks held, Set<LockKey> kept) {
+	private static void keep(HeldLocks held, List<LockRequest> kept) {
 		if (held.isHeld()) {
-			held.leases()
-				.stream()
-				.filter((lease) -> kept.contains(lease.key()))
+			held.leasesOf(kept)
 				.forEach((lease) -> new HeldLocks.One(lease).keepIfHeld());
 		}
 	}

@@ -8,6 +8,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.TenantKeys;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.LossInterrupter;
 import io.distributedlock.spring.method.LockOperation;
@@ -72,14 +73,16 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return invocation.proceed();
 		}
 		List<LockRequest> requests = operation.requests(invocation.getThis(), invocation.getArguments());
+		LockTemplate locks = this.locks.get();
+		requests = TenantKeys.scope(locks.tenantResolver(), requests);
 		CallScope scope;
 		HeldLocks held;
 		try {
 			scope = this.transactions.get()
-				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, this.locks.get(),
+				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, locks,
 						requests, operation.kept(requests)));
-			held = operation.locksSeveral() ? new HeldLocks.Several(this.locks.get().acquireAll(requests), requests)
-					: new HeldLocks.One(this.locks.get().acquire(requests.get(0)));
+			held = operation.locksSeveral() ? new HeldLocks.Several(locks.acquireAll(requests), requests)
+					: new HeldLocks.One(locks.acquire(requests.get(0)));
 		}
 		catch (LockNotAcquiredException ex) {
 			return refused(operation, invocation, ex);

@@ -128,7 +128,7 @@ public final class Targets {
 			return checked(request, request.settings().orElse(configured));
 		}
 		catch (IllegalArgumentException ex) {
-			throw new IllegalArgumentException("Lock '" + request.key() + "': " + ex.getMessage(), ex);
+			throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + ex.getMessage(), ex);
 		}
 	}
 
@@ -162,7 +162,7 @@ public final class Targets {
 		if (!profile.isAlone()) {
 			String missing = missing(gates.calls().store(), request.mode(), settings);
 			if (missing != null) {
-				throw new IllegalArgumentException("Lock '" + request.key() + "': " + missing);
+				throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + missing);
 			}
 		}
 		this.inForce.asked(request.key().name(), settings);
@@ -250,7 +250,7 @@ public final class Targets {
 				targets.add(next);
 			}
 			else if (!isSame(last, next)) {
-				throw new IllegalArgumentException("Lock '" + next.key()
+				throw new IllegalArgumentException("Lock '" + next.key().toDisplayString()
 						+ "' is asked for twice with different settings. Leave one of the two out.");
 			}
 		}
@@ -272,7 +272,7 @@ public final class Targets {
 		LockOwner explicit = targets.get(0).request().owner();
 		for (Target target : targets) {
 			if (target.request().owner() != explicit) {
-				throw new IllegalArgumentException("Locks '" + targets.get(0).key() + "' and '" + target.key()
+				throw new IllegalArgumentException("Locks '" + targets.get(0).key().toDisplayString() + "' and '" + target.key().toDisplayString()
 						+ "' are asked for together, but on behalf of different owners. Use one owner for all.");
 			}
 		}

@@ -30,6 +30,7 @@ import io.distributedlock.engine.time.RateLimit;
 import io.distributedlock.spi.InspectableLockStore;
 import io.distributedlock.spi.MessagingLockStore;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -340,7 +341,7 @@ public final class DeadlockDetector {
 			@Nullable Optional<StoredLock> found, @Nullable Throwable thrown) {
 		if (found == null) {
 			logger.debug("A probe for a deadlock ended, since the store '{}' could not tell of lock '{}'",
-					wait.gates.name(), wait.keyId(), thrown);
+					wait.gates.name(), Printable.ofId(wait.keyId()), thrown);
 			return;
 		}
 		if (found.isPresent() && wait.isBlocked()) {

@@ -149,7 +149,7 @@ final class Downgrade {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", this.gate.key.id())
 				.log("Lock '{}' stays exclusive until its last lease is closed, since other readers could not be let"
-						+ " in. {}", this.gate.key, failure.getMessage());
+						+ " in. {}", this.gate.key.toDisplayString(), failure.getMessage());
 			stayAlone(grant, effects);
 		}
 	}

@@ -12,7 +12,7 @@ public final class HeldOtherwiseException extends IllegalStateException {
 	private static final long serialVersionUID = 1L;
 
 	HeldOtherwiseException(LockKey key, LockOwner owner, String problem) {
-		super("Lock '" + key + "': " + owner + problem);
+		super("Lock '" + key.toDisplayString() + "': " + owner + problem);
 	}
 
 }

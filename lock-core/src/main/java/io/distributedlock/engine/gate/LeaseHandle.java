@@ -129,7 +129,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public long fencingToken() {
 		if (isDegraded()) {
-			throw new IllegalStateException("Lock '" + key() + "' is held within this instance only, since the store '"
+			throw new IllegalStateException("Lock '" + key().toDisplayString() + "' is held within this instance only, since the store '"
 					+ store() + "' was out when it was acquired (on-outage = local), and so it has no fencing token."
 					+ " Ask Lease.isDegraded() before, or set on-outage = fail for what needs one.");
 		}
@@ -182,7 +182,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	}
 
 	IllegalStateException over() {
-		return new IllegalStateException("Lock '" + key() + "' (token " + this.hold.token
+		return new IllegalStateException("Lock '" + key().toDisplayString() + "' (token " + this.hold.token
 				+ ") has been released already. Do the work before the lease is closed.");
 	}
 
@@ -292,7 +292,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public void extend(Duration duration) {
 		if (duration.compareTo(LockSettings.MIN_TTL) < 0 || duration.compareTo(LockSettings.MAX_DURATION) > 0) {
-			throw new IllegalArgumentException("Lock '" + key() + "' cannot be extended by " + duration
+			throw new IllegalArgumentException("Lock '" + key().toDisplayString() + "' cannot be extended by " + duration
 					+ ": give at least " + LockSettings.MIN_TTL.toMillis() + "ms and at most "
 					+ LockSettings.MAX_DURATION.toDays() + "d.");
 		}
@@ -310,10 +310,10 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	public void keep() {
 		assertHeld();
 		if (gate().onlyReads(this.hold)) {
-			throw new IllegalStateException("Lock '" + key() + "': a reader cannot keep it. Use mode = WRITE.");
+			throw new IllegalStateException("Lock '" + key().toDisplayString() + "': a reader cannot keep it. Use mode = WRITE.");
 		}
 		if (isDegraded()) {
-			throw new IllegalStateException("Lock '" + key() + "' cannot be kept: it is held within this instance only,"
+			throw new IllegalStateException("Lock '" + key().toDisplayString() + "' cannot be kept: it is held within this instance only,"
 					+ " since the store '" + store() + "' was out when it was acquired (on-outage = local).");
 		}
 		this.hold.keep(this.asked);
@@ -418,7 +418,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public String toString() {
-		return "Lease[" + key() + ", token " + this.hold.token + ", " + state() + "]";
+		return "Lease[" + key().toDisplayString() + ", token " + this.hold.token + ", " + state() + "]";
 	}
 
 	/**

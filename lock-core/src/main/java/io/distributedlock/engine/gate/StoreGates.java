@@ -213,7 +213,7 @@ public final class StoreGates implements SignalReceiver {
 				.log("More than {} callers of this instance wait for the fair lock '{}'. They are served in order, but"
 						+ " later callers of other instances can overtake those beyond that number. If that order"
 						+ " matters, limit the number of concurrent calls. This warning is logged once.",
-						AskSchedule.PLACES, key);
+						AskSchedule.PLACES, key.toDisplayString());
 		}
 	}
 

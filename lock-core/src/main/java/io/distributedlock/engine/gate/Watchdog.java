@@ -223,7 +223,7 @@ public final class Watchdog implements Runnable {
 				.addKeyValue("lock.key", hold.grant.gate.key.id())
 				.log("Lock '{}' is held by thread '{}', which has ended without closing its lease. It is not"
 						+ " renewed any more and ends after its ttl. Use try-with-resources or execute().",
-						hold.grant.gate.key, hold.owner());
+						hold.grant.gate.key.toDisplayString(), hold.owner());
 		}
 	}
 

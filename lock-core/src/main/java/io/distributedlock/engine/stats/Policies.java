@@ -95,14 +95,14 @@ public final class Policies implements LockListener {
 			return settings;
 		}
 		if (Boolean.TRUE.equals(settings.renew())) {
-			throw new IllegalArgumentException("Lock '" + key
+			throw new IllegalArgumentException("Lock '" + key.toDisplayString()
 					+ "': adaptive-ttl is for leases that are not renewed, and"
 					+ " this one is. Set renew = false, or leave out adaptive-ttl: what is renewed needs no longer ttl,"
 					+ " however long it is held.");
 		}
 		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) {
 			throw new IllegalArgumentException(
-					"Lock '" + key + "': keep = true and adaptive-ttl do not go together, since"
+					"Lock '" + key.toDisplayString() + "': keep = true and adaptive-ttl do not go together, since"
 							+ " the ttl says for how long the key is kept. Say it with keepFor, or leave one of them"
 							+ " out.");
 		}
@@ -127,7 +127,7 @@ public final class Policies implements LockListener {
 			what = "min-hold = " + settings.minHold().toMillis() + "ms";
 		}
 		if (what != null) {
-			throw new IllegalArgumentException("Lock '" + key + "': on-outage = local does not go with " + what
+			throw new IllegalArgumentException("Lock '" + key.toDisplayString() + "': on-outage = local does not go with " + what
 					+ ", which needs the store. Leave one of them out.");
 		}
 	}

@@ -158,7 +158,7 @@ public final class StoreCleanup {
 			.addKeyValue("lock.key", key.id())
 			.log("Lock '{}' was given back, but the store '{}' has not confirmed it ({} such releases since the last"
 					+ " warning). It is tried again in the background; the key is free after its ttl at the latest. {}",
-					key, this.store.name(), this.unconfirmed.sumThenReset(), silence.getMessage());
+					key.toDisplayString(), this.store.name(), this.unconfirmed.sumThenReset(), silence.getMessage());
 	}
 
 }

@@ -5,9 +5,11 @@ import java.util.List;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineLifecycle;
 import io.distributedlock.boot.autoconfigure.engine.LockEngineShutdown;
 import io.distributedlock.boot.autoconfigure.engine.MovableClients;
+import io.distributedlock.boot.autoconfigure.engine.TenantResolverCheck;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesBinding;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesCheck;
 import io.distributedlock.engine.LockEngine;
@@ -20,6 +22,7 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -76,7 +79,13 @@ public final class DistributedLockAutoConfiguration {
 			MissingDataSource.tell((ConfigurableListableBeanFactory) beanFactory, environment);
 		}
 		new MovableClients((ConfigurableListableBeanFactory) beanFactory).checkAllStores();
-		return new LockEngineFactory(properties).create(found, listeners.orderedStream().toList());
+		return new LockEngineFactory(properties).create(found, listeners.orderedStream().toList(), beanFactory.getBeanProvider(LockTenantResolver.class).getIfAvailable());
+	}
+
+	@Bean
+	@ConditionalOnBean(LockTenantResolver.class)
+	TenantResolverCheck lockTenantResolverCheck(ConfigurableListableBeanFactory beanFactory) {
+		return new TenantResolverCheck(beanFactory);
 	}
 
 	@Bean

@@ -7,6 +7,7 @@ import java.util.function.Function;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.boot.autoconfigure.engine.LockStoreChoiceException;
 import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionalExecutions;
@@ -31,10 +32,11 @@ final class LockEngineFactory {
 		this.properties = properties;
 	}
 
-	LockEngine create(List<LockStore> stores, List<LockListener> listeners) {
+	LockEngine create(List<LockStore> stores, List<LockListener> listeners, @Nullable LockTenantResolver tenantResolver) {
 		String defaultStore = defaultStore(stores.stream().map(LockStore::name).toList());
 		LockEngine.Builder builder = LockEngine.builder()
 			.defaultStore(defaultStore)
+			.tenantResolver(tenantResolver)
 			.defaults(this.properties.toSettings().orElse(LockSettings.DEFAULTS))
 			.locks(this.properties.toLockSettings())
 			.handoff(this.properties.handoff().leases(), this.properties.handoff().time())

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.held;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -47,6 +48,19 @@ public sealed interface HeldLocks {
 		catch (LockLostException ex) {
 			// In this moment. There is nothing left to keep.
 		}
+	}
+
+	/**
+	 * Returns the leases of some requests. A request has no tenant yet if the template
+	 * does not expose its resolver, and then matches the lease that the template scoped.
+	 */
+	default List<Lease> leasesOf(List<LockRequest> requests) {
+		Set<LockKey> keys = requests.stream().map(LockRequest::key).collect(Collectors.toSet());
+		Set<LockKey> unmatched = new HashSet<>(keys);
+		leases().forEach((lease) -> unmatched.remove(lease.key()));
+		return leases().stream()
+			.filter((lease) -> keys.contains(lease.key()) || unmatched.contains(lease.key().withoutTenant()))
+			.toList();
 	}
 
 	/**
@@ -142,11 +156,8 @@ public sealed interface HeldLocks {
 		@Override
 		public void keep() {
 			this.all.assertHeld();
-			Set<LockKey> kept = this.requests.stream()
-				.filter((request) -> Boolean.TRUE.equals(request.settings().keep()))
-				.map(LockRequest::key)
-				.collect(Collectors.toSet());
-			leases().stream().filter((lease) -> kept.contains(lease.key())).forEach(Lease::keep);
+			leasesOf(this.requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList())
+				.forEach(Lease::keep);
 		}
 
 		@Override

@@ -116,6 +116,7 @@ public final class DistributedLockProvider implements ExtensibleLockProvider {
 		// The max-hold plays no part where nothing is renewed, but may not be below the
 		// min-hold.
 		return LockRequest.of(this.name, configuration.getName())
+			.asGlobal()
 			.withOwner(owner)
 			.withWaitTime(Duration.ZERO)
 			.withRenew(false)

@@ -34,7 +34,7 @@ final class LeaseLock extends AbstractSimpleLock {
 				.addKeyValue("lock.key", this.lease.key())
 				.log("Lock '{}' was over before the work was: it took longer than lockAtMostFor ({}ms), or the lock was"
 						+ " lost in the store. Another instance may have run the same. Raise lockAtMostFor.",
-						this.lease.key(), this.lockConfiguration.getLockAtMostFor().toMillis());
+						this.lease.key().toDisplayString(), this.lockConfiguration.getLockAtMostFor().toMillis());
 		}
 	}
 

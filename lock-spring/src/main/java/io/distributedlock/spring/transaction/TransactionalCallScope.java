@@ -182,7 +182,7 @@ final class TransactionalCallScope extends CallScope {
 					.addKeyValue("lock.key", lease.key())
 					.log("Lock '{}' (token {}) was lost between the last check and the commit of the transaction that"
 							+ " it protects. Only a fencing token that the database checks can exclude this.",
-							lease.key(), lease.isDegraded() ? 0 : lease.fencingToken());
+							lease.key().toDisplayString(), lease.isDegraded() ? 0 : lease.fencingToken());
 			}
 		}
 	}

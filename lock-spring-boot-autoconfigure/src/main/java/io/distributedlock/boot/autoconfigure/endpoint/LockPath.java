@@ -95,7 +95,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		if (singleSegment && colons > MAX_COLONS) {
 			add(keys, () -> key(List.of(text.split(":", 2))));
 		}
-		else if (singleSegment) {
+		else if (colons <= MAX_COLONS) {
 			for (int literal = 1; literal < (1 << colons); literal++) {
 				List<String> joined = join(pieces, literal);
 				add(keys, () -> key(joined));

@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.web.util.HtmlUtils;
@@ -48,34 +49,40 @@ final class LocksPage {
 		page.element("p", "As this instance saw them at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
 		page.table("Findings", advice.findings(), advice.findings().size(),
 				List.of("Rule", "About", "Seen", "Leads to", "What to do"),
-				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), finding.subject(), finding.seen(),
+				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding.subject(), locks), finding.seen(),
 						finding.consequence(), finding.remedy()));
 		advice.unchecked().forEach((what) -> page.element("p", "Not checked: " + what));
 		page.locks(locks);
 		return page.html.append("</html>").toString();
 	}
 
+	/** The subject of a finding is an id or a name, and only an id is encoded. */
+	private static String subject(String subject, LocksDescriptor locks) {
+		boolean isName = locks.statistics().stream().anyMatch((name) -> name.name().equals(subject));
+		return isName ? Printable.of(subject) : Printable.ofId(subject);
+	}
+
 	private void locks(LocksDescriptor locks) {
 		table("Breaches", locks.breaches(), locks.breaches().size(),
 				List.of("Lock", "Noticed", "Owner", "Cause", "Others seen", "Both ran at least"),
-				(breach) -> List.of(breach.id(), breach.noticedAt(),
+				(breach) -> List.of(Printable.ofId(breach.id()), breach.noticedAt(),
 						breach.owner() + (breach.running() ? ", still runs" : ""),
 						breach.cause() + ": " + breach.explanation(), String.join(", ", breach.otherHolders()),
 						breach.overlap()));
 		table("Waiting", locks.waiting(), locks.waitingCount(), List.of("Lock", "Waiters", "Longest wait", "Holders"),
-				(lock) -> List.of(lock.id(), lock.waiters(), lock.longestWait(),
+				(lock) -> List.of(Printable.ofId(lock.id()), lock.waiters(), lock.longestWait(),
 						(lock.holders() != null)
 								? lock.holders().stream().map(LocksPage::holder).collect(Collectors.joining("\n"))
 								: "not known"));
 		table("Held", locks.held(), locks.heldCount(), List.of("Lock", "Owner", "For", "Token", "Waiters"),
-				(lock) -> List.of(lock.id(), lock.owner(), lock.held(),
+				(lock) -> List.of(Printable.ofId(lock.id()), lock.owner(), lock.held(),
 						lock.degraded() ? "none: this instance only" : lock.token(), lock.waiters()));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
 				List.of("Lock", "Share of waiting", "Waits", "Longest wait"),
-				(lock) -> List.of(lock.id(), Math.round(lock.share() * 100) + " %", lock.waits(), lock.longestWait()));
+				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(), lock.longestWait()));
 		table("Names", locks.statistics(), locks.statisticsCount(),
 				List.of("Name", "Acquired", "Refused", "Failed", "Lost", "Mean wait", "Mean hold", "Settings"),
-				(name) -> List.of(name.name(), name.acquired(), name.refused(), name.failed(), name.lost(),
+				(name) -> List.of(Printable.of(name.name()), name.acquired(), name.refused(), name.failed(), name.lost(),
 						name.averageWait(), name.averageHold(), settings(name.settings())));
 	}
 

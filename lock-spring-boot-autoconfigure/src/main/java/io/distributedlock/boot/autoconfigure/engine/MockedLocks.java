@@ -61,6 +61,10 @@ public final class MockedLocks implements InvocationHandler {
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments)
 			throws Throwable {
+		if (method.getName().equals("tenantResolver") && !(this.mock instanceof LockEngine)) {
+			// A test that verifies all interactions does not expect this one.
+			return null;
+		}
 		Object answer;
 		try {
 			answer = method.invoke(this.mock, arguments);

@@ -151,7 +151,7 @@ public final class Breaches implements LockListener, AutoCloseable {
 			.addKeyValue("lock.store", breach.store())
 			.addKeyValue("lock.cause", breach.cause())
 			.addKeyValue("lock.overlap", breach.overlap())
-			.log("Breach report for lock '{}' (token {}): {}. {} {} The work of {} {}.", breach.key(),
+			.log("Breach report for lock '{}' (token {}): {}. {} {} The work of {} {}.", breach.key().toDisplayString(),
 					breach.fencingToken(), breach.cause(), breach.explanation(), others, breach.owner(),
 					breach.running() ? "still runs" : "has ended");
 	}

@@ -112,7 +112,7 @@ final class Investigation {
 			}
 		}
 		catch (LockStoreException ex) {
-			logger.debug("The store did not tell about lock '{}'", this.lease.key(), ex);
+			logger.debug("The store did not tell about lock '{}'", this.lease.key().toDisplayString(), ex);
 		}
 		catch (IllegalArgumentException cannotTell) {
 			this.answered = true;

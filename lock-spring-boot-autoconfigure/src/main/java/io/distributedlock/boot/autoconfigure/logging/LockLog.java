@@ -63,7 +63,7 @@ public final class LockLog implements LockListener {
 		}
 		if (logger.isDebugEnabled()) {
 			of(logger.atDebug(), lease).addKeyValue("lock.waited", waited)
-				.log("Lock '{}' acquired after {}ms, token {}, by {}", lease.key(), waited.toMillis(),
+				.log("Lock '{}' acquired after {}ms, token {}, by {}", lease.key().toDisplayString(), waited.toMillis(),
 						LeaseId.tokenOf(lease), lease.owner());
 		}
 	}
@@ -73,7 +73,7 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
 				.log("Lock '{}' is held by {} within this instance ONLY: the store '{}' is out, and"
-						+ " {} is local. Other instances may hold it too.{}", lease.key(), lease.owner(), lease.store(),
+						+ " {} is local. Other instances may hold it too.{}", lease.key().toDisplayString(), lease.owner(), lease.store(),
 						LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
 		}
 	}
@@ -82,7 +82,7 @@ public final class LockLog implements LockListener {
 	public void onReleased(Lease lease, Duration held) {
 		if (logger.isDebugEnabled()) {
 			of(logger.atDebug(), lease).addKeyValue("lock.held", held)
-				.log("Lock '{}' released after {}ms, token {}", lease.key(), held.toMillis(), LeaseId.tokenOf(lease));
+				.log("Lock '{}' released after {}ms, token {}", lease.key().toDisplayString(), held.toMillis(), LeaseId.tokenOf(lease));
 		}
 	}
 
@@ -122,7 +122,7 @@ public final class LockLog implements LockListener {
 			of(logger.atWarn(), lease).addKeyValue("lock.held", held)
 				.log("Lock '{}' (token {}) has been held by {} for {}s, half of its max-hold. If its work hangs, a thread"
 						+ " dump shows where; if it is that long, raise {}, or withMaxHold if the request sets it.{}",
-						lease.key(), LeaseId.tokenOf(lease), lease.owner(), held.toSeconds(),
+						lease.key().toDisplayString(), LeaseId.tokenOf(lease), lease.owner(), held.toSeconds(),
 						LockNames.property(lease.key().name(), "max-hold"), LogLimit.more(skipped));
 		}
 	}

@@ -13,6 +13,7 @@ import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.StoreLog;
+import io.distributedlock.text.Printable;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 
@@ -95,7 +96,7 @@ final class RecordSweep {
 		return CompletableFuture.completedFuture(keyId)
 			.thenCompose((id) -> delete(session, id, TRIES))
 			.exceptionally((failure) -> {
-				StoreLog.logger().debug("Could not check whether the record of lock '{}' is obsolete", keyId, failure);
+				StoreLog.logger().debug("Could not check whether the record of lock '{}' is obsolete", Printable.ofId(keyId), failure);
 				return false;
 			});
 	}

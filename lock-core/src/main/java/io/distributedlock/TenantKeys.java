@@ -1,0 +1,174 @@
+package io.distributedlock;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Supplier;
+
+import io.distributedlock.text.Printable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a {@link LockTenantResolver} to requests, and finds the leases of tenants by
+ * the keys that the application wrote. For the library, not for applications.
+ * <p>
+ * Scoping is idempotent. The outermost layer that knows the caller scopes a request, and
+ * the layers below it compare and store the scoped key like any other key.
+ */
+public final class TenantKeys {
+
+	private TenantKeys() {
+	}
+
+	/**
+	 * Scopes a request to the tenant of the calling thread.
+	 * @param resolver the resolver, or {@code null} to leave the request unchanged
+	 * @param request the request
+	 * @return a request for the key that is used in the store
+	 * @throws IllegalStateException if a tenant is required and there is none
+	 */
+	public static LockRequest scope(@Nullable LockTenantResolver resolver, LockRequest request) {
+		return (resolver != null) ? scope(resolver, List.of(request), resolver::currentTenant).get(0) : request;
+	}
+
+	/**
+	 * Scopes requests to the tenant of the calling thread.
+	 * @param resolver the resolver, or {@code null} to leave the requests unchanged
+	 * @param requests the requests of one acquisition
+	 * @return requests for the keys that are used in the store
+	 * @throws IllegalStateException if a tenant is required and there is none
+	 */
+	public static List<LockRequest> scope(@Nullable LockTenantResolver resolver, List<LockRequest> requests) {
+		return (resolver != null) ? scope(resolver, requests, resolver::currentTenant) : requests;
+	}
+
+	/**
+	 * Scopes requests to a tenant.
+	 * @param resolver the resolver
+	 * @param requests the requests of one acquisition
+	 * @param source supplies the tenant, and is called at most once
+	 * @return requests for the keys that are used in the store
+	 * @throws IllegalStateException if a tenant is required and there is none
+	 */
+	public static List<LockRequest> scope(LockTenantResolver resolver, Collection<LockRequest> requests,
+			Supplier<@Nullable String> source) {
+		List<LockRequest> scoped = new ArrayList<>(requests.size());
+		String tenant = null;
+		for (LockRequest request : requests) {
+			LockKey key = request.key();
+			if (needsTenant(resolver, request)) {
+				tenant = (tenant != null) ? tenant : require(source, key);
+				scoped.add(request.withKey(key.scoped(tenant, resolver)));
+			}
+			else {
+				scoped.add(request.withKey(key.resolvedBy(resolver)));
+			}
+		}
+		return scoped;
+	}
+
+	/**
+	 * Returns whether the tenant of a request must come from the resolver.
+	 * @param resolver the resolver
+	 * @param request the request
+	 * @return {@code false} if the request is global or already has a tenant
+	 */
+	public static boolean needsTenant(LockTenantResolver resolver, LockRequest request) {
+		return !request.isGlobal() && !request.key().isScoped() && !resolver.isGlobal(request.key().name());
+	}
+
+	private static String require(Supplier<@Nullable String> source, LockKey key) {
+		String tenant;
+		try {
+			tenant = source.get();
+		}
+		catch (RuntimeException ex) {
+			throw noTenant(key, "failed", ex);
+		}
+		if (tenant == null || tenant.isBlank()) {
+			throw noTenant(key, (tenant != null) ? "returned a blank tenant" : "returned no tenant", null);
+		}
+		return tenant;
+	}
+
+	private static IllegalStateException noTenant(LockKey key, String outcome, @Nullable Throwable cause) {
+		return new IllegalStateException("Lock '" + key.toDisplayString() + "' requires a tenant, but the"
+				+ " LockTenantResolver " + outcome + " on thread '" + Printable.of(Thread.currentThread().getName())
+				+ "'. Set the tenant before the call. To pass it to @Async methods and to methods that return a"
+				+ " future, declare a TaskDecorator bean that copies it. To read it from the Reactor context,"
+				+ " implement ReactiveLockTenantResolver. If all tenants share this lock, as for a scheduled job,"
+				+ " use @DistributedLock(global = true) or LockRequest.asGlobal().", cause);
+	}
+
+	/**
+	 * Scopes a request that looks up or unlocks a lease. Unlike an acquisition, this does
+	 * not require a tenant: without one, the leases of the owner determine it.
+	 * @param resolver the resolver, or {@code null} to leave the request unchanged
+	 * @param request the request
+	 * @return a request for the key that is used in the store, or {@code null} if there
+	 * is neither a tenant nor a matching lease
+	 */
+	public static @Nullable LockRequest scopeLookup(@Nullable LockTenantResolver resolver, LockRequest request) {
+		if (resolver == null || !needsTenant(resolver, request)) {
+			return scope(resolver, request);
+		}
+		String tenant = tenantOrNull(resolver);
+		if (tenant != null) {
+			return request.withKey(request.key().scoped(tenant, resolver));
+		}
+		LockOwner owner = (request.owner() != null) ? request.owner() : LockContext.owner();
+		List<Lease> leases = new ArrayList<>(owner.leasesInScope(null));
+		leases.addAll(owner.keptInCall());
+		LockKey held = find(request.key(), leases);
+		return (held != null) ? request.withKey(held) : null;
+	}
+
+	/**
+	 * Returns the scoped key that the running code means by a key. Leases of another
+	 * tenant than that of the calling thread are ignored. If the thread has no tenant, as
+	 * in a reactive operator, the leases of any tenant match.
+	 * @return the key of one of the leases, or {@code null} if no scoped key matches
+	 */
+	static @Nullable LockKey find(LockKey key, List<Lease> leases) {
+		return only(key, scopedFrom(key, leases).stream().filter(TenantKeys::isOfCurrentTenant).toList());
+	}
+
+	/**
+	 * Returns the distinct keys of the leases that result from scoping a key.
+	 */
+	static List<LockKey> scopedFrom(LockKey key, List<Lease> leases) {
+		return key.isScoped() ? List.of()
+				: leases.stream()
+					.map(Lease::key)
+					.filter((held) -> held.isScoped() && held.withoutTenant().equals(key))
+					.distinct()
+					.toList();
+	}
+
+	static @Nullable LockKey only(LockKey key, List<LockKey> scoped) {
+		if (scoped.size() > 1) {
+			throw new IllegalStateException("Lock '" + key.toDisplayString() + "' is held for several tenants: "
+					+ scoped.stream().map(LockKey::toDisplayString).toList()
+					+ ". Select one with LockKey.forTenant(...) or LockRequest.forTenant(...).");
+		}
+		return scoped.isEmpty() ? null : scoped.get(0);
+	}
+
+	private static boolean isOfCurrentTenant(LockKey key) {
+		LockTenantResolver resolver = key.resolver();
+		String current = (resolver != null && key.tenant() != null) ? tenantOrNull(resolver) : null;
+		return current == null || current.equals(key.tenant());
+	}
+
+	private static @Nullable String tenantOrNull(LockTenantResolver resolver) {
+		try {
+			String tenant = resolver.currentTenant();
+			return (tenant != null && !tenant.isBlank()) ? tenant : null;
+		}
+		catch (RuntimeException ex) {
+			// Many resolvers throw outside a request, and that must not prevent unlock().
+			return null;
+		}
+	}
+
+}

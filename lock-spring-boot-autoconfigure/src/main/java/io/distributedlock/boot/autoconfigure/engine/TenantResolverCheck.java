@@ -1,0 +1,40 @@
+package io.distributedlock.boot.autoconfigure.engine;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockTemplate;
+import io.distributedlock.LockTenantResolver;
+import io.distributedlock.spring.TestDoubles;
+
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Fails the startup of an application that declares a {@link LockTenantResolver} and a
+ * custom {@link LockTemplate} that ignores it, because its tenants would share all locks.
+ */
+public final class TenantResolverCheck implements SmartInitializingSingleton {
+
+	private final ConfigurableListableBeanFactory beanFactory;
+
+	public TenantResolverCheck(ConfigurableListableBeanFactory beanFactory) {
+		this.beanFactory = beanFactory;
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		// Only existing templates are checked. The auto-configured one is lazy, since it requires a store.
+		List<LockTemplate> templates = Stream.of(this.beanFactory.getBeanNamesForType(LockTemplate.class, false, false))
+			.filter(this.beanFactory::containsSingleton)
+			.map((name) -> this.beanFactory.getBean(name, LockTemplate.class))
+			.toList();
+		if (!templates.isEmpty() && templates.stream().allMatch((locks) -> !TestDoubles.isMock(locks) && locks.tenantResolver() == null)) {
+			throw new IllegalStateException("The application declares a LockTenantResolver, but its LockTemplate bean"
+					+ " does not use it, so all tenants would share their locks. Pass the resolver to"
+					+ " LockEngine.builder().tenantResolver(...). If the bean delegates to another LockTemplate,"
+					+ " delegate tenantResolver() as well.");
+		}
+	}
+
+}
