@@ -21,8 +21,8 @@ public class LockLostException extends LockException {
 	 * @param detail what to do about it
 	 */
 	public LockLostException(LockKey key, LossReason reason, long fencingToken, String detail) {
-		super(key, "Lock '" + key.toDisplayString() + "' (token " + fencingToken + ") was lost: " + message(reason) + " " + detail, null,
-				true);
+		super(key, "Lock '" + key.toDisplayString() + "' (token " + fencingToken + ") was lost: " + message(reason)
+				+ " " + detail, null, true);
 		this.reason = reason;
 		this.fencingToken = fencingToken;
 	}

@@ -49,7 +49,8 @@ public final class LockRequest {
 	 * @throws IllegalArgumentException see {@link LockKey#of}
 	 */
 	public static LockRequest of(String name, @Nullable Object... keyParts) {
-		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false, false);
+		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false,
+				false);
 	}
 
 	/**
@@ -320,7 +321,8 @@ public final class LockRequest {
 	@Override
 	public boolean equals(@Nullable Object other) {
 		return other instanceof LockRequest request && this.key.equals(request.key)
-				&& this.settings.equals(request.settings) && this.mode == request.mode && this.owner == request.owner && this.global == request.global;
+				&& this.settings.equals(request.settings) && this.mode == request.mode && this.owner == request.owner
+				&& this.global == request.global;
 	}
 
 	@Override
@@ -330,8 +332,8 @@ public final class LockRequest {
 
 	@Override
 	public String toString() {
-		return "LockRequest[" + this.key.toDisplayString() + (this.global ? ", global, " : ", ") + this.mode + ", " + this.settings
-				+ ((this.owner != null) ? ", " + this.owner : "") + "]";
+		return "LockRequest[" + this.key.toDisplayString() + (this.global ? ", global, " : ", ") + this.mode + ", "
+				+ this.settings + ((this.owner != null) ? ", " + this.owner : "") + "]";
 	}
 
 }

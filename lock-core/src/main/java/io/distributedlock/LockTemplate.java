@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * The locks of two templates, or of two stores of one, are different locks, also if their
  * keys are equal.
  * <p>
- * With a {@link LockTenantResolver}, each acquisition scopes its keys to the tenant of the
- * caller, and throws {@link IllegalStateException} if there is none.
+ * With a {@link LockTenantResolver}, each acquisition scopes its keys to the tenant of
+ * the caller, and throws {@link IllegalStateException} if there is none.
  */
 public interface LockTemplate {
 

@@ -131,8 +131,9 @@ final class LockView implements Lock {
 		LockOwner owner = (this.request.owner() != null) ? this.request.owner() : LockContext.owner();
 		LockRequest scoped = TenantKeys.scopeLookup(this.engine.tenantResolver(), this.request);
 		if (scoped == null || !(unlock(scoped, owner) || unlockInCall(scoped, owner))) {
-			throw new IllegalMonitorStateException("Lock '" + ((scoped != null) ? scoped : this.request).key().toDisplayString()
-					+ "' is not held by " + owner + ((this.request.mode() == LockMode.READ) ? " to read" : ""));
+			throw new IllegalMonitorStateException(
+					"Lock '" + ((scoped != null) ? scoped : this.request).key().toDisplayString() + "' is not held by "
+							+ owner + ((this.request.mode() == LockMode.READ) ? " to read" : ""));
 		}
 	}
 
@@ -180,7 +181,8 @@ final class LockView implements Lock {
 
 	@Override
 	public String toString() {
-		return ((this.request.mode() == LockMode.READ) ? "ReadLock[" : "Lock[") + this.request.key().toDisplayString() + "]";
+		return ((this.request.mode() == LockMode.READ) ? "ReadLock[" : "Lock[") + this.request.key().toDisplayString()
+				+ "]";
 	}
 
 }

@@ -78,8 +78,8 @@ public final class Printable {
 	}
 
 	private static boolean needsEscape(char c) {
-		return Character.isISOControl(c) || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069)
-				|| c == 0x200e || c == 0x200f || c == 0x061c;
+		return Character.isISOControl(c) || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069) || c == 0x200e
+				|| c == 0x200f || c == 0x061c;
 	}
 
 }

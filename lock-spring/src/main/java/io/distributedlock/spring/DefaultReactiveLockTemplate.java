@@ -50,14 +50,16 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	@Override
 	public <T> Mono<T> execute(LockRequest request, Function<Lease, ? extends Mono<T>> work) {
-		return one(List.of(request.asWork()), (scoped, context) -> ReactiveSection.<T>one(() -> begin(scoped.get(0), context),
-				(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
+		return one(List.of(request.asWork()),
+				(scoped, context) -> ReactiveSection.<T>one(() -> begin(scoped.get(0), context),
+						(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
 	}
 
 	@Override
 	public <T> Flux<T> executeMany(LockRequest request, Function<Lease, ? extends Publisher<T>> work) {
-		return many(List.of(request.asWork()), (scoped, context) -> ReactiveSection.<T>many(() -> begin(scoped.get(0), context),
-				(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
+		return many(List.of(request.asWork()),
+				(scoped, context) -> ReactiveSection.<T>many(() -> begin(scoped.get(0), context),
+						(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
 	}
 
 	@Override
@@ -131,8 +133,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	private static void keep(HeldLocks held, List<LockRequest> kept) {
 		if (held.isHeld()) {
-			held.leasesOf(kept)
-				.forEach((lease) -> new HeldLocks.One(lease).keepIfHeld());
+			held.leasesOf(kept).forEach((lease) -> new HeldLocks.One(lease).keepIfHeld());
 		}
 	}
 

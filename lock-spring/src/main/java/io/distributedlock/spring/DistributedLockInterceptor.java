@@ -79,8 +79,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		HeldLocks held;
 		try {
 			scope = this.transactions.get()
-				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, locks,
-						requests, operation.kept(requests)));
+				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, locks, requests,
+						operation.kept(requests)));
 			held = operation.locksSeveral() ? new HeldLocks.Several(locks.acquireAll(requests), requests)
 					: new HeldLocks.One(locks.acquire(requests.get(0)));
 		}

@@ -128,7 +128,8 @@ public final class Targets {
 			return checked(request, request.settings().orElse(configured));
 		}
 		catch (IllegalArgumentException ex) {
-			throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + ex.getMessage(), ex);
+			throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + ex.getMessage(),
+					ex);
 		}
 	}
 
@@ -272,7 +273,8 @@ public final class Targets {
 		LockOwner explicit = targets.get(0).request().owner();
 		for (Target target : targets) {
 			if (target.request().owner() != explicit) {
-				throw new IllegalArgumentException("Locks '" + targets.get(0).key().toDisplayString() + "' and '" + target.key().toDisplayString()
+				throw new IllegalArgumentException("Locks '" + targets.get(0).key().toDisplayString() + "' and '"
+						+ target.key().toDisplayString()
 						+ "' are asked for together, but on behalf of different owners. Use one owner for all.");
 			}
 		}

@@ -129,8 +129,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public long fencingToken() {
 		if (isDegraded()) {
-			throw new IllegalStateException("Lock '" + key().toDisplayString() + "' is held within this instance only, since the store '"
-					+ store() + "' was out when it was acquired (on-outage = local), and so it has no fencing token."
+			throw new IllegalStateException("Lock '" + key().toDisplayString()
+					+ "' is held within this instance only, since the store '" + store()
+					+ "' was out when it was acquired (on-outage = local), and so it has no fencing token."
 					+ " Ask Lease.isDegraded() before, or set on-outage = fail for what needs one.");
 		}
 		return this.hold.token;
@@ -292,8 +293,8 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public void extend(Duration duration) {
 		if (duration.compareTo(LockSettings.MIN_TTL) < 0 || duration.compareTo(LockSettings.MAX_DURATION) > 0) {
-			throw new IllegalArgumentException("Lock '" + key().toDisplayString() + "' cannot be extended by " + duration
-					+ ": give at least " + LockSettings.MIN_TTL.toMillis() + "ms and at most "
+			throw new IllegalArgumentException("Lock '" + key().toDisplayString() + "' cannot be extended by "
+					+ duration + ": give at least " + LockSettings.MIN_TTL.toMillis() + "ms and at most "
 					+ LockSettings.MAX_DURATION.toDays() + "d.");
 		}
 		assertHeld();
@@ -310,11 +311,13 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	public void keep() {
 		assertHeld();
 		if (gate().onlyReads(this.hold)) {
-			throw new IllegalStateException("Lock '" + key().toDisplayString() + "': a reader cannot keep it. Use mode = WRITE.");
+			throw new IllegalStateException(
+					"Lock '" + key().toDisplayString() + "': a reader cannot keep it. Use mode = WRITE.");
 		}
 		if (isDegraded()) {
-			throw new IllegalStateException("Lock '" + key().toDisplayString() + "' cannot be kept: it is held within this instance only,"
-					+ " since the store '" + store() + "' was out when it was acquired (on-outage = local).");
+			throw new IllegalStateException(
+					"Lock '" + key().toDisplayString() + "' cannot be kept: it is held within this instance only,"
+							+ " since the store '" + store() + "' was out when it was acquired (on-outage = local).");
 		}
 		this.hold.keep(this.asked);
 	}

@@ -127,8 +127,9 @@ public final class Policies implements LockListener {
 			what = "min-hold = " + settings.minHold().toMillis() + "ms";
 		}
 		if (what != null) {
-			throw new IllegalArgumentException("Lock '" + key.toDisplayString() + "': on-outage = local does not go with " + what
-					+ ", which needs the store. Leave one of them out.");
+			throw new IllegalArgumentException(
+					"Lock '" + key.toDisplayString() + "': on-outage = local does not go with " + what
+							+ ", which needs the store. Leave one of them out.");
 		}
 	}
 

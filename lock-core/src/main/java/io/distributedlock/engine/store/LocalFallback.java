@@ -124,7 +124,8 @@ public final class LocalFallback {
 				.addKeyValue("lock.key", key.id())
 				.log("The lock store '{}' cannot give lock '{}', which is taken WITHIN THIS INSTANCE ONLY (on-outage ="
 						+ " local): {} This will not pass by itself. There may be more such locks; the next warning"
-						+ " comes in a minute at the earliest.", this.store.name(), key.toDisplayString(), failure.getMessage());
+						+ " comes in a minute at the earliest.", this.store.name(), key.toDisplayString(),
+						failure.getMessage());
 		}
 	}
 

@@ -181,7 +181,8 @@ public final class StoreCalls {
 	 * @param doing what did not work, and what holds now
 	 */
 	public LockStoreException outage(LockKey key, String doing, StoreException cause) {
-		return new LockStoreException(key, "Lock '" + key.toDisplayString() + "': " + doing + ". " + cause.getMessage(), cause);
+		return new LockStoreException(key, "Lock '" + key.toDisplayString() + "': " + doing + ". " + cause.getMessage(),
+				cause);
 	}
 
 }

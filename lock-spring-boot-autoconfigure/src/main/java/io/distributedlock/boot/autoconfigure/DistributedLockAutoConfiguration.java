@@ -79,7 +79,8 @@ public final class DistributedLockAutoConfiguration {
 			MissingDataSource.tell((ConfigurableListableBeanFactory) beanFactory, environment);
 		}
 		new MovableClients((ConfigurableListableBeanFactory) beanFactory).checkAllStores();
-		return new LockEngineFactory(properties).create(found, listeners.orderedStream().toList(), beanFactory.getBeanProvider(LockTenantResolver.class).getIfAvailable());
+		return new LockEngineFactory(properties).create(found, listeners.orderedStream().toList(),
+				beanFactory.getBeanProvider(LockTenantResolver.class).getIfAvailable());
 	}
 
 	@Bean

@@ -32,7 +32,8 @@ final class LockEngineFactory {
 		this.properties = properties;
 	}
 
-	LockEngine create(List<LockStore> stores, List<LockListener> listeners, @Nullable LockTenantResolver tenantResolver) {
+	LockEngine create(List<LockStore> stores, List<LockListener> listeners,
+			@Nullable LockTenantResolver tenantResolver) {
 		String defaultStore = defaultStore(stores.stream().map(LockStore::name).toList());
 		LockEngine.Builder builder = LockEngine.builder()
 			.defaultStore(defaultStore)

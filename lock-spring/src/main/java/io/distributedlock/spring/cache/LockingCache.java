@@ -69,7 +69,8 @@ final class LockingCache implements Cache {
 	}
 
 	private LockRequest request(Object key) {
-		// Tenants may share a cache entry, and asynchronous lookups continue on threads without a tenant.
+		// Tenants may share a cache entry, and asynchronous lookups continue on threads
+		// without a tenant.
 		return LockRequest.of(this.lockName, getName(), CacheKeyText.of(getName(), key)).asWork().asGlobal();
 	}
 

@@ -156,7 +156,8 @@ public sealed interface HeldLocks {
 		@Override
 		public void keep() {
 			this.all.assertHeld();
-			leasesOf(this.requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList())
+			leasesOf(
+					this.requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList())
 				.forEach(Lease::keep);
 		}
 

@@ -75,7 +75,8 @@ final class HibernateReads implements RememberedReads {
 				.addKeyValue("lock.key", key)
 				.log("{} entities that were read before the lock '{}' was granted were read again, one by one, while"
 						+ " others wait for it. Read them within the locked method, call it outside of the transaction"
-						+ " that has read them, or set spring.jpa.open-in-view=false. (Said once.)", entities, key.toDisplayString());
+						+ " that has read them, or set spring.jpa.open-in-view=false. (Said once.)", entities,
+						key.toDisplayString());
 		}
 	}
 
@@ -149,7 +150,8 @@ final class HibernateReads implements RememberedReads {
 					throw conflict(entry, "was deleted");
 				}
 				// Nobody finds it any more.
-				logger.debug("{} was deleted before the lock '{}' was granted", entry.getEntityKey(), this.key.toDisplayString());
+				logger.debug("{} was deleted before the lock '{}' was granted", entry.getEntityKey(),
+						this.key.toDisplayString());
 			}
 			else if (changed) {
 				restore(entity, persister, values);
@@ -260,7 +262,8 @@ final class HibernateReads implements RememberedReads {
 			String entity = entry.getEntityName();
 			return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id "
 					+ entry.getId() + " " + what + " by somebody else after this thread had read it"
-					+ " and before it was granted the lock '" + this.key.toDisplayString() + "'. This thread has changed it as well,"
+					+ " and before it was granted the lock '" + this.key.toDisplayString()
+					+ "'. This thread has changed it as well,"
 					+ " and writing that would undo what the other did. Nothing was done under the lock. Read and"
 					+ " change within the locked method what the lock protects; the whole request may be tried"
 					+ " again.", null);

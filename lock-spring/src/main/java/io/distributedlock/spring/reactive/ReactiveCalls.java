@@ -70,9 +70,10 @@ public final class ReactiveCalls {
 			return Mono.fromDirect(proceed(call));
 		}
 		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
-		return SubscriberTenant.one(this.locks.get(), requests, (scoped) -> ReactiveSection.one(() -> begin(operation, scoped, context),
-				(section, held) -> proceed(operation, call, section, context),
-				(failure) -> refused(operation, call, failure)));
+		return SubscriberTenant.one(this.locks.get(), requests,
+				(scoped) -> ReactiveSection.one(() -> begin(operation, scoped, context),
+						(section, held) -> proceed(operation, call, section, context),
+						(failure) -> refused(operation, call, failure)));
 	}
 
 	private Flux<Object> many(LockOperation operation, LockedCall call, ContextView context) {
@@ -80,9 +81,10 @@ public final class ReactiveCalls {
 			return Flux.from(proceed(call));
 		}
 		List<LockRequest> requests = operation.requests(call.invocation().getThis(), call.arguments());
-		return SubscriberTenant.many(this.locks.get(), requests, (scoped) -> ReactiveSection.many(() -> begin(operation, scoped, context),
-				(section, held) -> proceed(operation, call, section, context),
-				(failure) -> refused(operation, call, failure)));
+		return SubscriberTenant.many(this.locks.get(), requests,
+				(scoped) -> ReactiveSection.many(() -> begin(operation, scoped, context),
+						(section, held) -> proceed(operation, call, section, context),
+						(failure) -> refused(operation, call, failure)));
 	}
 
 	private ReactiveSection begin(LockOperation operation, List<LockRequest> requests, ContextView context) {

@@ -51,7 +51,8 @@ public final class RegistryLocks {
 
 	private static Function<Object, LockRequest> named(String name) {
 		String checked = LockKey.of(name).name();
-		// Leader election and the reaper of an aggregator run on threads without a tenant.
+		// Leader election and the reaper of an aggregator run on threads without a
+		// tenant.
 		return (key) -> LockRequest.of(checked, key).asGlobal();
 	}
 
@@ -105,8 +106,9 @@ public final class RegistryLocks {
 
 	private Lease held(LockRequest request) {
 		return this.locks.current(request)
-			.orElseThrow(() -> new IllegalMonitorStateException("Lock '" + request.key().toDisplayString() + "' cannot be renewed: "
-					+ LockContext.owner() + " does not hold it. Only the thread that locked it can renew it."));
+			.orElseThrow(() -> new IllegalMonitorStateException(
+					"Lock '" + request.key().toDisplayString() + "' cannot be renewed: " + LockContext.owner()
+							+ " does not hold it. Only the thread that locked it can renew it."));
 	}
 
 }

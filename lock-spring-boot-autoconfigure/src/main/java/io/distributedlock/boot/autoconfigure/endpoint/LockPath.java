@@ -70,6 +70,10 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		}
 		Set<LockKey> ids = ids(text, parts.length == 0);
 		keys.addAll(ids);
+		if (parts.length == 0 && text.indexOf(' ') >= 0) {
+			// The server reads a plus sign that was pasted into a parameter as a space.
+			keys.addAll(ids(text.replace(' ', '+'), true));
+		}
 		local.stream().filter((key) -> key.id().equals(text) || decoded(key).equals(text)).forEach(keys::add);
 		if (keys.isEmpty()) {
 			// Throws an exception that explains what is wrong with the name or a part.

@@ -271,8 +271,8 @@ public final class LocksEndpoint {
 					+ " that checks the fencing token refuses its writes.";
 			case TOKEN_MISMATCH -> "The lock is held with another token, so another holder has it than the one you"
 					+ " meant. Nothing was changed. Look at it again and use the token that is shown there.";
-			case NOT_HELD ->
-				"Nobody holds the lock '" + Printable.ofId(lock.id()) + "' in store '" + lock.store() + "'. Nothing was changed.";
+			case NOT_HELD -> "Nobody holds the lock '" + Printable.ofId(lock.id()) + "' in store '" + lock.store()
+					+ "'. Nothing was changed.";
 			case UNKNOWN -> "The store gave no usable answer. The lock may or may not have been released; look at it"
 					+ " again when the store is back.";
 		};
@@ -287,8 +287,8 @@ public final class LocksEndpoint {
 			.addKeyValue("lock.token", token)
 			.addKeyValue("principal", user)
 			.addKeyValue("result", result)
-			.log("Lock '{}' (token {}, store {}) {} released by force by '{}': {}", Printable.ofId(id), token, Printable.of(store),
-					(result == Result.RELEASED) ? "was" : "was to be", user, result);
+			.log("Lock '{}' (token {}, store {}) {} released by force by '{}': {}", Printable.ofId(id), token,
+					Printable.of(store), (result == Result.RELEASED) ? "was" : "was to be", user, result);
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("lock", id);
 		data.put("store", store);

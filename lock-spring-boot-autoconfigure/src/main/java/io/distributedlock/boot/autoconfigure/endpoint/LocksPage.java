@@ -49,8 +49,8 @@ final class LocksPage {
 		page.element("p", "As this instance saw them at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
 		page.table("Findings", advice.findings(), advice.findings().size(),
 				List.of("Rule", "About", "Seen", "Leads to", "What to do"),
-				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding.subject(), locks), finding.seen(),
-						finding.consequence(), finding.remedy()));
+				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding.subject(), locks),
+						finding.seen(), finding.consequence(), remedy(finding.remedy(), finding.subject())));
 		advice.unchecked().forEach((what) -> page.element("p", "Not checked: " + what));
 		page.locks(locks);
 		return page.html.append("</html>").toString();
@@ -60,6 +60,11 @@ final class LocksPage {
 	private static String subject(String subject, LocksDescriptor locks) {
 		boolean isName = locks.statistics().stream().anyMatch((name) -> name.name().equals(subject));
 		return isName ? Printable.of(subject) : Printable.ofId(subject);
+	}
+
+	/** The page shows a subject decoded, but a URL requires the encoded id. */
+	private static String remedy(String remedy, String subject) {
+		return remedy.replace("?id=<subject>", "?id=" + Printable.of(subject));
 	}
 
 	private void locks(LocksDescriptor locks) {
@@ -79,11 +84,12 @@ final class LocksPage {
 						lock.degraded() ? "none: this instance only" : lock.token(), lock.waiters()));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
 				List.of("Lock", "Share of waiting", "Waits", "Longest wait"),
-				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(), lock.longestWait()));
+				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(),
+						lock.longestWait()));
 		table("Names", locks.statistics(), locks.statisticsCount(),
 				List.of("Name", "Acquired", "Refused", "Failed", "Lost", "Mean wait", "Mean hold", "Settings"),
-				(name) -> List.of(Printable.of(name.name()), name.acquired(), name.refused(), name.failed(), name.lost(),
-						name.averageWait(), name.averageHold(), settings(name.settings())));
+				(name) -> List.of(Printable.of(name.name()), name.acquired(), name.refused(), name.failed(),
+						name.lost(), name.averageWait(), name.averageHold(), settings(name.settings())));
 	}
 
 	private static String holder(HolderDescriptor holder) {

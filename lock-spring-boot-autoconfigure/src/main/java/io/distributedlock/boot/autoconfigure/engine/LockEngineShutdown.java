@@ -155,7 +155,8 @@ public final class LockEngineShutdown
 					"Locks were still held {}ms after shutdown began: {}. They are left to their ttl, since the code"
 							+ " under them may still run. Raise distributed-lock.shutdown.timeout (and"
 							+ " spring.lifecycle.timeout-per-shutdown-phase) if such methods need longer.",
-					this.timeout.toMillis(), engine.held().stream().map((held) -> held.key().toDisplayString()).toList());
+					this.timeout.toMillis(),
+					engine.held().stream().map((held) -> held.key().toDisplayString()).toList());
 		}
 	}
 

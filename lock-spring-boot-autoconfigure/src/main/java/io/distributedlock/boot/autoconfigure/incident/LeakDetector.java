@@ -126,8 +126,8 @@ final class LeakDetector implements LockListener, AutoCloseable {
 					.addKeyValue("lock.name", Printable.of(key.name()))
 					.addKeyValue("lock.key", key.id())
 					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If its work is that long,"
-							+ " raise {}.{} {}It was taken on thread '{}'{}", key.toDisplayString(), LeaseId.tokenOf(this.lease),
-							this.lease.owner(), Times.text(threshold),
+							+ " raise {}.{} {}It was taken on thread '{}'{}", key.toDisplayString(),
+							LeaseId.tokenOf(this.lease), this.lease.owner(), Times.text(threshold),
 							LockNames.property(key.name(), "leak-detection-threshold"), LogLimit.more(skipped),
 							whereTheHolderIs(), Printable.of(this.takenOn), lines(this.taken.getStackTrace()));
 			}
@@ -146,8 +146,8 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			if (this.logged) {
 				logger.atInfo()
 					.addKeyValue("lock.key", this.lease.key().id())
-					.log("Lock '{}' (token {}), reported as a possible leak, was {} after {}.", this.lease.key().toDisplayString(),
-							LeaseId.tokenOf(this.lease), how, Times.text(held));
+					.log("Lock '{}' (token {}), reported as a possible leak, was {} after {}.",
+							this.lease.key().toDisplayString(), LeaseId.tokenOf(this.lease), how, Times.text(held));
 			}
 		}
 

@@ -73,8 +73,9 @@ public final class LockLog implements LockListener {
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
 				.log("Lock '{}' is held by {} within this instance ONLY: the store '{}' is out, and"
-						+ " {} is local. Other instances may hold it too.{}", lease.key().toDisplayString(), lease.owner(), lease.store(),
-						LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
+						+ " {} is local. Other instances may hold it too.{}", lease.key().toDisplayString(),
+						lease.owner(), lease.store(), LockNames.property(lease.key().name(), "on-outage"),
+						LogLimit.more(skipped));
 		}
 	}
 
@@ -82,7 +83,8 @@ public final class LockLog implements LockListener {
 	public void onReleased(Lease lease, Duration held) {
 		if (logger.isDebugEnabled()) {
 			of(logger.atDebug(), lease).addKeyValue("lock.held", held)
-				.log("Lock '{}' released after {}ms, token {}", lease.key().toDisplayString(), held.toMillis(), LeaseId.tokenOf(lease));
+				.log("Lock '{}' released after {}ms, token {}", lease.key().toDisplayString(), held.toMillis(),
+						LeaseId.tokenOf(lease));
 		}
 	}
 

@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 
 import com.jayway.jsonpath.JsonPath;
 import io.distributedlock.LockKey;
+import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor.FindingDescriptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,8 +55,9 @@ class LocksEndpointIdTests {
 	@ParameterizedTest
 	@CsvSource({ "stock, /stock:42", "stock, /stock%3A42", "stock, ?id=stock:42", "orders/import, /orders/import/42",
 			"orders/import, /orders/import:42", "orders/import, /orders%252Fimport:42",
-			"orders/import, ?id=orders%2Fimport:42", "orders/import, /orders/import?key=42",
-			"order:import, /order%3Aimport:42", "order:import, /order:import/42", "größe, /gr%C3%B6%C3%9Fe:42" })
+			"orders/import, ?id=orders%2Fimport:42", "orders/import, /orders/import?key=42", "a/b:c, /a/b:c:42",
+			"a+b, ?id=a+b:42", "order:import, /order%3Aimport:42", "order:import, /order:import/42",
+			"größe, /gr%C3%B6%C3%9Fe:42" })
 	void lockIsFoundAndReleased(String name, String request) throws Exception {
 		LockKey key = LockKey.of(name, 42);
 		application.locks().heldElsewhere(key);
@@ -80,6 +82,29 @@ class LocksEndpointIdTests {
 				assertThat(read(response, "id")).isEqualTo(key.id());
 			}
 		}
+	}
+
+	@Test
+	void pageShowsTheKeyAsWrittenAndThatTextSelectsTheLock() throws Exception {
+		LockKey key = LockKey.of("库存", "sku:1", "<b>");
+		application.locks().heldHere(key, 5);
+		application.locks().heldHere(LockKey.of("line", "a\nb"), 6);
+		assertThat(application.get(LOCKS + "/index.html").body()).contains("<td>库存:sku:1:&lt;b&gt;</td>",
+				"<td>line:a\\nb</td>");
+		assertThat(application.get(LOCKS).body()).contains(key.id());
+		application.locks().clear();
+		application.locks().heldElsewhere(key);
+		String shown = URLEncoder.encode(key.toDisplayString(), StandardCharsets.UTF_8);
+		assertThat(read(application.get(LOCKS + "?id=" + shown), "id")).isEqualTo(key.id());
+	}
+
+	@Test
+	void remedyOnThePageContainsTheEncodedId() {
+		FindingDescriptor finding = new FindingDescriptor("NOBODY_SERVED", "warning", LockKey.of("stock", "a&b").id(),
+				"", "", "/actuator/locks?id=<subject> names the holder.");
+		assertThat(LocksPage.of(application.bean(LocksEndpoint.class).locks(null),
+				new AdviceDescriptor("test", List.of(finding), List.of())))
+			.contains("<td>stock:a&amp;b</td>", "/actuator/locks?id=stock:a%26b names");
 	}
 
 	private static String text(Random random) {

@@ -62,6 +62,13 @@ class LockLogTests {
 	}
 
 	@Test
+	void messageShowsTheKeyAsWrittenAndTheKeyValuePairHasTheId() {
+		this.log.onLongHold(StubLease.of("stock", "sku:1\n"), Duration.ofMinutes(30));
+		assertThat(only().getFormattedMessage()).startsWith("Lock 'stock:sku:1\\n'");
+		assertThat(only().getKeyValuePairs()).contains(new KeyValuePair("lock.key", "stock:sku%3A1%0A"));
+	}
+
+	@Test
 	void aLongHoldIsAWarningThatSaysWhatToType() {
 		this.log.onLongHold(this.lease, Duration.ofMinutes(30));
 		assertThat(only().getLevel()).isEqualTo(Level.WARN);

@@ -95,7 +95,8 @@ final class RedlockSweeper {
 	private void remember(Remains remains) {
 		if (this.size.incrementAndGet() > MOST) {
 			this.size.decrementAndGet();
-			logger.debug("{} has too much to take back; '{}' is left to its ttl", this.node, remains.key.toDisplayString());
+			logger.debug("{} has too much to take back; '{}' is left to its ttl", this.node,
+					remains.key.toDisplayString());
 			return;
 		}
 		this.queue.add(remains);

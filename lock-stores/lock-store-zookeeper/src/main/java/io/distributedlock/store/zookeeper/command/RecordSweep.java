@@ -96,7 +96,9 @@ final class RecordSweep {
 		return CompletableFuture.completedFuture(keyId)
 			.thenCompose((id) -> delete(session, id, TRIES))
 			.exceptionally((failure) -> {
-				StoreLog.logger().debug("Could not check whether the record of lock '{}' is obsolete", Printable.ofId(keyId), failure);
+				StoreLog.logger()
+					.debug("Could not check whether the record of lock '{}' is obsolete", Printable.ofId(keyId),
+							failure);
 				return false;
 			});
 	}

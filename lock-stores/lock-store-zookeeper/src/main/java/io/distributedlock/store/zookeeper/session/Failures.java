@@ -56,14 +56,16 @@ public final class Failures {
 	}
 
 	public StoreException tooMany(String keyId) {
-		return later("More callers wait for the lock '" + Printable.ofId(keyId) + "', or share it, than ZooKeeper keeps in a node. Let"
+		return later("More callers wait for the lock '" + Printable.ofId(keyId)
+				+ "', or share it, than ZooKeeper keeps in a node. Let"
 				+ " fewer wait for one key in strict order or for its permits, or set the system property jute.maxbuffer"
 				+ " (1 MB by default) higher, on its servers and for all applications.");
 	}
 
 	public StoreException tooManyRecords(String keyId, int records) {
-		return refused("The lock '" + Printable.ofId(keyId) + "' was not acquired because ZooKeeper holds too many kept keys: its"
-				+ " bucket, one of 256, has " + records + " records and could not be listed with more. Held locks and"
+		return refused("The lock '" + Printable.ofId(keyId)
+				+ "' was not acquired because ZooKeeper holds too many kept keys: its" + " bucket, one of 256, has "
+				+ records + " records and could not be listed with more. Held locks and"
 				+ " kept keys are not affected. Shorten keepFor and minHold or the keys, move these locks to another store,"
 				+ " or raise the system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
 	}
