@@ -56,7 +56,9 @@ public final class LockOwner {
 	/** Shared by the owners of one call, and empty for the other kinds. */
 	private final List<Lease> keptInCall;
 
-	/** Whether this owner has ever opened a lease whose key is scoped to a tenant. */
+	/**
+	 * Whether this owner or an enclosing one has ever opened a lease with a scoped key.
+	 */
 	private volatile boolean scoped;
 
 	private LockOwner(String description, @Nullable Thread thread) {
@@ -96,7 +98,7 @@ public final class LockOwner {
 	 * @return a new nested owner, or this owner if the application supplied it
 	 */
 	public LockOwner forCall(String description) {
-		return isExplicit() ? this : new LockOwner(description + "#" + SEQUENCE.incrementAndGet(), null, scope());
+		return isExplicit() ? this : nested(description + "#" + SEQUENCE.incrementAndGet(), null);
 	}
 
 	/**
@@ -105,7 +107,7 @@ public final class LockOwner {
 	 * @return a new nested owner, or this owner if the application supplied it
 	 */
 	public LockOwner forTask() {
-		return isExplicit() ? this : new LockOwner(this.description, this.call, scope());
+		return isExplicit() ? this : nested(this.description, this.call);
 	}
 
 	/**
@@ -114,7 +116,15 @@ public final class LockOwner {
 	 * @return this owner if it is nested, or else a new owner that is nested in it
 	 */
 	public LockOwner forBody() {
-		return (this.call != null) ? this : new LockOwner(this.description, null, scope());
+		return (this.call != null) ? this : nested(this.description, null);
+	}
+
+	private LockOwner nested(String description, @Nullable LockOwner call) {
+		LockOwner nested = new LockOwner(description, call, scope());
+		if (this.scoped) {
+			nested.scoped = true;
+		}
+		return nested;
 	}
 
 	/** The owner of a thread is explicit on other threads, which must have bound it. */
@@ -172,7 +182,7 @@ public final class LockOwner {
 
 	/** Returns the key, or its scoped form if this owner runs under such a lease. */
 	LockKey heldKey(LockKey key) {
-		LockKey held = (this.scoped || !this.enclosing.isEmpty()) ? TenantKeys.find(key, leasesInScope(null)) : null;
+		LockKey held = this.scoped ? TenantKeys.find(key, leasesInScope(null)) : null;
 		return (held != null) ? held : key;
 	}
 

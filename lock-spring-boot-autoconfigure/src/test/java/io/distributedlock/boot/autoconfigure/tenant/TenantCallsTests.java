@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -52,9 +53,12 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.server.reactive.ReactorHttpHandlerAdapter;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
@@ -222,6 +226,24 @@ class TenantCallsTests {
 		Mono<String> submit = this.orders.submitReactively(ids).contextWrite(tenant("globex"));
 		assertThat(submit.block()).isEqualTo("submitted");
 		assertThat(submit.block()).isNull();
+	}
+
+	@Test
+	void repetitionInOneTransactionIsRejectedForTheSameTenantOnly() {
+		TransactionTemplate transaction = new TransactionTemplate(
+				new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+		Supplier<String> submit = () -> this.orders.submit(List.of(10L));
+		AtomicInteger reads = context.getBean(Resolver.class).threadReads;
+		reads.set(0);
+		transaction.executeWithoutResult((status) -> {
+			assertThat(TenantApplication.as("acme", submit)).isEqualTo("submitted");
+			assertThat(TenantApplication.as("globex", submit)).isEqualTo("submitted");
+			assertThat(TenantApplication.as("acme", submit)).isNull();
+			assertThat(this.engine.held()).hasSize(2);
+		});
+		assertThat(reads).hasValue(3);
+		assertThat(this.engine.held()).isEmpty();
+		assertThat(TenantApplication.as("globex", submit)).isNull();
 	}
 
 	@Test
