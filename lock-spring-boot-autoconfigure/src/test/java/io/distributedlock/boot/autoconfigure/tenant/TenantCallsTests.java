@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.mockito.AdditionalAnswers;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.netty.DisposableServer;
@@ -70,7 +71,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
-import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.Mockito.mock;
 
 /**
@@ -299,7 +299,8 @@ class TenantCallsTests {
 	@Test
 	void locksOfCachesAreGlobal() {
 		SimpleCacheManager manager = new SimpleCacheManager();
-		manager.setCaches(List.of(mock(Cache.class, delegatesTo(new ConcurrentMapCache("books")))));
+		Cache local = new ConcurrentMapCache("books");
+		manager.setCaches(List.of(mock(Cache.class, AdditionalAnswers.delegatesTo(local))));
 		manager.afterPropertiesSet();
 		Cache cache = new LockingCaches(this.engine, "cache", Set.of(), OnLockFailure.THROW, Runnable::run)
 			.decorate(manager)
