@@ -29,6 +29,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -52,6 +54,7 @@ class MessageAndFallbackTests extends LockedProxies {
 	@BeforeEach
 	void holdTheLock() {
 		StaticMessageSource messages = new StaticMessageSource();
+		messages.setUseCodeAsDefaultMessage(true);
 		messages.addMessage("busy", Locale.GERMAN, "Besetzt");
 		this.beans.registerSingleton("messageSource", messages);
 		this.beans.registerBeanDefinition("responses", new RootBeanDefinition(Responses.class));
@@ -118,6 +121,22 @@ class MessageAndFallbackTests extends LockedProxies {
 	}
 
 	@Test
+	void fallbackBeanMayBecomeAJdkProxyAfterStartup() {
+		Fallbacks shop = locked(new Fallbacks(), this.engine);
+		this.beans.addBeanPostProcessor(new BeanPostProcessor() {
+
+			@Override
+			public Object postProcessAfterInitialization(Object bean, String name) {
+				return new ProxyFactory(bean).getProxy();
+			}
+
+		});
+		assertThat(AopUtils.isJdkDynamicProxy(this.beans.getBean("responses"))).isTrue();
+		assertThat(shop.inBean(7)).isEqualTo("busy 7");
+		assertThat(shop.inBeanWithoutParameters(7).join()).isEqualTo("later");
+	}
+
+	@Test
 	void overloadWithoutTheParametersDoesNotHandleAnOutageBesideACompleteFallback() {
 		FakeLocks locks = new FakeLocks();
 		locks.failWith(new LockStoreException(null, "down", null));
@@ -131,9 +150,11 @@ class MessageAndFallbackTests extends LockedProxies {
 			@nothing.busy     | which does not exist
 			@responses.absent | there is no fallback method
 			@responses.hidden | is private
+			@shop.inBean      | other parameters or another return type
 			@responses.later  | other parameters or another return type
 			""")
 	void unusableFallbackInAnotherBeanIsRejected(String reference, String problem) throws Exception {
+		this.beans.registerBeanDefinition("shop", new RootBeanDefinition(Fallbacks.class));
 		Method method = Fallbacks.class.getDeclaredMethod("inBean", int.class);
 		assertThatExceptionOfType(AnnotationProblem.class)
 			.isThrownBy(() -> FallbackMethods.find(reference, method, Fallbacks.class, this.beans))
@@ -252,13 +273,20 @@ class MessageAndFallbackTests extends LockedProxies {
 
 	}
 
-	static class Responses {
+	interface Later {
+
+		CompletableFuture<String> later();
+
+	}
+
+	static class Responses implements Later {
 
 		String busy(int id, LockException ex) {
 			return hidden() + id;
 		}
 
-		CompletableFuture<String> later() {
+		@Override
+		public CompletableFuture<String> later() {
 			return CompletableFuture.completedFuture("later");
 		}
 

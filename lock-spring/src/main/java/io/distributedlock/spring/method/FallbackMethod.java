@@ -4,12 +4,15 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockException;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -41,7 +44,12 @@ record FallbackMethod(Method method, boolean takesArguments, boolean takesExcept
 		Method invocable = this.method;
 		if (this.bean != null) {
 			receiver = this.bean.get();
-			invocable = AopUtils.selectInvocableMethod(this.method, receiver.getClass());
+			// A JDK proxy exposes only the methods of its interfaces.
+			invocable = this.method.getDeclaringClass().isInstance(receiver) ? this.method
+					: ClassUtils.getInterfaceMethodIfPossible(this.method, null);
+			if (!invocable.getDeclaringClass().isInstance(receiver)) {
+				receiver = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(receiver), receiver);
+			}
 		}
 		return suspending ? SuspendFunctions.invoke(invocable, receiver, values.toArray())
 				: AopUtils.invokeJoinpointUsingReflection(receiver, invocable, values.toArray());

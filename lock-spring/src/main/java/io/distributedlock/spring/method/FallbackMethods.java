@@ -2,6 +2,7 @@ package io.distributedlock.spring.method;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -67,7 +68,7 @@ public final class FallbackMethods {
 		// Beside a fallback with the parameters, an overload without them is just a
 		// helper.
 		for (boolean takesArguments : List.of(true, false)) {
-			Search search = new Search(location, candidates, method, takesArguments);
+			Search search = new Search(location, candidates, method, targetClass, takesArguments);
 			FallbackMethod contention = search.first(LockNotAcquiredException.class, LockException.class, null);
 			FallbackMethod outage = search.first(LockStoreException.class, LockException.class);
 			if (contention != null || outage != null) {
@@ -101,7 +102,10 @@ public final class FallbackMethods {
 
 	private static List<Method> candidates(String name, Class<?> targetClass) {
 		Set<Class<?>> types = new LinkedHashSet<>();
-		types.add(targetClass);
+		// The methods of a JDK proxy class have no Kotlin metadata.
+		if (!Proxy.isProxyClass(targetClass)) {
+			types.add(targetClass);
+		}
 		types.addAll(ClassUtils.getAllInterfacesForClassAsSet(targetClass));
 		List<Method> candidates = new ArrayList<>();
 		for (Class<?> type : types) {
@@ -176,7 +180,8 @@ public final class FallbackMethods {
 	/**
 	 * Selects among the candidates with or without the parameters of the locked method.
 	 */
-	private record Search(Location location, List<Method> candidates, Method locked, boolean takesArguments) {
+	private record Search(Location location, List<Method> candidates, Method locked, Class<?> targetClass,
+			boolean takesArguments) {
 
 		/** Tries each type of exception in turn; null stands for no such parameter. */
 		@Nullable FallbackMethod first(@Nullable Class<?>... exceptions) {
@@ -199,7 +204,7 @@ public final class FallbackMethods {
 			if (exception != null) {
 				wanted.add(declared, exception);
 			}
-			else if (this.location.bean() == null && candidate.getName().equals(this.locked.getName())) {
+			else if (isLockedBean() && candidate.getName().equals(this.locked.getName())) {
 				return false;
 			}
 			if (!this.takesArguments) {
@@ -208,6 +213,11 @@ public final class FallbackMethods {
 			return wanted.equals(Arrays.asList(candidate.getParameterTypes()))
 					&& (this.locked.getReturnType() == void.class
 							|| ClassUtils.isAssignable(this.locked.getReturnType(), candidate.getReturnType()));
+		}
+
+		/** A method of that bean with the same name would wait for the lock again. */
+		private boolean isLockedBean() {
+			return this.location.bean() == null || this.location.type() == this.targetClass;
 		}
 
 		private void checkAccess(Method candidate) {

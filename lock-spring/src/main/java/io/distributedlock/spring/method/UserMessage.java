@@ -56,6 +56,10 @@ public final class UserMessage {
 		String name = AbstractApplicationContext.MESSAGE_SOURCE_BEAN_NAME;
 		String text = (this.beans != null && this.beans.containsBean(name))
 				? this.beans.getBean(name, MessageSource.class).getMessage(this.code, null, null, locale) : null;
+		if (this.code.equals(text)) {
+			// The source is configured to return the code if it has no text.
+			text = null;
+		}
 		if (text == null && this.defaultText == null && !this.warned.getAndSet(true)) {
 			logger.warn(
 					"The message of @DistributedLock on {} is not shown, because the MessageSource has no text for the code '{}'."

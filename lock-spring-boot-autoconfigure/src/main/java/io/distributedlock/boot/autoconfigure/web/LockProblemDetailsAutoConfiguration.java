@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure.web;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -9,6 +10,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
 import org.springframework.http.ProblemDetail;
 
 /**
@@ -16,6 +18,8 @@ import org.springframework.http.ProblemDetail;
  * for lock exceptions.
  */
 @AutoConfiguration
+// The advice of other auto-configurations is then registered first, and takes precedence.
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnWebApplication
 @ConditionalOnClass(ProblemDetail.class)
 @ConditionalOnBooleanProperty(LockProblemDetailsProperties.PREFIX + ".enabled")
