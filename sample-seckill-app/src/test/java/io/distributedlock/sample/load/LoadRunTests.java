@@ -22,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for load runs, on the real application and real servers.
  */
 @SeckillTest
+@Tag("all")
 class LoadRunTests {
 
 	@LocalServerPort
@@ -70,7 +71,6 @@ class LoadRunTests {
 		assertThat(product.get("buyersTwice").asInt()).isPositive();
 	}
 
-	@Tag("all")
 	@Test
 	void progressIsSentWhileItRunsAndTheResultAtTheEnd() {
 		JsonNode started = this.shop.post("/api/runs", """

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import reactor.core.publisher.Mono;
@@ -60,6 +61,7 @@ import static org.awaitility.Awaitility.await;
  * A cache in a real Redis that two applications share.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("all")
 class CacheInRedisTests {
 
 	private static RedisServerProcess redis;

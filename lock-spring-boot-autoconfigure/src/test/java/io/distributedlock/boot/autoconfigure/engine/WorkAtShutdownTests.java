@@ -56,6 +56,7 @@ import static org.awaitility.Awaitility.await;
  * of work on each store.
  */
 @Timeout(60)
+@Tag("all")
 class WorkAtShutdownTests {
 
 	private static final Servers servers = new Servers();
@@ -99,7 +100,6 @@ class WorkAtShutdownTests {
 				.isEmpty());
 	}
 
-	@Tag("all")
 	@ParameterizedTest
 	@MethodSource("slowCells")
 	void workRunsUnderItsLocksOnTheOtherStores(Store store, Kind kind) {

@@ -2,6 +2,7 @@ package io.distributedlock.store.redis;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
@@ -12,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over one Redis.
  */
+@Tag("all")
 class KindsOnRedisTests extends KindsContractTests {
 
 	static RedisServerProcess redis;

@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.contract;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
@@ -22,6 +23,7 @@ import io.distributedlock.test.SignalContractTests;
 /**
  * The contract of all stores, on H2 in this JVM.
  */
+@Tag("all")
 class H2ContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
 		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

@@ -6,6 +6,7 @@ import java.util.List;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Every kind of lock, of three JVMs over one PostgreSQL.
  */
 @Isolated("many threads")
+@Tag("all")
 class KindsOnPostgresTests extends KindsContractTests {
 
 	private static PostgresServer server;

@@ -43,6 +43,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The rules of {@code docs/stores.md}: enough, and none too many.
  */
+@Tag("all")
 class RedisAclTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);
@@ -192,7 +193,6 @@ class RedisAclTests {
 		}
 	}
 
-	@Tag("all")
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
 	void signalsArriveAgainAfterASubscriptionWasRefusedForAWhile(String client) {
