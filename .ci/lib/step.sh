@@ -23,10 +23,15 @@ copy_sources() {
     git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$work/$1"
 }
 
+require_history() {
+  [[ $(git rev-parse --is-shallow-repository) == false ]] || .ci/compile-release.sh --check 2>/dev/null ||
+    skip "this shallow clone lacks the releases; run git fetch --unshallow"
+}
+
 # Writes the Java files that are not exempt from the linter to $work/new-files.
 list_new_files() {
   local file
-  git cat-file -e '780daa8^{commit}' 2>/dev/null || skip "this clone lacks the history; run git fetch --unshallow"
+  require_history
   verification/lint/exempt-files.sh >"$work/exempt-files" || fail "the exempt files could not be listed"
   git ls-files --cached --others --exclude-standard '*.java' | grep -vxFf "$work/exempt-files" | while read -r file; do
     [[ ! -f $file ]] || echo "$file"

@@ -31,6 +31,7 @@ start_engine() {
       ! engine_responds || return 0
       sleep 0.5
     done
+    ! kill -0 "$engine_pid" 2>/dev/null || fail "the Docker engine has started, but does not respond"
     stop_servers
   done
   grep -E 'level=(error|fatal)|^failed' "$work/dockerd.log" | tail -n 3
@@ -59,7 +60,7 @@ engine_is_local() {
 }
 
 engine_responds || start_engine
-.ci/make-docker-images.sh || skip "the images could neither be pulled nor built"
+.ci/make-docker-images.sh || fail "the images could neither be pulled nor built"
 options=(-Pdocker -pl verification/lock-container-tests -am '-Dtest=io/distributedlock/containers/*Tests')
 ! engine_is_local || options+=(-Dlock.test.docker=local)
 run_tests containers "${MVN[@]}" package "${options[@]}" -Dsurefire.failIfNoSpecifiedTests=false

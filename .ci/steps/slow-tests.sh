@@ -5,3 +5,5 @@ source .ci/lib/tests.sh
 
 read_readme_command
 run_tests all "${readme_command[@]}" -Pall -Dspring-javaformat.skip
+# One module runs quick tests in this profile, so its tests do not show that the tag selects any.
+(($(count_tests all '^passed.*lock-store-redis') > 0)) || fail 'no test with @Tag("all") ran'

@@ -8,4 +8,4 @@ kotlin_daemons() { grep -las 'KotlinCompile[D]aemon' /proc/[0-9]*/cmdline; }
 kotlin_daemons >"$work/daemons"
 read_readme_command
 run_tests quick "${readme_command[@]}"
-! kotlin_daemons | grep -vxFf "$work/daemons" || fail "the build left a Kotlin daemon running"
+[[ -z $(kotlin_daemons | grep -vxFf "$work/daemons") ]] || fail "the build left a Kotlin daemon running"

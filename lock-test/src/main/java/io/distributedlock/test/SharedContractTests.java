@@ -137,7 +137,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void newReadersWaitBehindAWriterThatWaits() {
 		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);

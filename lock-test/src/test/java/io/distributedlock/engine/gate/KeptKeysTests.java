@@ -52,7 +52,6 @@ class KeptKeysTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void callerThatWaitsAtAnEvictedKeyContinuesToWaitInTheStore() throws Exception {
 		LockEngine locks = otherJvm("jvm-2");
 		locks.executeWithoutResult(stock().withKeepFor(WINDOW), Lease::fencingToken);

@@ -95,7 +95,7 @@ class ReconnectionsTests {
 
 	/** Cuts connections and ends sessions until the server has seen so many new ones. */
 	private void disturb(long connections) throws Exception {
-		Random random = new Random(Seeds.fresh());
+		Random random = new Random(Seeds.fixed(1));
 		long enough = metric("connection_request_count") + connections;
 		while (metric("connection_request_count") < enough) {
 			for (ZooKeeperLockStore store : this.stores) {

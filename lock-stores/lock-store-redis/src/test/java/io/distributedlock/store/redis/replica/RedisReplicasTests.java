@@ -320,7 +320,6 @@ class RedisReplicasTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void aHandoffWithinTheJvmNeedsNoReplicas() throws InterruptedException {
 		LockRequest request = LockRequest.of(this.key, LockSettings.NONE).withWaitTime(Duration.ofSeconds(10));
 		AtomicInteger holders = new AtomicInteger();
