@@ -58,10 +58,12 @@ public final class LockKey {
 	 * Makes a key.
 	 * @param name what the lock protects; not blank, at most {@value #MAX_NAME_LENGTH}
 	 * characters
-	 * @param parts what tells this instance from the others; text, numbers, booleans,
-	 * characters, UUIDs or enum constants (by name), none of them null or blank. Their
-	 * text counts, so of a {@link BigDecimal} the zeros at its end do: 42 and 42.00 are
-	 * two keys
+	 * @param parts what tells this instance from the others; strings, numbers, booleans,
+	 * characters, UUIDs, enum constants (by name), {@code java.time} values and dates, or
+	 * records, value objects, optionals, lists, arrays, sets and maps of these. None may
+	 * be null or blank. A value object is represented by the fields that its
+	 * {@code equals} method compares. The scale of a {@link BigDecimal} is significant: 42
+	 * and 42.00 are two keys
 	 * @return the key
 	 * @throws IllegalArgumentException if the name or a part is not usable; the message
 	 * says which and why

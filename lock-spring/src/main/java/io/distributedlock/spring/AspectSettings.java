@@ -3,6 +3,7 @@ package io.distributedlock.spring;
 import java.util.function.Function;
 
 import io.distributedlock.LockSettings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How {@link DistributedLock @DistributedLock} behaves in an application.
@@ -16,9 +17,26 @@ import io.distributedlock.LockSettings;
  * method
  * @param forgetEarlierReads whether a call is refused that would read, in such a
  * transaction, what was committed before it got its lock
+ * @param defaultName the name of locks that have a key and no name, or null to name them
+ * after their method
  */
 public record AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
-		OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads) {
+		OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads, @Nullable String defaultName) {
+
+	/**
+	 * Creates settings without a default name.
+	 * @param enabled false to run all methods without a lock
+	 * @param defaults the settings that apply unless others are specified
+	 * @param byName returns the configured settings of a lock name
+	 * @param onActiveTransaction what happens when a transaction was begun outside of the
+	 * method
+	 * @param forgetEarlierReads whether a call is rejected that would read stale data in
+	 * such a transaction
+	 */
+	public AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
+			OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads) {
+		this(enabled, defaults, byName, onActiveTransaction, forgetEarlierReads, null);
+	}
 
 	/**
 	 * Makes settings that forget earlier reads.

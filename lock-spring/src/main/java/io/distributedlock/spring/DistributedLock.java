@@ -39,11 +39,9 @@ import org.springframework.core.annotation.AliasFor;
  * <p>
  * The lock is taken before, and given back after, a transaction or cache operation that
  * is declared on the same method; security checks come before it. What is written here is
- * checked when the application starts; only a misspelt property of a parameter is found
- * at the first call.
+ * checked when the application starts, as far as the declared types allow.
  * <p>
- * Text attributes but {@link #key} and {@link #condition} may hold placeholders such as
- * <code>${stock.ttl}</code>. Durations are written as {@code 10s}, {@code 500ms} or
+ * Text attributes may hold placeholders such as <code>${stock.ttl}</code>. Durations are written as {@code 10s}, {@code 500ms} or
  * {@code PT1M}; left empty, the configuration decides
  * (<code>distributed-lock.locks.&lt;name&gt;.*</code>, then {@code distributed-lock.*}).
  * An entry for the name in the configuration wins over what is written here.
@@ -57,6 +55,19 @@ import org.springframework.core.annotation.AliasFor;
 public @interface DistributedLock {
 
 	/**
+	 * The {@link #keyGenerator} for double-submit protection. The key is a hash of the
+	 * current user, the method and the content of all arguments. A call without a user is
+	 * rejected. The {@link #waitTime} is zero unless it is specified.
+	 *
+	 * <pre>
+	 * &#64;DistributedLock(keyGenerator = USER_AND_ARGUMENTS, keepFor = "5s")
+	 * </pre>
+	 *
+	 * @see io.distributedlock.spring.key.LockUserResolver
+	 */
+	String USER_AND_ARGUMENTS = "distributedLock.userAndArguments";
+
+	/**
 	 * Alias for {@link #key}.
 	 * @return the parts of the key
 	 */
@@ -64,16 +75,29 @@ public @interface DistributedLock {
 	String[] value() default {};
 
 	/**
-	 * What tells one instance of the lock from another, as SpEL expressions; the parts
-	 * form one key. Arguments are {@code #productId}, {@code #p0} or {@code #a0}, their
-	 * properties {@code #order.id}; {@code #root} has {@code methodName},
-	 * {@code targetClass} (its simple name) and {@code args}. Each part must give a text,
-	 * number, boolean, character, UUID or enum constant. Without parts there is one lock
-	 * for the whole name.
+	 * The parts of the key, which distinguishes one lock of a name from another. Without
+	 * parts there is one lock for the whole name. A part is one of the following:
+	 * <ul>
+	 * <li>A SpEL expression as in {@code @Cacheable}, such as {@code #productId},
+	 * {@code #order.getId()} or {@code @tenants.current()}. Its value must have a type
+	 * that {@link io.distributedlock.LockKey#of} supports, or a
+	 * {@link io.distributedlock.spring.key.LockKeyConverter}.
+	 * <li>A template, such as <code>order-#{#id}</code>.
+	 * <li>Plain text, such as {@code task:run}, which is a constant. As the first part of
+	 * an annotation without a {@link #name}, it is the name of the lock.
+	 * </ul>
 	 * @return the parts of the key
 	 */
 	@AliasFor("value")
 	String[] key() default {};
+
+	/**
+	 * The name of a {@link org.springframework.cache.interceptor.KeyGenerator} bean that
+	 * creates the key, or {@link #USER_AND_ARGUMENTS}. It cannot be combined with
+	 * {@link #key} or {@link #lockAll}.
+	 * @return the name of the bean, or empty for none
+	 */
+	String keyGenerator() default "";
 
 	/**
 	 * The keys of several locks that are taken together, all or none, as SpEL expressions
@@ -95,7 +119,7 @@ public @interface DistributedLock {
 	 * What the lock protects, the same for all keys, such as {@code stock}. It is shown
 	 * in meters and names the lock's entry in the configuration. Methods that protect the
 	 * same thing use the same name.
-	 * @return the name; if empty, {@code SimpleClassName.methodName}
+	 * @return the name, which is not an expression. If it is empty, the name is a plain text {@link #key}, or {@code distributed-lock.default-name} for a lock with a key, or else {@code SimpleClassName.methodName}
 	 */
 	String name() default "";
 

@@ -5,7 +5,6 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +14,13 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.LockAnnotations.Placement;
 import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.ExpressionSite;
+import io.distributedlock.spring.expression.KeyBeans;
 import io.distributedlock.spring.expression.LockExpression;
-import io.distributedlock.spring.expression.LockExpressionParser;
 import io.distributedlock.spring.expression.MethodVariables;
 import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.LockOperation;
@@ -54,6 +53,8 @@ final class LockOperationParser {
 
 	private final Supplier<@Nullable BeanFactory> beans;
 
+	private final KeyBeans keyBeans;
+
 	private final Map<String, Class<?>> defaultNames = new ConcurrentHashMap<>();
 
 	private final Map<String, Class<?>> enforcedDefaultNames = new ConcurrentHashMap<>();
@@ -61,6 +62,7 @@ final class LockOperationParser {
 	LockOperationParser(Supplier<AspectSettings> settings, StringValueResolver placeholders,
 			Supplier<@Nullable BeanFactory> beans) {
 		this.beans = beans;
+		this.keyBeans = new KeyBeans(beans);
 		this.settings = settings;
 		this.placeholders = placeholders;
 	}
@@ -92,12 +94,13 @@ final class LockOperationParser {
 	 * may cause
 	 * @throws InvalidDistributedLockException if another class has the same default name
 	 */
-	void claimDefaultName(Placement placement, Method method, Class<?> targetClass, boolean enforced) {
-		if (!text(placement.annotation(), "name").isEmpty()) {
+	void claimDefaultName(LockOperation operation, Placement placement, Method method, Class<?> targetClass, boolean enforced) {
+		Class<?> namingClass = namingClass(placement.annotation(), placement.declaration(), targetClass);
+		String name = operation.name();
+		if (!text(placement.annotation(), "name").isEmpty()
+				|| !name.equals(namingClass.getSimpleName() + "." + method.getName())) {
 			return;
 		}
-		Class<?> namingClass = namingClass(placement.annotation(), placement.declaration(), targetClass);
-		String name = name(placement.annotation(), method, namingClass);
 		Class<?> first = this.defaultNames.putIfAbsent(name, namingClass);
 		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
 		if (other != null && other != namingClass) {
@@ -112,43 +115,18 @@ final class LockOperationParser {
 			Class<?> targetClass) {
 		MethodStyle style = ReturnTypes.style(method, targetClass);
 		Class<?> namingClass = namingClass(annotation, declared, targetClass);
-		String name = name(annotation, method, namingClass);
-		LockExpressionParser expressions = new LockExpressionParser(variables(annotation, method, declared));
-		List<LockExpression> key = new ArrayList<>();
-		for (String part : annotation.getStringArray("key")) {
-			key.add(expressions.parseKeyPart(part));
-		}
-		List<LockExpression> lockAll = lockAll(annotation, expressions);
-		warnOfAmounts(method, targetClass, Stream.concat(key.stream(), lockAll.stream()).toList());
-		String condition = annotation.getString("condition");
+		DeclaredKey key = DeclaredKey.parse(annotation, text(annotation, "name"), text(annotation, "keyGenerator"),
+				this.settings.get().defaultName(), new ExpressionSite(method, namingClass,
+						variables(annotation, method, declared), this.keyBeans, this.placeholders));
+		warnOfAmounts(method, targetClass, Stream.concat(key.parts().stream(), key.lockAll().stream()).toList());
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
 				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
-		return new LockOperation(method, LockOperation.describe(method, targetClass), namingClass.getSimpleName(), name,
-				List.copyOf(key), lockAll, condition.isEmpty() ? null : expressions.parse("condition", condition),
-				settings(annotation, name), onFailure == OnFailure.SKIP,
+		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(), key.parts(), key.lockAll(), key.condition(), settings(annotation, key.name()), onFailure == OnFailure.SKIP,
 				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
 				ReturnTypes.of(method, targetClass), List.of());
-	}
-
-	private static List<LockExpression> lockAll(MergedAnnotation<DistributedLock> annotation,
-			LockExpressionParser expressions) {
-		String[] texts = annotation.getStringArray("lockAll");
-		if (texts.length == 0) {
-			return List.of();
-		}
-		if (annotation.getStringArray("key").length > 0) {
-			throw new AnnotationProblem("it has both key and lockAll.",
-					"Write key for one lock, whose key may have several parts, or lockAll for several locks, each with"
-							+ " a key of its own.");
-		}
-		List<LockExpression> lockAll = new ArrayList<>();
-		for (String text : texts) {
-			lockAll.add(expressions.parseKeys(text));
-		}
-		return List.copyOf(lockAll);
 	}
 
 	// The text of an amount stays what it is, since instances of earlier versions lock by
@@ -197,24 +175,6 @@ final class LockOperationParser {
 		}
 	}
 
-	private String name(MergedAnnotation<DistributedLock> annotation, Method method, Class<?> namingClass) {
-		String name = text(annotation, "name");
-		if (name.isEmpty()) {
-			name = namingClass.getSimpleName() + "." + method.getName();
-			if (namingClass.getSimpleName().isEmpty()) {
-				throw new AnnotationProblem("the class has no name that the lock could take over.",
-						"Set name = \"...\" to what the lock protects.");
-			}
-		}
-		try {
-			LockKey.of(name);
-		}
-		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem("the name cannot be used.", String.valueOf(ex.getMessage()));
-		}
-		return name;
-	}
-
 	/**
 	 * Finds the class that gives the default name. Classes that are made at run time have
 	 * names that differ from one JVM to the next, so there it is the interface.
@@ -246,6 +206,10 @@ final class LockOperationParser {
 	private LockSettings settings(MergedAnnotation<DistributedLock> annotation, String name) {
 		Duration ttl = duration(annotation, "ttl");
 		Duration waitTime = duration(annotation, "waitTime");
+		if (waitTime == null && text(annotation, "keyGenerator").equals(DistributedLock.USER_AND_ARGUMENTS)) {
+			// A duplicate that waits would run as soon as the key expires.
+			waitTime = Duration.ZERO;
+		}
 		Boolean renew = bool(annotation, "renew");
 		Duration minHold = duration(annotation, "minHold");
 		Duration maxHold = duration(annotation, "maxHold");

@@ -168,7 +168,7 @@ final class LockOperationSource {
 			boolean enforced = primaryEnforced && placement.annotation() == primary;
 			try {
 				LockOperation part = this.parser.parse(placement, method, type);
-				this.parser.claimDefaultName(placement, method, type, enforced);
+				this.parser.claimDefaultName(part, placement, method, type, enforced);
 				parts.add(part);
 				locked.locks().add(new MethodLock(part, placement.isOnMethod(), enforced));
 			}

@@ -15,6 +15,7 @@ import io.distributedlock.spring.LockOperationSource.LockedClass;
 import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.MethodLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -136,6 +137,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			findings.addAll(locked.findings());
 			locked.locks().forEach((lock) -> check(lock, lockCheck, findings));
 		}
+		checkKeys(advisor, findings);
 		advisor.setDeferErrors(false);
 		if (findings.stream().anyMatch((finding) -> finding.fatal() || failOnWarning)) {
 			throw InvalidDistributedLockException.of(findings);
@@ -181,11 +183,17 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		}
 	}
 
+	private static void checkKeys(DistributedLockAdvisor advisor, Set<Finding> findings) {
+		findings
+			.addAll(KeyChecks.check(advisor.source().all().stream().flatMap((type) -> type.locks().stream()).toList()));
+	}
+
 	private void checkLateBeans() {
 		DistributedLockAdvisor advisor = this.advisor;
 		if (advisor != null) {
 			Set<Finding> findings = new LinkedHashSet<>();
 			checkQueue(advisor, findings);
+			checkKeys(advisor, findings);
 			warn(findings);
 		}
 	}

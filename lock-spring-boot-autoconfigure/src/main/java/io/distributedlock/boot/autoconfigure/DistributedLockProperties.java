@@ -58,6 +58,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param memory Settings of the store within this JVM.
  * @param maxWaiters Maximum number of callers of this instance that wait for the locks of
  * one store. Further callers are rejected instead of waiting.
+ * @param defaultName Name of all annotated locks that have a key and no name, so that the
+ * key alone identifies the lock. By default, such a lock is named after its method.
  */
 @ConfigurationProperties("distributed-lock")
 public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @Nullable String store,
@@ -68,7 +70,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		@DefaultValue("1s") Duration reservation, @DefaultValue("1s") Duration commandTimeout,
 		@Nullable String instanceId, @DefaultValue DeadlockDetection deadlockDetection, @DefaultValue Shutdown shutdown,
 		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory,
-		@DefaultValue("200000") int maxWaiters) {
+		@DefaultValue("200000") int maxWaiters, @Nullable String defaultName) {
 
 	/**
 	 * Checks the properties, each and together.
@@ -108,7 +110,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			Transaction transaction, Redis redis, Memory memory) {
 		this(enabled, store, ttl, waitTime, renew, minHold, maxHold, leakDetectionThreshold, locks, handoff, recheck,
 				reservation, commandTimeout, instanceId, deadlockDetection, shutdown, transaction, redis, memory,
-				200_000);
+				200_000, null);
 	}
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {

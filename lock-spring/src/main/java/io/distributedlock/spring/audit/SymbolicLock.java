@@ -28,6 +28,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 
 	private static final Pattern VARIABLE = Pattern.compile("#root\\.methodName|#(?!root\\b|this\\b)(\\w+)");
 
+	private static final Pattern DEPENDS_ON_METHOD = Pattern.compile("#root\\.(method\\b|args|get)");
+
 	private static final String UNKNOWN = "<unknown>";
 
 	/**
@@ -59,7 +61,11 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 		if (expression.argument() >= 0) {
 			return argument(expression.argument());
 		}
-		return VARIABLE.matcher(expression.toString())
+		String source = expression.analysis().source();
+		if (source == null || DEPENDS_ON_METHOD.matcher(source).find()) {
+			return UNKNOWN;
+		}
+		return VARIABLE.matcher(source)
 			.replaceAll((variable) -> Matcher.quoteReplacement((variable.group(1) != null)
 					? argument(indexOf(variable.group(1))) : "'" + this.operation.method().getName() + "'"))
 			.replace("?.", ".")

@@ -2,6 +2,7 @@ package io.distributedlock.spring.expression;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +19,8 @@ import org.springframework.expression.TypedValue;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.CompoundExpression;
+import org.springframework.expression.spel.ast.ConstructorReference;
+import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.Projection;
 import org.springframework.expression.spel.ast.Selection;
@@ -37,7 +40,7 @@ import org.springframework.util.ObjectUtils;
 final class KeyConcatenation implements TypeConverter {
 
 	// The default converter of this context differs between Spring versions.
-	private static final TypeConverter STANDARD = SimpleEvaluationContext.forReadOnlyDataBinding()
+	static final TypeConverter STANDARD = SimpleEvaluationContext.forReadOnlyDataBinding()
 		.build()
 		.getTypeConverter();
 
@@ -45,24 +48,28 @@ final class KeyConcatenation implements TypeConverter {
 
 	private final SpelNode expression;
 
-	private final boolean concatenatesProjection;
+	private final Attribute attribute;
 
-	private KeyConcatenation(SpelNode expression, boolean concatenatesProjection) {
+	private final KeyBeans beans;
+
+	private final boolean projects;
+
+	private final boolean calls;
+
+	KeyConcatenation(SpelNode expression, Attribute attribute, KeyBeans beans) {
 		this.expression = expression;
-		this.concatenatesProjection = concatenatesProjection;
+		this.attribute = attribute;
+		this.beans = beans;
+		// The order of the keys of lockAll is irrelevant.
+		this.projects = nodes(expression)
+			.filter((node) -> attribute == Attribute.KEY || node instanceof OpPlus || node instanceof MethodReference)
+			.flatMap(KeyConcatenation::nodes)
+			.anyMatch(KeyConcatenation::iterates);
+		this.calls = nodes(expression).filter(MethodReference.class::isInstance)
+			.anyMatch((call) -> !KeyCalls.IGNORE_ORDER.contains(((MethodReference) call).getName()));
 	}
 
-	/**
-	 * Creates the check for a key expression.
-	 * @return the check, or null if the expression has no {@code +} operator
-	 */
-	static @Nullable KeyConcatenation of(SpelNode expression) {
-		List<SpelNode> operators = nodes(expression).filter(OpPlus.class::isInstance).toList();
-		return operators.isEmpty() ? null : new KeyConcatenation(expression,
-				operators.stream().flatMap(KeyConcatenation::nodes).anyMatch(KeyConcatenation::iterates));
-	}
-
-	private static Stream<SpelNode> nodes(SpelNode node) {
+	static Stream<SpelNode> nodes(SpelNode node) {
 		return Stream.concat(Stream.of(node), children(node).stream().flatMap(KeyConcatenation::nodes));
 	}
 
@@ -84,6 +91,9 @@ final class KeyConcatenation implements TypeConverter {
 			TypeDescriptor targetType) {
 		if (targetType.getType() != String.class) {
 			return STANDARD.convertValue(value, sourceType, targetType);
+		}
+		if (value != null && this.beans.converter(value.getClass()) != null) {
+			return this.beans.text(value);
 		}
 		Object text;
 		try {
@@ -109,7 +119,7 @@ final class KeyConcatenation implements TypeConverter {
 		return (value != null) ? Objects.requireNonNull(value.toString(), "toString() returned null") : null;
 	}
 
-	private static void rejectIdentity(@Nullable Object value, String text) {
+	static void rejectIdentity(@Nullable Object value, String text) {
 		Object identity = (value != null) ? UnstableText.findIdentity(value, text) : null;
 		if (identity != null) {
 			throw new EvaluationException("The key would contain the identity hash code of an object of type "
@@ -120,10 +130,10 @@ final class KeyConcatenation implements TypeConverter {
 		}
 	}
 
-	private static EvaluationException unordered(Object collection) {
+	static EvaluationException unordered(Object collection) {
 		return new EvaluationException("The key would depend on the iteration order of a "
 				+ collection.getClass().getTypeName() + ", so equal arguments could get different locks."
-				+ " Pass a TreeSet, a TreeMap or a sorted List instead.");
+				+ " Pass a TreeSet, a TreeMap or a sorted List instead, or make the set a separate part of the key.");
 	}
 
 	/**
@@ -132,31 +142,56 @@ final class KeyConcatenation implements TypeConverter {
 	 * because it receives an ordinary list.
 	 * @param result the value of the expression: one key, or several
 	 * @param context the context in which the expression was evaluated
+	 * @return the result, as a set if it is itself such a projection
 	 */
-	void checkProjections(@Nullable Object result, EvaluationContext context) {
-		if (!this.concatenatesProjection) {
-			return;
+	@Nullable Object checkProjections(@Nullable Object result, EvaluationContext context) {
+		if (!this.projects) {
+			return result;
 		}
-		Map<String, Object> sources = new HashMap<>();
+		Map<List<?>, Object> sources = new HashMap<>();
 		collect(this.expression, context.getRootObject(), context, sources);
-		Collection<?> keys = Objects.requireNonNullElse(UnstableText.elements(result), List.of(String.valueOf(result)));
-		sources.forEach((text, source) -> {
-			if (keys.stream().anyMatch((key) -> String.valueOf(key).contains(text))) {
+		boolean several = this.attribute == Attribute.LOCK_ALL;
+		if (!several && result instanceof List<?> list && sources.size() == 1 && sources.containsKey(list)) {
+			return new HashSet<>(list);
+		}
+		Collection<?> elements = UnstableText.elements(result);
+		Collection<?> keys = (elements != null) ? elements : List.of(String.valueOf(result));
+		sources.forEach((list, source) -> {
+			// A call or a list can use the order in a way that the text does not show.
+			if ((several ? this.calls && elements == null : this.calls || elements != null) || shows(keys, list)) {
 				throw unordered(source);
 			}
 		});
+		return result;
+	}
+
+	private static boolean shows(Collection<?> keys, List<?> list) {
+		try {
+			String text = String.valueOf(toText(list, TypeDescriptor.forObject(list)));
+			return keys.stream().anyMatch((key) -> String.valueOf(key).contains(text));
+		}
+		catch (EvaluationException ex) {
+			// The list has no text, so it was not concatenated.
+			return false;
+		}
 	}
 
 	/**
 	 * Evaluates each path, such as {@code #order.skus.![code]}, step by step.
 	 * @param scope the object that {@code #this} refers to
-	 * @param sources receives the text of each list that has the order of an unordered
+	 * @param sources receives each list that has the order of an unordered
 	 * collection, and that collection
 	 */
 	private static void collect(SpelNode node, TypedValue scope, EvaluationContext context,
-			Map<String, Object> sources) {
+			Map<List<?>, Object> sources) {
+		if (node instanceof ConstructorReference && node.getChild(0).toStringAST().equals("java.util.TreeSet")) {
+			return;
+		}
 		if (!(node instanceof CompoundExpression)) {
 			children(node).forEach((child) -> collect(child, scope, context, sources));
+			return;
+		}
+		if (nodes(node).noneMatch(KeyConcatenation::iterates)) {
 			return;
 		}
 		collect(node.getChild(0), scope, context, sources);
@@ -165,6 +200,12 @@ final class KeyConcatenation implements TypeConverter {
 		try {
 			for (SpelNode step : children(node)) {
 				Object source = ObjectUtils.unwrapOptional(value.getValue());
+				if (step instanceof MethodReference call) {
+					collect(step, scope, context, sources);
+					if (!KeyCalls.IGNORE_ORDER.contains(call.getName())) {
+						record(source, unordered, sources);
+					}
+				}
 				Collection<?> elements = iterates(step) ? UnstableText.elements(source) : null;
 				if (elements != null) {
 					elements.forEach((element) -> collect(step, new TypedValue(element), context, sources));
@@ -174,13 +215,17 @@ final class KeyConcatenation implements TypeConverter {
 				state.pushActiveContextObject(value);
 				value = step.getTypedValue(state);
 			}
-			if (unordered != null && value.getValue() instanceof List<?> list && list.stream().distinct().count() > 1) {
-				sources.put(String.valueOf(toText(list, value.getTypeDescriptor())), unordered);
-			}
+			record(value.getValue(), unordered, sources);
 		}
 		catch (RuntimeException ex) {
 			// The expression as a whole has succeeded, so the key does not use this path.
 			// It is, for example, in the other branch of a ternary operator.
+		}
+	}
+
+	private static void record(@Nullable Object value, @Nullable Object unordered, Map<List<?>, Object> sources) {
+		if (unordered != null && value instanceof List<?> list && list.stream().distinct().count() > 1) {
+			sources.put(list, unordered);
 		}
 	}
 

@@ -1,16 +1,12 @@
 package io.distributedlock.spring.expression;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
+import java.util.UUID;
 
+import io.distributedlock.text.KeyText.UnusableValueException;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.EvaluationException;
-import org.springframework.expression.PropertyAccessor;
-import org.springframework.expression.spel.standard.SpelExpression;
-import org.springframework.expression.spel.support.DataBindingPropertyAccessor;
-import org.springframework.expression.spel.support.SimpleEvaluationContext;
 
 /**
  * One expression of an annotation, parsed and checked. Expression text comes from
@@ -18,51 +14,52 @@ import org.springframework.expression.spel.support.SimpleEvaluationContext;
  */
 public final class LockExpression {
 
-	private final SpelExpression expression;
+	private final String text;
 
-	private final Map<String, Integer> variables;
+	private final KeyBeans beans;
 
-	// Kept from call to call, since it remembers which method reads which property: a new
-	// one would search the type by reflection each time.
-	private final PropertyAccessor properties = DataBindingPropertyAccessor.forReadOnlyAccess();
+	private final Evaluator evaluator;
 
-	// The argument that the expression is nothing but, or -1: the usual case, which needs
-	// no interpreter.
+	private final Analysis analysis;
+
 	private final int argument;
 
-	// Null unless the expression is a key that uses the + operator.
-	private final @Nullable KeyConcatenation concatenation;
-
-	LockExpression(SpelExpression expression, Map<String, Integer> variables, boolean key) {
-		this.expression = expression;
-		this.concatenation = key ? KeyConcatenation.of(expression.getAST()) : null;
-		this.variables = new LinkedHashMap<>(variables);
-		this.argument = (variables.size() == 1) ? soleArgument(expression, variables) : -1;
-	}
-
-	private static int soleArgument(SpelExpression expression, Map<String, Integer> variables) {
-		Map.Entry<String, Integer> variable = variables.entrySet().iterator().next();
-		return expression.toStringAST().equals("#" + variable.getKey()) ? variable.getValue() : -1;
+	LockExpression(String text, KeyBeans beans, Evaluator evaluator, Analysis analysis) {
+		this.text = text;
+		this.beans = beans;
+		this.evaluator = evaluator;
+		this.analysis = analysis;
+		this.argument = analysis.argument();
 	}
 
 	/**
 	 * Computes the value for one call.
-	 * @param methodName name of the method that is called
-	 * @param targetClass simple name of its class
+	 * @param target the bean whose method is called
 	 * @param arguments arguments of the call
 	 * @throws EvaluationException if an expression cannot be computed with these
 	 * arguments, or if it would give different keys for equal arguments
 	 */
-	public @Nullable Object evaluate(String methodName, String targetClass, @Nullable Object[] arguments) {
-		if (this.argument >= 0) {
-			return arguments[this.argument];
+	public @Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
+		// The usual case needs no interpreter.
+		return (this.argument >= 0) ? arguments[this.argument] : this.evaluator.evaluate(target, arguments);
+	}
+
+	/**
+	 * Applies the converters of the application to a value of this expression.
+	 * @return a part for {@code LockKey.of}
+	 * @throws IllegalArgumentException if the value cannot be a part of a key
+	 */
+	public @Nullable Object toKeyPart(@Nullable Object value) {
+		if (value instanceof String || value instanceof Long || value instanceof Integer || value instanceof UUID) {
+			return value;
 		}
-		EvaluationContext context = context(methodName, targetClass, arguments);
-		Object value = this.expression.getValue(context);
-		if (this.concatenation != null) {
-			this.concatenation.checkProjections(value, context);
+		try {
+			return this.beans.text(value);
 		}
-		return value;
+		catch (UnusableValueException ex) {
+			throw new IllegalArgumentException("The value of \"" + this.text + "\" " + ex.getMessage()
+					+ " Alternatively, declare a LockKeyConverter bean for the type.", ex);
+		}
 	}
 
 	/**
@@ -73,22 +70,34 @@ public final class LockExpression {
 		return this.argument;
 	}
 
-	private EvaluationContext context(String methodName, String targetClass, @Nullable Object[] arguments) {
-		// What forReadOnlyDataBinding() would give, but for the accessor.
-		SimpleEvaluationContext.Builder builder = SimpleEvaluationContext.forPropertyAccessors(this.properties)
-			.withAssignmentDisabled()
-			.withRootObject(new LockExpressionRoot(methodName, targetClass, arguments.clone()));
-		if (this.concatenation != null) {
-			builder.withTypeConverter(this.concatenation);
-		}
-		SimpleEvaluationContext context = builder.build();
-		this.variables.forEach((name, index) -> context.setVariable(name, arguments[index]));
-		return context;
+	public Analysis analysis() {
+		return this.analysis;
 	}
 
 	@Override
 	public String toString() {
-		return this.expression.getExpressionString();
+		return this.text;
+	}
+
+	/**
+	 * What is known about an expression at startup.
+	 *
+	 * @param source the equivalent SpEL without templates and placeholders, or null for a
+	 * key generator
+	 * @param argument the index of the argument that is the whole expression, or -1
+	 * @param prefix the literal text that each value starts with, possibly empty
+	 * @param plain whether the expression is plain text, which is then the prefix
+	 * @param warnings the findings that do not fail startup
+	 */
+	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain,
+			List<AnnotationProblem> warnings) {
+	}
+
+	@FunctionalInterface
+	interface Evaluator {
+
+		@Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments);
+
 	}
 
 }

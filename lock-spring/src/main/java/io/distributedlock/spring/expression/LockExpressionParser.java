@@ -1,52 +1,68 @@
 package io.distributedlock.spring.expression;
 
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-import io.distributedlock.LockKey;
+import io.distributedlock.spring.expression.ExpressionCheck.Mistake;
+import io.distributedlock.spring.expression.ExpressionText.Kind;
+import io.distributedlock.spring.expression.ExpressionText.Segment;
+import io.distributedlock.spring.expression.LockExpression.Analysis;
+import org.jspecify.annotations.Nullable;
 
+import org.springframework.core.ResolvableType;
 import org.springframework.expression.ParseException;
 import org.springframework.expression.spel.SpelCompilerMode;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.SpelParserConfiguration;
-import org.springframework.expression.spel.ast.Assign;
-import org.springframework.expression.spel.ast.BeanReference;
 import org.springframework.expression.spel.ast.CompoundExpression;
-import org.springframework.expression.spel.ast.ConstructorReference;
-import org.springframework.expression.spel.ast.FunctionReference;
-import org.springframework.expression.spel.ast.Indexer;
 import org.springframework.expression.spel.ast.MethodReference;
-import org.springframework.expression.spel.ast.OpDec;
-import org.springframework.expression.spel.ast.OpInc;
-import org.springframework.expression.spel.ast.Projection;
-import org.springframework.expression.spel.ast.PropertyOrFieldReference;
-import org.springframework.expression.spel.ast.Selection;
-import org.springframework.expression.spel.ast.TypeReference;
+import org.springframework.expression.spel.ast.OpPlus;
+import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 
 /**
- * Parses the expressions of one method and finds, by walking the syntax tree, what could
- * only fail later: unknown variables, and what the read-only context refuses.
+ * Parses the expressions of one method. The first rule that applies determines what a
+ * text is:
+ * <ol>
+ * <li>SpEL, if it is valid as it is written. Released versions read it that way, so
+ * {@code 42} and {@code methodName} are expressions, and quoted literals stay unchanged.
+ * <li>A constant, if it is plain text apart from its placeholders.
+ * <li>SpEL, if it is valid with a literal in place of each placeholder.
+ * <li>A template, which is translated to a concatenation.
+ * </ol>
  */
 public final class LockExpressionParser {
 
-	// Never compiled: compiled expressions have been a way around the restricted context
-	// (CVE-2026-59283). The builder that takes this constructor's place is in Spring 7.1
-	// only.
+	// Never compiled, because compiled expressions would bypass the checks of keys. The
+	// builder that takes this constructor's place is in Spring 7.1 only.
 	@SuppressWarnings("deprecation")
 	private static final SpelExpressionParser PARSER = new SpelExpressionParser(
 			new SpelParserConfiguration(SpelCompilerMode.OFF, LockExpressionParser.class.getClassLoader()));
 
-	private final MethodVariables variables;
+	private final ExpressionSite site;
 
-	public LockExpressionParser(MethodVariables variables) {
-		this.variables = variables;
+	private final Corrections corrections;
+
+	// False while a proposal is tried, which needs no proposals of its own.
+	private final boolean suggests;
+
+	public LockExpressionParser(ExpressionSite site) {
+		this(site, true);
+	}
+
+	private LockExpressionParser(ExpressionSite site, boolean suggests) {
+		this.site = site;
+		this.corrections = new Corrections(site);
+		this.suggests = suggests;
 	}
 
 	/**
@@ -54,26 +70,7 @@ public final class LockExpressionParser {
 	 * @throws AnnotationProblem if the part cannot work
 	 */
 	public LockExpression parseKeyPart(String text) {
-		LockExpression part;
-		try {
-			part = parse("key", text, true);
-		}
-		catch (AnnotationProblem ex) {
-			if (!isName(text)) {
-				throw ex;
-			}
-			throw new AnnotationProblem(ex.problem(),
-					ex.action() + " If you meant the lock's name, write name = \"" + text + "\".");
-		}
-		int argument = part.argument();
-		if (argument >= 0 && !isKeyType(this.variables.type(argument))) {
-			throw new AnnotationProblem(
-					"the key part \"" + text + "\" is a " + this.variables.type(argument).getSimpleName()
-							+ ", which has no text that is the same in every JVM.",
-					"Use a property of it, such as " + text + ".id, that is a text, number, boolean, character,"
-							+ " UUID or enum constant.");
-		}
-		return part;
+		return parse(Attribute.KEY, text);
 	}
 
 	/**
@@ -81,149 +78,270 @@ public final class LockExpressionParser {
 	 * @throws AnnotationProblem if the expression cannot work
 	 */
 	public LockExpression parseKeys(String text) {
-		LockExpression keys = parse("lockAll", text, true);
-		int argument = keys.argument();
-		if (argument >= 0) {
-			Class<?> type = this.variables.type(argument);
-			if (!isKeyType(type) && !type.isArray() && !Iterable.class.isAssignableFrom(type)) {
-				throw new AnnotationProblem(
-						"lockAll \"" + text + "\" is a " + type.getSimpleName()
-								+ ", which has no text that is the same in every JVM, and is no collection of keys.",
-						"Use a property of it, such as " + text + ".id, or a collection or array of texts, numbers,"
-								+ " UUIDs or enum constants.");
-			}
-		}
-		return keys;
+		return parse(Attribute.LOCK_ALL, text);
 	}
 
-	// People write @DistributedLock("stock"), but the value is the key.
-	private boolean isName(String text) {
+	/**
+	 * Parses a condition.
+	 * @throws AnnotationProblem if the expression cannot work
+	 */
+	public LockExpression parseCondition(String text) {
+		return parse(Attribute.CONDITION, text);
+	}
+
+	/**
+	 * Finds an expression in the name of a lock, where it is not evaluated.
+	 * @param key the parts of the key, as they are written
+	 */
+	public Optional<AnnotationProblem> checkName(String name, List<String> key) {
+		List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(name));
+		List<String> parts = segments.stream()
+			.filter((segment) -> segment.kind() == Kind.EXPRESSION)
+			.map(Segment::text)
+			.toList();
+		if (parts.isEmpty() && !name.matches("#\\p{L}.*")) {
+			return Optional.empty();
+		}
+		String fixed = parts.isEmpty() ? "" : segments.stream()
+			.filter((segment) -> segment.kind() == Kind.TEXT)
+			.map(Segment::text)
+			.collect(Collectors.joining())
+			.replaceAll("^[^\\p{L}\\p{N}]+|[^\\p{L}\\p{N}]+$", "");
+		List<String> moved = Stream.concat(parts.stream(), parts.isEmpty() ? Stream.of(name) : Stream.empty())
+			.flatMap((part) -> firstValid(Attribute.KEY,
+					Stream.of(Stream.of(part), this.corrections.proposals(part), this.corrections.examples())
+						.flatMap((proposals) -> proposals))
+				.stream())
+			.toList();
+		List<String> all = Stream.concat(moved.stream(), key.stream()).distinct().toList();
+		String keys = all.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
+		return Optional.of(new AnnotationProblem(
+				"the name \"" + name + "\" contains an expression, but names are not evaluated, so all calls use the"
+						+ " same name.",
+				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\", key = "
+						+ ((all.size() == 1) ? keys : "{ " + keys + " }") + "."));
+	}
+
+	private LockExpression parse(Attribute attribute, String text) {
 		try {
-			LockKey.of(text);
-			return this.variables.index(text) == null;
+			if (text.isBlank()) {
+				throw new AnnotationProblem("a part of the " + attribute + " is blank.",
+						action(attribute, Stream.empty(), "Leave the " + attribute + " out, or write an expression."));
+			}
+			return classify(attribute, text);
+		}
+		catch (Mistake ex) {
+			throw problem(attribute, text, ex, this.corrections.proposals(text));
+		}
+	}
+
+	private LockExpression classify(Attribute attribute, String written) {
+		List<Segment> segments = ExpressionText.segments(written.trim());
+		boolean sole = segments.size() == 1 && segments.get(0).kind() == Kind.PLACEHOLDER;
+		String text = sole ? resolve(written.trim()) : written;
+		if (attribute != Attribute.CONDITION) {
+			if (ExpressionText.isPlain(text) && (sole || !isRootExpression(text))) {
+				return constant(attribute, written, text.trim());
+			}
+			if (!sole && written.contains("${") && segments.stream()
+				.allMatch((segment) -> segment.kind() == Kind.PLACEHOLDER
+						|| (segment.kind() == Kind.TEXT && ExpressionText.isPlain(segment.text())))) {
+				return constant(attribute, written, ExpressionText.replacePlaceholders(written, this::resolve).trim());
+			}
+		}
+		if (!text.contains("#{") || isValid(ExpressionText.replacePlaceholders(text, (placeholder) -> "0"))) {
+			return expression(attribute, written, withLiterals(text), false);
+		}
+		List<Segment> template = ExpressionText.segments(text.trim());
+		if (template.stream()
+			.anyMatch((segment) -> segment.kind() == Kind.TEXT && (segment.text().contains("#{")
+					|| !this.corrections.asTemplate(segment.text()).equals(segment.text())))) {
+			throw new Mistake("is a template with a reference that is not enclosed in #{ and }.", "");
+		}
+		return expression(attribute, written, withLiterals(
+				ExpressionText.concatenate(template, (placeholder) -> ExpressionText.quote(resolve(placeholder)))),
+				true);
+	}
+
+	private String withLiterals(String source) {
+		return ExpressionText.replacePlaceholders(source, (placeholder) -> ExpressionText.literal(resolve(placeholder)));
+	}
+
+	private String resolve(String placeholder) {
+		// With a parameter named user, ${user.name} would be the system property.
+		if (this.corrections.isParameterPath(placeholder.substring(2, placeholder.length() - 1))) {
+			throw new Mistake("has the placeholder " + placeholder + ", which refers to the configuration, but has the"
+					+ " name of a parameter.", "");
+		}
+		try {
+			return Objects.requireNonNullElse(this.site.placeholders().resolveStringValue(placeholder), "");
 		}
 		catch (IllegalArgumentException ex) {
+			throw new AnnotationProblem("the placeholder " + placeholder + " is not set.",
+					ex.getMessage() + ". Set the property, or give a default as in ${name:default}.");
+		}
+	}
+
+	// Plain text that consists of literals and the properties of released versions.
+	private boolean isRootExpression(String text) {
+		try {
+			SpelNode ast = syntax(text).getAST();
+			return new ExpressionCheck(this.site, text, ast).bareParameters().isEmpty()
+					&& !text.matches("(?s).*(?<![.\\w])(target|method(?!\\.name\\b))\\b.*");
+		}
+		catch (Mistake ex) {
 			return false;
 		}
 	}
 
-	/**
-	 * Parses an expression whose value does not become a key.
-	 * @param attribute the attribute that it is written in
-	 * @throws AnnotationProblem if the expression cannot work
-	 */
-	public LockExpression parse(String attribute, String text) {
-		return parse(attribute, text, false);
+	private LockExpression constant(Attribute attribute, String written, String text) {
+		if (text.isEmpty()) {
+			throw new Mistake("is blank after its placeholders are resolved.", "Set the property to a value.");
+		}
+		String resembled = this.corrections.resembled(text);
+		if (resembled != null) {
+			throw problem(attribute, written,
+					new Mistake("looks like a parameter or a property of one, but without # it would be the same"
+							+ " constant for all calls.",
+							"For a constant, write " + attribute.assign(ExpressionText.quote(text)) + "."),
+					Stream.of(resembled));
+		}
+		return new LockExpression(written, this.site.beans(), (target, arguments) -> text,
+				new Analysis(ExpressionText.quote(text), -1, text, true, List.of()));
 	}
 
-	private LockExpression parse(String attribute, String text, boolean key) {
-		if (text.isBlank()) {
-			throw new AnnotationProblem("a part of the " + attribute + " is blank.",
-					"Write an expression such as \"#productId\", or leave the " + attribute + " out.");
+	private LockExpression expression(Attribute attribute, String written, String source, boolean template) {
+		ExpressionCheck check = new ExpressionCheck(this.site, source, syntax(source).getAST());
+		String corrected = check.correctedSource();
+		if (!template && !check.bareParameters().isEmpty()) {
+			throw problem(attribute, written,
+					new Mistake("uses the parameter '" + check.bareParameters().get(0) + "' without #.", ""),
+					// In order-#id, the first word is text even if a parameter has its name.
+					Stream.concat(this.corrections.proposals(written).filter((proposal) -> proposal.contains("#{")),
+							Stream.of(corrected)));
 		}
-		SpelExpression expression;
+		SpelExpression expression = syntax(corrected);
+		SpelNode ast = expression.getAST();
+		Integer argument = (ast instanceof VariableReference && !ast.toStringAST().matches("#(root|this)"))
+				? this.site.variables().index(ast.toStringAST().substring(1)) : null;
+		List<AnnotationProblem> warnings = new ArrayList<>();
+		check.doubts().forEach((doubt) -> warnings.add(problem(attribute, written, doubt, Stream.empty())));
+		if (attribute != Attribute.CONDITION) {
+			checkType(attribute, written, corrected, check.type(), argument != null).ifPresent(warnings::add);
+		}
+		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
+		return new LockExpression(written, this.site.beans(), new SpelEvaluator(expression, this.site, attribute),
+				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings)));
+	}
+
+	private static boolean isValid(String source) {
 		try {
-			expression = PARSER.parseRaw(text);
-		}
-		catch (ParseException | IllegalStateException ex) {
-			throw new AnnotationProblem(
-					"the " + attribute + " \"" + text + "\" is no valid expression: " + ex.getMessage() + ".",
-					"Write a variable as #name and a literal text in single quotes.");
-		}
-		Map<String, Integer> used = new LinkedHashMap<>();
-		walk(expression.getAST(), true, attribute + " \"" + text + "\"", used);
-		return new LockExpression(expression, used, key);
-	}
-
-	/**
-	 * Checks a node and what is below it.
-	 * @param onRoot whether a bare property name means a property of the root object
-	 */
-	private void walk(SpelNode node, boolean onRoot, String where, Map<String, Integer> used) {
-		refuseUnsafe(node, where);
-		if (node instanceof VariableReference) {
-			variable(node, where, used);
-		}
-		else if (node instanceof PropertyOrFieldReference property && onRoot) {
-			rootProperty(property, where);
-		}
-		else if (node instanceof CompoundExpression) {
-			compound(node, onRoot, where, used);
-		}
-		else {
-			boolean below = onRoot
-					&& !(node instanceof Projection || node instanceof Selection || node instanceof Indexer);
-			for (int i = 0; i < node.getChildCount(); i++) {
-				walk(node.getChild(i), below, where, used);
-			}
-		}
-	}
-
-	private void compound(SpelNode node, boolean onRoot, String where, Map<String, Integer> used) {
-		String readable = Accessors.asProperties(node, this.variables);
-		if (readable != null) {
-			throw new AnnotationProblem(
-					"the " + where + " calls a method, which is not allowed: expressions only read.",
-					"Write " + readable + ".");
-		}
-		SpelNode first = node.getChild(0);
-		walk(first, onRoot, where, used);
-		boolean afterRoot = first instanceof VariableReference && first.toStringAST().equals("#root");
-		for (int i = 1; i < node.getChildCount(); i++) {
-			walk(node.getChild(i), afterRoot && i == 1, where, used);
-		}
-	}
-
-	private void variable(SpelNode node, String where, Map<String, Integer> used) {
-		String name = node.toStringAST().substring(1);
-		if (name.equals("root") || name.equals("this")) {
-			return;
-		}
-		Integer index = this.variables.index(name);
-		if (index == null) {
-			throw new AnnotationProblem("the " + where + " uses #" + name + ", but the method has no such parameter.",
-					this.variables.advice());
-		}
-		used.put(name, index);
-	}
-
-	private void rootProperty(PropertyOrFieldReference property, String where) {
-		if (!LockExpressionRoot.PROPERTIES.contains(property.getName())) {
-			throw new AnnotationProblem(
-					"the " + where + " uses '" + property.getName() + "', which is no property of #root.",
-					(this.variables.index(property.getName()) != null)
-							? "Write #" + property.getName() + " for the parameter."
-							: "Write #name for a parameter and 'text' for a literal.");
-		}
-	}
-
-	private static void refuseUnsafe(SpelNode node, String where) {
-		String what = null;
-		if (node instanceof MethodReference || node instanceof FunctionReference) {
-			what = "calls a method";
-		}
-		else if (node instanceof TypeReference || node instanceof ConstructorReference
-				|| node instanceof BeanReference) {
-			what = "uses a type or a bean";
-		}
-		else if (node instanceof Assign || node instanceof OpInc || node instanceof OpDec) {
-			what = "assigns a value";
-		}
-		if (what != null) {
-			throw new AnnotationProblem("the " + where + " " + what + ", which is not allowed: expressions only read.",
-					"Use arguments and their properties, or compute the value in the caller and pass it in.");
-		}
-	}
-
-	private static boolean isKeyType(Class<?> type) {
-		if (type.isPrimitive() || type.isEnum() || CharSequence.class.isAssignableFrom(type)
-				|| Number.class.isAssignableFrom(type) || type == Boolean.class || type == Character.class
-				|| type == UUID.class) {
+			syntax(source);
 			return true;
 		}
-		// Anything that is not final may turn out to be one of these.
-		return !(type.isArray() || Modifier.isFinal(type.getModifiers()) || Collection.class.isAssignableFrom(type)
-				|| Map.class.isAssignableFrom(type) || type == Optional.class);
+		catch (Mistake ex) {
+			return false;
+		}
+	}
+
+	private static SpelExpression syntax(String source) {
+		try {
+			return PARSER.parseRaw(source);
+		}
+		catch (ParseException | IllegalStateException | IllegalArgumentException ex) {
+			throw new Mistake("is no valid expression: " + ex.getMessage() + ".",
+					"A variable is written as #name, and literal text in single quotes.");
+		}
+	}
+
+	private Optional<AnnotationProblem> checkType(Attribute attribute, String written, String source,
+			ResolvableType type, boolean argument) {
+		ResolvableType element = (attribute == Attribute.LOCK_ALL) ? StaticTypes.element(type) : null;
+		Class<?> unusable = StaticTypes.findUnusable((element != null) ? element : type, this.site.beans());
+		if (unusable == null) {
+			return Optional.empty();
+		}
+		Class<?> raw = type.toClass();
+		AnnotationProblem problem = problem(attribute, written,
+				new Mistake(((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName()
+						+ ", which has no text that is the same in every JVM.",
+						"A LockKeyConverter<" + unusable.getSimpleName() + "> bean makes the type usable."),
+				this.corrections.narrowed(source, type));
+		// Released versions start with any other expression, and a subclass may be usable.
+		boolean bean = !argument && source.matches("(#root\\.)?target");
+		if (bean || (argument && element == null && (Modifier.isFinal(raw.getModifiers())
+				|| Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)))) {
+			throw problem;
+		}
+		return Optional.of(problem);
+	}
+
+	private Optional<AnnotationProblem> checkLiterals(Attribute attribute, String written, String source,
+			SpelNode ast) {
+		String corrected = source;
+		for (SpelNode node : KeyConcatenation.nodes(ast).filter(StringLiteral.class::isInstance).toList()) {
+			String literal = text(node);
+			List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(literal));
+			if (literal.matches("(?s).*(#|\\$\\{).*")
+					&& segments.stream().anyMatch((segment) -> segment.kind() != Kind.TEXT)) {
+				String replacement = ExpressionText.concatenate(segments, (placeholder) -> placeholder);
+				corrected = corrected.replace(source.substring(node.getStartPosition(), node.getEndPosition()),
+						(node == ast) ? replacement : "(" + replacement + ")");
+			}
+		}
+		return corrected.equals(source) ? Optional.empty() : Optional.of(problem(attribute, written,
+				new Mistake("has a variable or placeholder inside quotes, where it is not evaluated.", ""),
+				Stream.of(corrected)));
+	}
+
+	private static String text(SpelNode literal) {
+		return String.valueOf(((StringLiteral) literal).getLiteralValue().getValue());
+	}
+
+	// The leftmost literal of 'a' + x, 'a'.concat(x) and T(String).format('a%s', x).
+	private static String prefix(SpelNode node) {
+		if (node instanceof StringLiteral) {
+			return text(node);
+		}
+		if (node instanceof CompoundExpression && node.getChild(1) instanceof MethodReference call
+				&& call.getName().matches("format|formatted") && call.getChildCount() > 0) {
+			return prefix(call.getName().equals("format") ? call.getChild(0) : node.getChild(0)).split("[%{]", -1)[0];
+		}
+		return (node instanceof OpPlus || node instanceof CompoundExpression) ? prefix(node.getChild(0)) : "";
+	}
+
+	private AnnotationProblem problem(Attribute attribute, String text, Mistake mistake, Stream<String> proposals) {
+		return new AnnotationProblem("the " + attribute + " \"" + text + "\" " + mistake.getMessage(),
+				action(attribute, proposals, mistake.advice()));
+	}
+
+	/**
+	 * Returns the first proposal that works or, without one, a working example.
+	 */
+	private String action(Attribute attribute, Stream<String> proposals, String advice) {
+		Optional<String> proposal = firstValid(attribute, proposals);
+		if (proposal.isPresent()) {
+			return ("Write " + attribute.assign(proposal.get()) + ". " + advice).trim();
+		}
+		Optional<String> example = (attribute != Attribute.CONDITION)
+				? firstValid(attribute, this.corrections.examples()) : Optional.empty();
+		return (advice + example.map((text) -> " A valid example is " + attribute.assign(text) + ".")
+			.orElse(advice.isEmpty() ? "Correct the expression, or leave the " + attribute + " out." : "")).trim();
+	}
+
+	private Optional<String> firstValid(Attribute attribute, Stream<String> proposals) {
+		return this.suggests ? proposals.filter((proposal) -> tryParse(attribute, proposal) != null).findFirst()
+				: Optional.empty();
+	}
+
+	private @Nullable LockExpression tryParse(Attribute attribute, String text) {
+		try {
+			LockExpression expression = new LockExpressionParser(this.site, false).parse(attribute, text);
+			return expression.analysis().warnings().isEmpty() ? expression : null;
+		}
+		catch (AnnotationProblem ex) {
+			return null;
+		}
 	}
 
 }

@@ -53,6 +53,17 @@ public final class MethodVariables {
 		return this.indexes.get(name);
 	}
 
+	List<String> names() {
+		return List.copyOf(this.names);
+	}
+
+	/**
+	 * Returns whether the method has parameters whose names were not compiled in.
+	 */
+	boolean areUnnamed() {
+		return this.types.length > 0 && this.names.isEmpty();
+	}
+
 	Class<?> type(int index) {
 		return this.types[index];
 	}

@@ -16,6 +16,7 @@ import java.util.Hashtable;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -25,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 
+import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.ClassUtils;
@@ -83,6 +85,31 @@ public final class UnstableText {
 				// A collection that cannot be iterated (it is lazy, or another thread is
 				// changing it) is not one that toString() has just printed.
 			}
+		}
+		return null;
+	}
+
+	/**
+	 * Finds an object whose identity hash code enters the hash code of a value. Enum
+	 * constants and classes are such objects.
+	 * @param arrayIdentity whether the value is hashed by identity if it is an array
+	 * @return the value or a part of it, or null if there is none
+	 */
+	static @Nullable Object findIdentityHash(Object value, boolean arrayIdentity) {
+		Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+		List<Object> queue = new ArrayList<>(List.of(value));
+		for (int i = 0; i < queue.size(); i++) {
+			Object candidate = queue.get(i);
+			boolean array = candidate.getClass().isArray();
+			if (array ? (arrayIdentity && (i == 0 || value instanceof Record || value instanceof Collection))
+					: (candidate.hashCode() == System.identityHashCode(candidate)
+							|| candidate.hashCode() == candidate.getClass().hashCode())) {
+				return candidate;
+			}
+			List<@Nullable Object> parts = new ArrayList<>(Objects.requireNonNullElse(elements(candidate), List.of()));
+			KeyText.fields(candidate.getClass())
+				.forEach((field) -> parts.add(ReflectionUtils.getField(field, candidate)));
+			parts.stream().filter((part) -> part != null && visited.add(part)).forEach(queue::add);
 		}
 		return null;
 	}

@@ -3,6 +3,7 @@ package io.distributedlock.spring.method;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +31,7 @@ import org.springframework.util.ObjectUtils;
  *
  * @param method the method
  * @param location the method as people write it
- * @param simpleClassName simple name of the class
+ * @param notes what the startup audit reports about the name and key
  * @param name what the lock protects
  * @param key the parts of the key
  * @param lockAll what gives the keys of several locks, empty for one lock
@@ -46,7 +47,7 @@ import org.springframework.util.ObjectUtils;
  * @param parts the operations of all annotations if the method has several, otherwise
  * empty
  */
-public record LockOperation(Method method, String location, String simpleClassName, String name,
+public record LockOperation(Method method, String location, KeyNotes notes, String name,
 		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
 		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
 		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
@@ -62,7 +63,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			.filter(Objects::nonNull)
 			.findAny()
 			.orElse(null);
-		return new LockOperation(first.method, first.location, first.simpleClassName,
+		return new LockOperation(first.method, first.location, first.notes,
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
 				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts),
 				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
@@ -94,7 +95,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 		if (this.condition == null) {
 			return this.parts.isEmpty() || this.parts.stream().anyMatch((part) -> part.applies(target, arguments));
 		}
-		Object value = evaluate(this.condition, arguments);
+		Object value = evaluate(this.condition, target, arguments);
 		if (value instanceof Boolean applies) {
 			return applies;
 		}
@@ -127,9 +128,12 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	public LockRequest request(@Nullable Object target, @Nullable Object[] arguments) {
 		@Nullable Object[] parts = new Object[this.key.size()];
 		for (int i = 0; i < parts.length; i++) {
-			parts[i] = evaluate(this.key.get(i), arguments);
+			parts[i] = evaluate(this.key.get(i), target, arguments);
 		}
 		try {
+			for (int i = 0; i < parts.length; i++) {
+				parts[i] = this.key.get(i).toKeyPart(parts[i]);
+			}
 			return request(LockKey.of(this.name, parts));
 		}
 		catch (IllegalArgumentException ex) {
@@ -165,8 +169,9 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			return requestsOfParts(target, arguments);
 		}
 		List<@Nullable Object> keys = new ArrayList<>();
+		List<LockExpression> origins = new ArrayList<>();
 		for (LockExpression expression : this.lockAll) {
-			Object value = evaluate(expression, arguments);
+			Object value = evaluate(expression, target, arguments);
 			if (value instanceof Iterable<?> several) {
 				several.forEach(keys::add);
 			}
@@ -176,6 +181,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			else {
 				keys.add(value);
 			}
+			origins.addAll(Collections.nCopies(keys.size() - origins.size(), expression));
 		}
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
@@ -183,9 +189,9 @@ public record LockOperation(Method method, String location, String simpleClassNa
 					+ " run without a lock then with condition = \"!#ids.empty\" or the like.");
 		}
 		List<LockRequest> requests = new ArrayList<>(keys.size());
-		for (Object key : keys) {
+		for (int i = 0; i < keys.size(); i++) {
 			try {
-				requests.add(request(LockKey.of(this.name, key)));
+				requests.add(request(LockKey.of(this.name, origins.get(i).toKeyPart(keys.get(i)))));
 			}
 			catch (IllegalArgumentException ex) {
 				throw new IllegalArgumentException("No key for @DistributedLock on " + this.location + " (lockAll = "
@@ -235,9 +241,9 @@ public record LockOperation(Method method, String location, String simpleClassNa
 				: List.of();
 	}
 
-	private @Nullable Object evaluate(LockExpression expression, @Nullable Object[] arguments) {
+	private @Nullable Object evaluate(LockExpression expression, @Nullable Object target, @Nullable Object[] arguments) {
 		try {
-			return expression.evaluate(this.method.getName(), this.simpleClassName, arguments);
+			return expression.evaluate(target, arguments);
 		}
 		catch (EvaluationException ex) {
 			throw new IllegalArgumentException(

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.expression;
 
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -34,6 +35,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 class KeyConcatenationTests {
 
 	private static final int CASES = 5000;
+
+	private static final Method LOCKED = ReflectionUtils.findMethod(KeyConcatenationTests.class, "locked", (Class<?>[]) null);
 
 	// Each one puts the text of #value into the key.
 	private static final Object[] SHAPES = { "'k:' + #value", "#value + ':k'", "'k:' + 1 + #value + 2",
@@ -141,16 +144,16 @@ class KeyConcatenationTests {
 	}
 
 	private static Object key(String expression, Object value) {
-		MethodVariables variables = new MethodVariables(
-				List.of(ReflectionUtils.findMethod(KeyConcatenationTests.class, "locked", (Class<?>[]) null)));
-		return new LockExpressionParser(variables).parseKeyPart(expression)
-			.evaluate("locked", "Shop", arguments(value));
+		ExpressionSite site = new ExpressionSite(LOCKED, KeyConcatenationTests.class,
+				new MethodVariables(List.of(LOCKED)), new KeyBeans(() -> null), (text) -> text);
+		LockExpressionParser parser = new LockExpressionParser(site);
+		return (expression.startsWith("#value.![") ? parser.parseKeys(expression) : parser.parseKeyPart(expression)).evaluate(null, arguments(value));
 	}
 
 	private static Object plain(String expression, Object value) {
 		Object[] arguments = arguments(value);
 		SimpleEvaluationContext context = SimpleEvaluationContext.forReadOnlyDataBinding()
-			.withRootObject(new LockExpressionRoot("locked", "Shop", arguments))
+			.withRootObject(new LockExpressionRoot(LOCKED, null, KeyConcatenationTests.class, arguments))
 			.build();
 		List<String> names = List.of("value", "box", "boxes", "array", "none");
 		names.forEach((name) -> context.setVariable(name, arguments[names.indexOf(name)]));

@@ -1,0 +1,183 @@
+package io.distributedlock.spring.expression;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.expression.ExpressionText.Kind;
+import io.distributedlock.spring.expression.ExpressionText.Segment;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.core.ResolvableType;
+
+/**
+ * Proposes what the author of a wrong expression may have meant. The parser suggests a
+ * proposal only after it has passed all checks.
+ */
+final class Corrections {
+
+	private static final String NAME = "\\p{L}[\\p{L}\\p{N}_]*";
+
+	private static final Pattern PATH = Pattern.compile(NAME + "(\\." + NAME + ")*");
+
+	private static final Pattern VARIABLE = Pattern.compile("#(" + NAME + ")");
+
+	// {id}, {#id}, ${id} or {0}, or else #id with its properties.
+	private static final Pattern REFERENCE = Pattern.compile("\\$?\\{#?([\\p{L}\\p{N}_.()]+)}|#(" + NAME
+			+ ")((\\??\\." + NAME + "(\\(\\))?|\\[[^\\]]+])*)");
+
+	private final ExpressionSite site;
+
+	private final MethodVariables variables;
+
+	Corrections(ExpressionSite site) {
+		this.site = site;
+		this.variables = site.variables();
+	}
+
+	private Class<?> typeOf(String parameter) {
+		return this.variables.type(Objects.requireNonNull(this.variables.index(parameter)));
+	}
+
+	/**
+	 * Returns the expression that plain text resembles.
+	 * @return the expression, or null if the text names no parameter and no property of a
+	 * parameter
+	 */
+	@Nullable String resembled(String text) {
+		if (PATH.matcher(text).matches()) {
+			String first = text.split("\\.")[0];
+			if (this.variables.index(first) != null) {
+				return "#" + text;
+			}
+			if (this.variables.areUnnamed() && text.matches("id|[a-z]+[A-Z][A-Za-z]*")) {
+				return "#p0";
+			}
+			return ownerOf(first).map((owner) -> "#" + owner + "." + text).orElse(null);
+		}
+		List<String> parts = Arrays.stream(text.split("[+,]")).map(String::trim).toList();
+		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null)) {
+			return null;
+		}
+		return parts.stream()
+			.map((part) -> (resembled(part) != null) ? "#{" + resembled(part) + "}" : part)
+			.collect(Collectors.joining(":"));
+	}
+
+	private Optional<String> ownerOf(String property) {
+		return this.variables.names()
+			.stream()
+			.filter((name) -> StaticTypes.properties(typeOf(name)).contains(property))
+			.findFirst();
+	}
+
+	/**
+	 * Returns whether a path such as {@code user.name} is a parameter or its property.
+	 */
+	boolean isParameterPath(String path) {
+		String[] names = path.split("\\.", -1);
+		return this.variables.index(names[0]) != null && (names.length == 1 || (names.length == 2
+				&& StaticTypes.properties(typeOf(names[0])).contains(names[1].replace("()", ""))));
+	}
+
+	/**
+	 * Converts text with references, such as {@code order:#id}, to a template.
+	 * @return the template, which equals the text if there is no reference to a parameter
+	 */
+	String asTemplate(String text) {
+		StringBuilder template = new StringBuilder();
+		for (Segment segment : ExpressionText.segments(text)) {
+			template.append((segment.kind() == Kind.EXPRESSION) ? "#{" + withHash(segment.text()) + "}"
+					: REFERENCE.matcher(segment.text())
+						.replaceAll((match) -> Matcher.quoteReplacement(embed(match))));
+		}
+		return template.toString();
+	}
+
+	private String withHash(String expression) {
+		return (this.variables.index(expression.split("\\.", -1)[0]) != null) ? "#" + expression : expression;
+	}
+
+	private String embed(MatchResult match) {
+		String braced = match.group(1);
+		if (braced != null) {
+			String path = braced.matches("\\d+") ? "p" + braced : braced;
+			return isParameterPath(path) ? "#{#" + path + "}" : match.group();
+		}
+		String name = match.group(2);
+		if (name.equals("root") || this.variables.index(name) != null) {
+			return "#{" + match.group() + "}";
+		}
+		// In #a_#b, the underscore is a separator.
+		int end = name.indexOf('_');
+		return (end > 0 && this.variables.index(name.substring(0, end)) != null)
+				? "#{#" + name.substring(0, end) + "}" + name.substring(end) + match.group(3) : match.group();
+	}
+
+	/**
+	 * Returns proposals for an expression, the likeliest first.
+	 */
+	Stream<String> proposals(String text) {
+		List<String> proposals = new ArrayList<>();
+		proposals.add(VARIABLE.matcher(text).replaceAll((match) -> Matcher.quoteReplacement(rename(match.group(1)))));
+		if (!text.contains("'") && !text.contains("\"") && !text.contains(" ")) {
+			proposals.add(asTemplate(text));
+		}
+		if (!text.contains("#") && !text.contains("{") && !text.startsWith("@") && !text.contains("(")) {
+			proposals.add(ExpressionText.quote(text));
+		}
+		return proposals.stream().filter((proposal) -> !proposal.equals(text) && !text.isBlank());
+	}
+
+	private String rename(String variable) {
+		if (variable.matches("root|this|args|result") || this.variables.index(variable) != null) {
+			return "#" + variable;
+		}
+		if (LockExpressionRoot.PROPERTIES.contains(variable)) {
+			return "#root." + variable;
+		}
+		return "#" + ownerOf(variable).map((owner) -> owner + "." + variable)
+			.or(() -> this.variables.names().stream().filter(variable::equalsIgnoreCase).findFirst())
+			.orElse((this.variables.names().size() == 1 && !variable.contains("_")) ? this.variables.names().get(0)
+					: variable);
+	}
+
+	/**
+	 * Returns expressions for the properties of a value, or of its elements.
+	 */
+	Stream<String> narrowed(String text, ResolvableType type) {
+		if (text.matches("(#root\\.)?target")) {
+			return Stream.of("#root.targetClass");
+		}
+		if (type.toClass() == Optional.class) {
+			return StaticTypes.properties(type.getGeneric(0).toClass())
+				.stream()
+				.map((property) -> text + ".get()." + property);
+		}
+		ResolvableType element = StaticTypes.element(type);
+		return StaticTypes.properties(((element != null) ? element : type).toClass())
+			.stream()
+			.map((property) -> text + ((element != null) ? ".![" + property + "]" : "." + property));
+	}
+
+	/**
+	 * Returns keys that use the parameters of the method.
+	 */
+	Stream<String> examples() {
+		List<String> names = this.variables.areUnnamed() ? List.of("p0") : this.variables.names();
+		Stream<String> parameters = names.stream()
+			.sorted(Comparator.comparing((String name) -> Objects.requireNonNull(this.variables.index(name))))
+			.flatMap((name) -> Stream.concat(narrowed("#" + name, ResolvableType.forMethodParameter(this.site.method(),
+					Objects.requireNonNull(this.variables.index(name)))), Stream.of("#" + name)));
+		return names.isEmpty() ? Stream.of("#root.methodName") : parameters;
+	}
+
+}

@@ -1,0 +1,177 @@
+package io.distributedlock.spring.expression;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.Principal;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Calendar;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+import io.distributedlock.text.KeyText;
+import io.distributedlock.text.KeyText.UnusableValueException;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.core.io.InputStreamSource;
+import org.springframework.expression.EvaluationException;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The key for double-submit protection: the SHA-256 of the user, the method and the
+ * content of all arguments. Unlike an ordinary key, it includes every field of an object,
+ * because requests that differ in any field are not duplicates.
+ */
+final class RequestDigest implements LockExpression.Evaluator {
+
+	private static final int MAX_VALUES = 1_000_000;
+
+	// Arguments that the framework supplies, and that differ for each request.
+	private static final Pattern IGNORED = Pattern
+		.compile("jakarta\\.servlet\\.(ServletRequest|ServletResponse|http\\.HttpSession)"
+				+ "|java\\.io\\.(OutputStream|Writer)|org\\.springframework\\.(validation\\.Errors|ui\\.Model(Map)?"
+				+ "|http\\.server\\.(reactive\\.)?ServerHttp(Request|Response)|web\\.(context\\.request\\.WebRequest"
+				+ "|server\\.(ServerWebExchange|WebSession)|bind\\.support\\.SessionStatus|util\\.UriBuilder))");
+
+	// Arguments whose content can be read only once.
+	private static final Pattern STREAMED = Pattern
+		.compile("java\\.io\\.(InputStream|Reader)|java\\.util\\.(Iterator|stream\\.BaseStream|concurrent\\.Future)"
+				+ "|org\\.reactivestreams\\.Publisher|kotlinx\\.coroutines\\.flow\\.Flow|jakarta\\.servlet\\.http\\.Part"
+				+ "|org\\.springframework\\.(http\\.codec\\.multipart\\.Part|core\\.io\\.InputStreamResource)");
+
+	private static final Pattern PRINTED = Pattern
+		.compile("java\\.(net\\.UR[IL]|io\\.File|nio\\.file\\.Path|nio\\.charset\\.Charset|util\\.Optional.+)");
+
+	private static final String REMEDY = "Declare the parameter as the decoded value, or replace keyGenerator with a"
+			+ " key that identifies the request.";
+
+	private static final ClassValue<Treatment> TREATMENTS = new ClassValue<>() {
+		@Override
+		protected Treatment computeValue(Class<?> type) {
+			if (isA(type, IGNORED.asMatchPredicate())) {
+				return Treatment.IGNORE;
+			}
+			if (isA(type, STREAMED.asMatchPredicate())) {
+				return Treatment.REJECT;
+			}
+			if (isA(type, "org.springframework.http.HttpEntity"::equals)) {
+				return Treatment.BODY;
+			}
+			return isA(type, PRINTED.asMatchPredicate()) ? Treatment.PRINT : Treatment.CONTENT;
+		}
+	};
+
+	private final ExpressionSite site;
+
+	private final List<String> method = new ArrayList<>();
+
+	RequestDigest(ExpressionSite site) {
+		this.site = site;
+		this.method.addAll(List.of(site.targetClass().getName(), site.method().getName()));
+		for (Class<?> type : site.method().getParameterTypes()) {
+			if (TREATMENTS.get(type) == Treatment.REJECT && !site.beans().mayConvert(type)) {
+				throw new AnnotationProblem("the content of its " + type.getSimpleName()
+						+ " parameter can be read only once, so duplicate requests cannot be recognized.", REMEDY);
+			}
+			this.method.add(type.getName());
+		}
+	}
+
+	static boolean isA(@Nullable Class<?> type, Predicate<String> name) {
+		return type != null && (name.test(type.getName()) || isA(type.getSuperclass(), name)
+				|| Arrays.stream(type.getInterfaces()).anyMatch((parent) -> isA(parent, name)));
+	}
+
+	@Override
+	public Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
+		List<Object> request = List.of(CurrentUser.of(this.site.beans(), arguments), this.method,
+				this.site.declaredArguments(arguments));
+		try {
+			String text = String.valueOf(KeyText.of(request, this::content, MAX_VALUES));
+			// UTF-8 would replace unpaired surrogates, and so equate different strings.
+			ByteBuffer bytes = ByteBuffer.allocate(2 * text.length());
+			bytes.asCharBuffer().put(text);
+			return sha256(() -> new ByteArrayInputStream(bytes.array()));
+		}
+		catch (UnusableValueException ex) {
+			throw new EvaluationException("An argument " + ex.getMessage()
+					+ " To leave a field out, declare it transient, or declare a LockKeyConverter bean for its class.");
+		}
+	}
+
+	private Object content(Object original) {
+		Object value = this.site.beans().convert(original);
+		return switch (TREATMENTS.get(value.getClass())) {
+			case IGNORE -> "";
+			case REJECT -> throw new EvaluationException("The content of an argument of type "
+					+ value.getClass().getName() + " can be read only once. " + REMEDY);
+			case BODY -> Optional.ofNullable(CurrentUser.call(value, "getBody"));
+			case PRINT -> value.toString();
+			case CONTENT -> structure(value);
+		};
+	}
+
+	private static Object structure(Object value) {
+		Class<?> type = value.getClass();
+		if (value instanceof Principal principal) {
+			return String.valueOf(principal.getName());
+		}
+		if (value instanceof byte[] bytes) {
+			return sha256(() -> new ByteArrayInputStream(bytes));
+		}
+		if (value instanceof InputStreamSource file) {
+			return Arrays.asList(CurrentUser.call(file, "getOriginalFilename"), sha256(file));
+		}
+		if (value instanceof Calendar calendar) {
+			return calendar.toInstant();
+		}
+		if (value instanceof Collection<?> collection) {
+			return (value instanceof Set) ? value : new ArrayList<>(collection);
+		}
+		if (KeyText.isScalar(type) || type.isArray() || value instanceof Map || type.getName().startsWith("java.")) {
+			return value;
+		}
+		Map<String, @Nullable Object> fields = new HashMap<>();
+		fields.put("class", type.getName());
+		ReflectionUtils.doWithFields(type, (field) -> {
+			if (!field.trySetAccessible()) {
+				throw new EvaluationException("The fields of an argument of type " + type.getName()
+						+ " are not accessible. Declare a LockKeyConverter bean for the type.");
+			}
+			fields.put(field.getDeclaringClass().getSimpleName() + "." + field.getName(), field.get(value));
+		}, (field) -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !field.isSynthetic());
+		return fields;
+	}
+
+	private static String sha256(InputStreamSource source) {
+		try (InputStream in = source.getInputStream()) {
+			MessageDigest digest = MessageDigest.getInstance("SHA-256");
+			new DigestInputStream(in, digest).transferTo(OutputStream.nullOutputStream());
+			return HexFormat.of().formatHex(digest.digest());
+		}
+		catch (IOException | NoSuchAlgorithmException ex) {
+			throw new EvaluationException("The content of a file argument cannot be read: " + ex.getMessage(), ex);
+		}
+	}
+
+	private enum Treatment {
+
+		IGNORE, REJECT, BODY, PRINT, CONTENT
+
+	}
+
+}
