@@ -70,10 +70,10 @@ public final class KeyText {
 	 * Returns whether the values of a type are written without brackets or fields.
 	 */
 	public static boolean isScalar(Class<?> type) {
-		return type.isPrimitive() || type == Boolean.class || type == Character.class || type == UUID.class
-				|| type == Locale.class || type == Currency.class || isTime(type)
-				|| Stream.of(CharSequence.class, Number.class, Enum.class, Date.class)
-					.anyMatch((scalar) -> scalar.isAssignableFrom(type));
+		return CharSequence.class.isAssignableFrom(type) || Number.class.isAssignableFrom(type) || type == Boolean.class
+				|| type == Character.class || type == UUID.class || type == Locale.class || type == Currency.class
+				|| type.isPrimitive() || Enum.class.isAssignableFrom(type) || Date.class.isAssignableFrom(type)
+				|| isTime(type);
 	}
 
 	private static boolean isTime(Class<?> type) {

@@ -1,6 +1,6 @@
 /**
- * Prepares text from applications and stores for logs and exception messages. Internal:
- * not for applications.
+ * Prepares text from applications and stores for keys, logs and exception messages.
+ * Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.text;

@@ -49,7 +49,7 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 		LockExpression condition = conditionText.isEmpty() ? null : parser.parseCondition(conditionText);
 		List<LockExpression> keys = parts.isEmpty() ? lockAll : parts;
 		List<AnnotationProblem> warnings = new ArrayList<>();
-		parser.checkName(ownName, key).ifPresent(warnings::add);
+		parser.checkName(ownName, (several.isEmpty() && generator.isEmpty()) ? key : null).ifPresent(warnings::add);
 		Stream.concat(keys.stream(), Stream.ofNullable(condition))
 			.forEach((expression) -> warnings.addAll(expression.analysis().warnings()));
 		String name = ownName;

@@ -5,7 +5,9 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import io.distributedlock.spring.method.ProxyExposure;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Tells native images what annotations reach by reflection: fallback methods, and the
- * properties of arguments that expressions read.
+ * members that expressions use.
  */
 final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor {
 
@@ -50,6 +52,13 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 					.stream(DistributedLock.class)
 					.flatMap((annotation) -> fallbacks(type, annotation).stream())
 					.forEach((fallback) -> hints.registerMethod(fallback, ExecutableMode.INVOKE));
+			}
+			ExpressionHints expressions = new ExpressionHints(context.getRuntimeHints(), registeredBean.getBeanFactory());
+			for (Method method : LockAnnotations.methods(type)) {
+				Stream.concat(Stream.of(PrimaryAnnotations.find(method)).filter(MergedAnnotation::isPresent),
+						LockAnnotations.find(method, type).stream().map(LockAnnotations.Placement::annotation))
+					.map(MergedAnnotation::synthesize)
+					.forEach((lock) -> expressions.register(method, type, lock.key(), lock.lockAll(), lock.condition()));
 			}
 			LockAnnotations.methods(type)
 				.stream()

@@ -120,8 +120,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void parameterWithoutHash() {
-		assertRefused(NoHash.class, "buy(String)", "uses 'productId', which is no property of #root",
-				"Write #productId");
+		assertRefused(NoHash.class, "buy(String)", "looks like a parameter", "Write key = \"#productId\"");
 	}
 
 	static class NoHash {
@@ -134,12 +133,12 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void unknownPropertyOfTheRoot() {
-		assertRefused(UnknownRoot.class, "buy(String)", "uses 'method', which is no property of #root", "#name");
+		assertRefused(UnknownRoot.class, "buy(String)", "uses 'caches', which is no property of #root", "#productId");
 	}
 
 	static class UnknownRoot {
 
-		@DistributedLock(key = "#root.method")
+		@DistributedLock(key = "#root.caches")
 		public void buy(String productId) {
 		}
 
@@ -147,7 +146,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void blankKey() {
-		assertRefused(BlankKey.class, "buy(String)", "a part of the key is blank", "#productId");
+		assertRefused(BlankKey.class, "buy(String)", "a part of the key is blank", "#id");
 	}
 
 	static class BlankKey {
@@ -167,145 +166,6 @@ class InvalidDistributedLockTests {
 
 		@DistributedLock(key = "#id.")
 		public void buy(String id) {
-		}
-
-	}
-
-	@ParameterizedTest
-	@ValueSource(classes = { TypeReference.class, MethodCall.class, Constructor.class, BeanReference.class,
-			Assignment.class })
-	void whatDoesMoreThanRead(Class<?> type) {
-		assertRefused(type, "buy(String)", "which is not allowed: expressions only read", "compute the value");
-	}
-
-	@Test
-	void aKeyThatWasMeantAsTheName() {
-		assertRefused(NameAsValue.class, "buy(String)", "which is no property of #root",
-				"If you meant the lock's name, write name = \"stock\".");
-		assertRefused(DashedNameAsValue.class, "buy(String)", "which is no property of #root",
-				"write name = \"daily-report\".");
-	}
-
-	static class NameAsValue {
-
-		@DistributedLock("stock")
-		public void buy(String id) {
-		}
-
-	}
-
-	static class DashedNameAsValue {
-
-		@DistributedLock("daily-report")
-		public void buy(String id) {
-		}
-
-	}
-
-	@Test
-	void accessorsThatAreCalled() {
-		assertRefused(RecordAccessor.class, "buy(Purchase)", "calls a method", "Write #o.user.");
-		assertRefused(RecordAccessorOfAccessor.class, "buy(Purchase)", "calls a method", "Write #o.user.name.");
-		assertRefused(Getter.class, "buy(Customer)", "calls a method", "Write #user.name.");
-	}
-
-	record Purchase(Customer user) {
-	}
-
-	static class Customer {
-
-		public String getName() {
-			return "name";
-		}
-
-	}
-
-	static class RecordAccessor {
-
-		@DistributedLock(key = "#o.user()")
-		public void buy(Purchase o) {
-		}
-
-	}
-
-	static class RecordAccessorOfAccessor {
-
-		@DistributedLock(key = "#o.user().getName()")
-		public void buy(Purchase o) {
-		}
-
-	}
-
-	static class Getter {
-
-		@DistributedLock(key = "#user.getName()")
-		public void buy(Customer user) {
-		}
-
-	}
-
-	static class TypeReference {
-
-		@DistributedLock(key = "T(java.lang.System).exit(1)")
-		public void buy(String id) {
-		}
-
-	}
-
-	static class MethodCall {
-
-		@DistributedLock(key = "#id.trim()")
-		public void buy(String id) {
-		}
-
-	}
-
-	static class Constructor {
-
-		@DistributedLock(key = "new String('x')")
-		public void buy(String id) {
-		}
-
-	}
-
-	static class BeanReference {
-
-		@DistributedLock(key = "@environment.x")
-		public void buy(String id) {
-		}
-
-	}
-
-	static class Assignment {
-
-		@DistributedLock(key = "#id = 'x'")
-		public void buy(String id) {
-		}
-
-	}
-
-	@Test
-	void typeThatHasNoStableText() {
-		assertRefused(WholeObject.class, "buy(Order)", "is a Order", "#order.id");
-		assertRefused(WholeList.class, "buy(List)", "is a List", "#ids.id");
-	}
-
-	record Order(String id) {
-
-	}
-
-	static class WholeObject {
-
-		@DistributedLock(key = "#order")
-		public void buy(Order order) {
-		}
-
-	}
-
-	static class WholeList {
-
-		@DistributedLock(key = "#ids")
-		public void buy(List<String> ids) {
 		}
 
 	}

@@ -63,6 +63,14 @@ final class Corrections {
 			}
 			return ownerOf(first).map((owner) -> "#" + owner + "." + text).orElse(null);
 		}
+		// In order:orderId, but not in task:run, a segment is unlikely to be a word.
+		String embedded = Arrays.stream(text.split(":", -1))
+			.map((part) -> (part.matches(".*[$.\\p{Lu}].*") && isParameterPath(part.replace("$", "")))
+					? "#{#" + part.replace("$", "") + "}" : part)
+			.collect(Collectors.joining(":"));
+		if (!embedded.equals(text)) {
+			return embedded;
+		}
 		List<String> parts = Arrays.stream(text.split("[+,]")).map(String::trim).toList();
 		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null)) {
 			return null;
@@ -128,8 +136,13 @@ final class Corrections {
 	Stream<String> proposals(String text) {
 		List<String> proposals = new ArrayList<>();
 		proposals.add(VARIABLE.matcher(text).replaceAll((match) -> Matcher.quoteReplacement(rename(match.group(1)))));
-		if (!text.contains("'") && !text.contains("\"") && !text.contains(" ")) {
-			proposals.add(asTemplate(text));
+		String template = asTemplate(text);
+		// What remains of a broken expression must not become the text of a template.
+		if (ExpressionText.segments(template)
+			.stream()
+			.allMatch((segment) -> segment.kind() != Kind.TEXT
+					|| (ExpressionText.isPlain(segment.text()) && !segment.text().matches("\\.|.* .*")))) {
+			proposals.add(template);
 		}
 		if (!text.contains("#") && !text.contains("{") && !text.startsWith("@") && !text.contains("(")) {
 			proposals.add(ExpressionText.quote(text));

@@ -4,9 +4,11 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,8 @@ final class ExpressionCheck {
 
 	private final List<Mistake> doubts = new ArrayList<>();
 
+	private final Set<Class<?>> types = new HashSet<>();
+
 	private final ResolvableType type;
 
 	/**
@@ -68,6 +72,10 @@ final class ExpressionCheck {
 
 	ResolvableType type() {
 		return this.type;
+	}
+
+	Set<Class<?>> types() {
+		return Set.copyOf(this.types);
 	}
 
 	/**
@@ -120,7 +128,7 @@ final class ExpressionCheck {
 				current = member(current, call.getName(), call.getChildCount());
 			}
 			else {
-				current = reference(step, next, current);
+				current = reference(step, next);
 			}
 		}
 		return current;
@@ -141,9 +149,9 @@ final class ExpressionCheck {
 		}
 	}
 
-	private ResolvableType reference(SpelNode node, @Nullable SpelNode next, ResolvableType scope) {
+	private ResolvableType reference(SpelNode node, @Nullable SpelNode next) {
 		if (node instanceof VariableReference) {
-			return variable(node.toStringAST().substring(1), scope);
+			return variable(node.toStringAST().substring(1));
 		}
 		if (node instanceof BeanReference) {
 			String name = node.toStringAST().replaceAll("^@|'", "");
@@ -156,6 +164,7 @@ final class ExpressionCheck {
 		}
 		if (node instanceof TypeReference || node instanceof ConstructorReference) {
 			Class<?> found = findType(node.getChild(0).toStringAST());
+			this.types.add(found);
 			if (node instanceof TypeReference && next instanceof MethodReference call
 					&& methods(found, call.getName(), -1).isEmpty() && methods(Class.class, call.getName(), -1).isEmpty()) {
 				throw new Mistake("calls " + call.getName() + "(), but " + found.getName() + " has no such method.", "");
@@ -176,9 +185,9 @@ final class ExpressionCheck {
 		}
 	}
 
-	private ResolvableType variable(String name, ResolvableType scope) {
+	private ResolvableType variable(String name) {
 		if (name.equals("root") || name.equals("this")) {
-			return name.equals("root") ? ROOT : ((scope == ROOT) ? ROOT : UNKNOWN);
+			return name.equals("root") ? ROOT : UNKNOWN;
 		}
 		Integer index = this.site.variables().index(name);
 		if (index != null) {
@@ -196,7 +205,7 @@ final class ExpressionCheck {
 		if (bare && !released && this.site.variables().index(name) != null) {
 			this.bareParameters.add(name);
 			this.edits.put(property.getStartPosition(), Map.entry(name, "#" + name));
-			return variable(name, ROOT);
+			return variable(name);
 		}
 		if (!LockExpressionRoot.PROPERTIES.contains(name)) {
 			throw new Mistake("uses '" + name + "', which is no property of #root.", "");
@@ -223,7 +232,18 @@ final class ExpressionCheck {
 	 * @param arguments the number of arguments of a method, or -1 for a property
 	 */
 	private ResolvableType member(ResolvableType owner, String name, int arguments) {
+		try {
+			return declaredMember(owner, name, arguments);
+		}
+		catch (LinkageError | TypeNotPresentException ex) {
+			// The type refers to a missing class, and the method may never be called.
+			return UNKNOWN;
+		}
+	}
+
+	private ResolvableType declaredMember(ResolvableType owner, String name, int arguments) {
 		Class<?> type = ClassUtils.resolvePrimitiveIfNecessary(owner.toClass());
+		this.types.add(type);
 		List<Method> methods = (arguments >= 0) ? methods(type, name, arguments) : List.of();
 		if (!methods.isEmpty()) {
 			return (methods.size() == 1) ? ResolvableType.forMethodReturnType(methods.get(0), type) : UNKNOWN;

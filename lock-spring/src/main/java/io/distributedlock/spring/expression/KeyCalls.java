@@ -64,7 +64,7 @@ final class KeyCalls {
 	static boolean callsAsProperty(SpelNode expression) {
 		return KeyConcatenation.nodes(expression)
 			.anyMatch((node) -> node instanceof PropertyOrFieldReference property
-					&& (property.getName().equals("toString") || property.getName().equals("hashCode")));
+					&& (isObjectMethod(property.getName()) || property.getName().equals("toArray")));
 	}
 
 	MethodResolver methods() {
@@ -81,7 +81,16 @@ final class KeyCalls {
 				if (!(target instanceof Class) || (name.equals("hashCode") && arguments.length == 0)) {
 					operands.add(target);
 				}
-				return check(name, library, operands, executor.execute(callContext, target, arguments));
+				try {
+					return check(name, library, operands, executor.execute(callContext, target, arguments));
+				}
+				catch (AccessException ex) {
+					// SpEL would hide the reason why an argument was not converted.
+					if (ex.getCause() instanceof EvaluationException cause) {
+						throw cause;
+					}
+					throw ex;
+				}
 			};
 		};
 	}
@@ -108,12 +117,15 @@ final class KeyCalls {
 			@Override
 			public TypedValue read(EvaluationContext context, @Nullable Object target, String name)
 					throws AccessException {
+				if (target != null && name.equals("toArray")) {
+					return check(name, true, List.of(target), accessor.read(context, target, name));
+				}
 				if (target == null || !isObjectMethod(name)) {
 					return accessor.read(context, target, name);
 				}
 				TypedValue value = accessor.canRead(context, target, name) ? accessor.read(context, target, name)
 						: new TypedValue(name.equals("toString") ? target.toString() : target.hashCode());
-				return check(name, false, Arrays.asList(new Object[] { target }), value);
+				return check(name, false, List.of(target), value);
 			}
 
 		};
@@ -123,7 +135,7 @@ final class KeyCalls {
 		return name.equals("toString") || name.equals("hashCode");
 	}
 
-	private TypedValue check(String name, boolean library, List<@Nullable Object> operands, TypedValue result) {
+	private TypedValue check(String name, boolean library, List<?> operands, TypedValue result) {
 		Object value = result.getValue();
 		for (Object operand : operands) {
 			if (operand != null) {
@@ -149,7 +161,7 @@ final class KeyCalls {
 		}
 	}
 
-	private static void checkIdentity(String name, Object operand, @Nullable Object result) {
+	static void checkIdentity(String name, Object operand, @Nullable Object result) {
 		Object identity = IDENTITIES.contains(name) ? operand : null;
 		if (HASHES.contains(name)) {
 			identity = UnstableText.findIdentityHash(operand, name.equals("hashCode") && result instanceof Integer hash && hash == operand.hashCode());

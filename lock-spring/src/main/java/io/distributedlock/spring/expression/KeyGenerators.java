@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 import io.distributedlock.spring.expression.LockExpression.Analysis;
 import io.distributedlock.spring.expression.LockExpression.Evaluator;
@@ -41,6 +42,10 @@ public final class KeyGenerators {
 			if (key instanceof CharSequence) {
 				KeyCalls.checkText(Arrays.asList(bean, declared), key.toString());
 			}
+			if (key instanceof Integer hash
+					&& (hash == Arrays.hashCode(declared) || hash == Arrays.deepHashCode(declared))) {
+				KeyCalls.checkIdentity("hash", Arrays.asList(declared), key);
+			}
 			return key;
 		});
 	}
@@ -55,7 +60,7 @@ public final class KeyGenerators {
 
 	private static LockExpression expression(String name, ExpressionSite site, Evaluator evaluator) {
 		return new LockExpression("keyGenerator " + name, site.beans(), evaluator,
-				new Analysis(null, -1, "", false, List.of()));
+				new Analysis(null, -1, "", false, List.of(), Set.of()));
 	}
 
 }

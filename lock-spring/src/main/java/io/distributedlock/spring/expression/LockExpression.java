@@ -1,6 +1,7 @@
 package io.distributedlock.spring.expression;
 
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 import io.distributedlock.text.KeyText.UnusableValueException;
@@ -88,9 +89,10 @@ public final class LockExpression {
 	 * @param prefix the literal text that each value starts with, possibly empty
 	 * @param plain whether the expression is plain text, which is then the prefix
 	 * @param warnings the findings that do not fail startup
+	 * @param types the declared types whose members the expression uses
 	 */
 	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain,
-			List<AnnotationProblem> warnings) {
+			List<AnnotationProblem> warnings, Set<Class<?>> types) {
 	}
 
 	@FunctionalInterface

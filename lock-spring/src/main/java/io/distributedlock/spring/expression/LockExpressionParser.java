@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -91,9 +92,10 @@ public final class LockExpressionParser {
 
 	/**
 	 * Finds an expression in the name of a lock, where it is not evaluated.
-	 * @param key the parts of the key, as they are written
+	 * @param key the parts of the key as they are written, or null if the annotation has
+	 * an attribute that excludes a key
 	 */
-	public Optional<AnnotationProblem> checkName(String name, List<String> key) {
+	public Optional<AnnotationProblem> checkName(String name, @Nullable List<String> key) {
 		List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(name));
 		List<String> parts = segments.stream()
 			.filter((segment) -> segment.kind() == Kind.EXPRESSION)
@@ -113,13 +115,13 @@ public final class LockExpressionParser {
 						.flatMap((proposals) -> proposals))
 				.stream())
 			.toList();
-		List<String> all = Stream.concat(moved.stream(), key.stream()).distinct().toList();
+		List<String> all = (key != null) ? Stream.concat(moved.stream(), key.stream()).distinct().toList() : List.of();
 		String keys = all.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
+		String assignment = all.isEmpty() ? "" : ", key = " + ((all.size() == 1) ? keys : "{ " + keys + " }");
 		return Optional.of(new AnnotationProblem(
 				"the name \"" + name + "\" contains an expression, but names are not evaluated, so all calls use the"
 						+ " same name.",
-				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\", key = "
-						+ ((all.size() == 1) ? keys : "{ " + keys + " }") + "."));
+				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\"" + assignment + "."));
 	}
 
 	private LockExpression parse(Attribute attribute, String text) {
@@ -204,10 +206,10 @@ public final class LockExpressionParser {
 					new Mistake("looks like a parameter or a property of one, but without # it would be the same"
 							+ " constant for all calls.",
 							"For a constant, write " + attribute.assign(ExpressionText.quote(text)) + "."),
-					Stream.of(resembled));
+					Stream.concat(Stream.of(resembled), this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
 		}
 		return new LockExpression(written, this.site.beans(), (target, arguments) -> text,
-				new Analysis(ExpressionText.quote(text), -1, text, true, List.of()));
+				new Analysis(ExpressionText.quote(text), -1, text, true, List.of(), Set.of()));
 	}
 
 	private LockExpression expression(Attribute attribute, String written, String source, boolean template) {
@@ -227,11 +229,11 @@ public final class LockExpressionParser {
 		List<AnnotationProblem> warnings = new ArrayList<>();
 		check.doubts().forEach((doubt) -> warnings.add(problem(attribute, written, doubt, Stream.empty())));
 		if (attribute != Attribute.CONDITION) {
-			checkType(attribute, written, corrected, check.type(), argument != null).ifPresent(warnings::add);
+			checkType(attribute, written, corrected, check.type(), argument).ifPresent(warnings::add);
 		}
 		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
 		return new LockExpression(written, this.site.beans(), new SpelEvaluator(expression, this.site, attribute),
-				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings)));
+				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings), check.types()));
 	}
 
 	private static boolean isValid(String source) {
@@ -255,7 +257,12 @@ public final class LockExpressionParser {
 	}
 
 	private Optional<AnnotationProblem> checkType(Attribute attribute, String written, String source,
-			ResolvableType type, boolean argument) {
+			ResolvableType type, @Nullable Integer argument) {
+		Class<?> declared = (argument != null) ? this.site.variables().type(argument) : Object.class;
+		if (attribute == Attribute.LOCK_ALL && Map.class.isAssignableFrom(declared)) {
+			throw problem(attribute, written, new Mistake("is a map, not a collection of keys.", ""),
+					Stream.of(source + ".keySet()"));
+		}
 		ResolvableType element = (attribute == Attribute.LOCK_ALL) ? StaticTypes.element(type) : null;
 		Class<?> unusable = StaticTypes.findUnusable((element != null) ? element : type, this.site.beans());
 		if (unusable == null) {
@@ -268,9 +275,8 @@ public final class LockExpressionParser {
 						"A LockKeyConverter<" + unusable.getSimpleName() + "> bean makes the type usable."),
 				this.corrections.narrowed(source, type));
 		// Released versions start with any other expression, and a subclass may be usable.
-		boolean bean = !argument && source.matches("(#root\\.)?target");
-		if (bean || (argument && element == null && (Modifier.isFinal(raw.getModifiers())
-				|| Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)))) {
+		if (source.matches("(#root\\.)?target") || (element == null && (Modifier.isFinal(declared.getModifiers())
+				|| Collection.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared)))) {
 			throw problem;
 		}
 		return Optional.of(problem);

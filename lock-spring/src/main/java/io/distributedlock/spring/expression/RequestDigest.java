@@ -54,7 +54,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 				+ "|org\\.springframework\\.(http\\.codec\\.multipart\\.Part|core\\.io\\.InputStreamResource)");
 
 	private static final Pattern PRINTED = Pattern
-		.compile("java\\.(net\\.UR[IL]|io\\.File|nio\\.file\\.Path|nio\\.charset\\.Charset|util\\.Optional.+)");
+		.compile("java\\.(net\\.UR[IL]|io\\.File|nio\\.file\\.Path|nio\\.charset\\.Charset|util\\.(Optional.+|TimeZone))");
 
 	private static final String REMEDY = "Declare the parameter as the decoded value, or replace keyGenerator with a"
 			+ " key that identifies the request.";

@@ -51,8 +51,8 @@ final class StaticTypes {
 			}
 		}
 		if (Arrays.stream(type.getMethods())
-			.anyMatch((method) -> method.isBridge() && method.getName().equals("get" + suffix))) {
-			// A public method that is inherited from a package-private class.
+			.anyMatch((method) -> method.getName().equals("get" + suffix) || method.getName().startsWith("get" + suffix + "-"))) {
+			// Inherited from a package-private class, or renamed for a Kotlin value class.
 			return ResolvableType.forClass(Object.class);
 		}
 		Field field = ReflectionUtils.findField(type, name);
@@ -96,7 +96,13 @@ final class StaticTypes {
 	 * @return the type itself or that of a value in it, or null if there is none
 	 */
 	static @Nullable Class<?> findUnusable(ResolvableType type, KeyBeans beans) {
-		return findUnusable(type, beans, new HashSet<>());
+		try {
+			return findUnusable(type, beans, new HashSet<>());
+		}
+		catch (LinkageError | TypeNotPresentException ex) {
+			// The type refers to a missing class, and the method may never be called.
+			return null;
+		}
 	}
 
 	private static @Nullable Class<?> findUnusable(ResolvableType type, KeyBeans beans, Set<String> visited) {

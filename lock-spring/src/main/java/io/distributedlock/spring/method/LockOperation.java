@@ -171,7 +171,11 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		List<@Nullable Object> keys = new ArrayList<>();
 		List<LockExpression> origins = new ArrayList<>();
 		for (LockExpression expression : this.lockAll) {
-			Object value = evaluate(expression, target, arguments);
+			Object value = ObjectUtils.unwrapOptional(evaluate(expression, target, arguments));
+			if (value instanceof Map) {
+				throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + ": \""
+						+ expression + "\" is a map, not a collection of keys. Append .keySet() to the expression.");
+			}
 			if (value instanceof Iterable<?> several) {
 				several.forEach(keys::add);
 			}

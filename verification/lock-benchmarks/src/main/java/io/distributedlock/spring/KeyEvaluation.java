@@ -8,6 +8,8 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.BeanFactory;
+
 /**
  * The part of the interceptor that turns the arguments of a call into a request.
  */
@@ -23,13 +25,14 @@ public final class KeyEvaluation {
 	 * Parses the annotation of a method.
 	 * @param type the class
 	 * @param methodName the annotated method
+	 * @param beans the beans that the expression may call
 	 * @return its evaluation
 	 */
-	public static KeyEvaluation of(Class<?> type, String methodName) {
+	public static KeyEvaluation of(Class<?> type, String methodName, BeanFactory beans) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER);
 		LockOperationSource source = new LockOperationSource(
-				new LockOperationParser(() -> settings, (text) -> text, () -> null));
+				new LockOperationParser(() -> settings, (text) -> text, () -> beans));
 		Method method = Arrays.stream(type.getDeclaredMethods())
 			.filter((candidate) -> candidate.getName().equals(methodName))
 			.findFirst()

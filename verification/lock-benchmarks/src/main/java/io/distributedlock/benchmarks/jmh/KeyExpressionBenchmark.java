@@ -14,6 +14,8 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+
 /**
  * From the arguments of a call to its {@link LockRequest}: evaluation of the key
  * expression, and the making of key and request.
@@ -24,7 +26,7 @@ import org.openjdk.jmh.annotations.State;
 public class KeyExpressionBenchmark {
 
 	/** Which of the {@link Orders} methods is called; named after its expression. */
-	@Param({ "variable", "property", "concatenation", "constant", "none" })
+	@Param({ "variable", "property", "method", "bean", "concatenation", "constant", "none" })
 	public String expression;
 
 	private KeyEvaluation evaluation;
@@ -36,8 +38,10 @@ public class KeyExpressionBenchmark {
 	 */
 	@Setup
 	public void parse() {
-		this.evaluation = KeyEvaluation.of(Orders.class, this.expression);
-		this.arguments = new Object[] { this.expression.equals("property") ? new Order("42") : "42" };
+		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+		beans.registerSingleton("keys", new Keys());
+		this.evaluation = KeyEvaluation.of(Orders.class, this.expression, beans);
+		this.arguments = new Object[] { this.expression.matches("property|method") ? new Order("42") : "42" };
 	}
 
 	/**
@@ -58,6 +62,14 @@ public class KeyExpressionBenchmark {
 		void property(Order order) {
 		}
 
+		@DistributedLock(name = "order", key = "#order.id()")
+		void method(Order order) {
+		}
+
+		@DistributedLock(name = "order", key = "@keys.of(#id)")
+		void bean(String id) {
+		}
+
 		@DistributedLock(name = "order", key = "'a:' + #p0")
 		void concatenation(String id) {
 		}
@@ -68,6 +80,14 @@ public class KeyExpressionBenchmark {
 
 		@DistributedLock(name = "order")
 		void none(String id) {
+		}
+
+	}
+
+	static class Keys {
+
+		public String of(String id) {
+			return id;
 		}
 
 	}

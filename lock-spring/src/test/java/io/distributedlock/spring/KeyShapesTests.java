@@ -1,0 +1,264 @@
+package io.distributedlock.spring;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spring.KeyShapes.Shop;
+import io.distributedlock.spring.KeyShapes.Sku;
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.ExpressionHints;
+import io.distributedlock.spring.method.LockOperation;
+import kotlin.Pair;
+import kotlin.UInt;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.ReflectionUtils;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+/**
+ * Tests the shapes of keys in {@code key-shapes.txt}, and applies each suggestion.
+ */
+class KeyShapesTests {
+
+	private static final Pattern SUGGESTION = Pattern.compile("(?:key|lockAll|condition) = \"(.*?)\"\\.");
+
+	private static final long SEED = Long.getLong("lock.test.seed", System.nanoTime());
+
+	private static final String[] TOKENS = { "#id", "#name", "id", "name", "order", "methodName", "targetClass", "args",
+			"#root.", ".length", "[0]", "'a'", "'#id'", "'${app.prefix}'", "'#{#id}'", "'", "1", "true", " + ", " + ",
+			"-", ":", "_", " ?: ", "#{", "}", "{", "#{#id}", "${app.prefix}", " ", "target", "method", ".", "$" };
+
+	private final KeyShapes shapes = new KeyShapes();
+
+	static List<Row> rows() throws IOException {
+		return new ClassPathResource("key-shapes.txt", KeyShapesTests.class).getContentAsString(StandardCharsets.UTF_8)
+			.lines()
+			.filter((line) -> !line.isBlank() && !line.startsWith("#"))
+			.map((line) -> line.split(" \\| "))
+			.map((cells) -> new Row(cells[0], cells[1], cells[2].split(" ")[0], cells[2].split(" ", 2)[1]))
+			.toList();
+	}
+
+	@ParameterizedTest
+	@MethodSource("rows")
+	void shapeWorksOrItsSuggestionDoes(Row row) {
+		switch (row.outcome()) {
+			case "rejected" -> assertThatExceptionOfType(InvalidDistributedLockException.class)
+				.isThrownBy(() -> parse(row.method(), row.parts()))
+				.satisfies((ex) -> assertSuggestionWorks(row, ex.action()));
+			case "warned" -> assertThat(parse(row.method(), row.parts()).notes().warnings()).singleElement()
+				.satisfies((warning) -> assertSuggestionWorks(row, warning.action()));
+			case "throws" -> assertThatIllegalArgumentException().isThrownBy(() -> key(row.method(), row.parts()))
+				.withMessageContaining(row.expected());
+			default -> {
+				assertThat(key(row.method(), row.parts())).isEqualTo(row.expectedKey());
+				if (!row.key().matches("'[^']*[#$][{i].*")) {
+					assertThat(parse(row.method(), row.parts()).notes().warnings()).isEmpty();
+				}
+			}
+		}
+	}
+
+	private void assertSuggestionWorks(Row row, String action) {
+		assertThat(parse(row.method(), suggestion(action)).notes().warnings()).isEmpty();
+		assertThat(key(row.method(), suggestion(action))).as(action).isEqualTo(row.expectedKey());
+	}
+
+	@Test
+	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
+	void releaseGivesTheRecordedIdsAndNoOthers() throws Exception {
+		try (ReleasedKeys release = ReleasedKeys.load()) {
+			for (Row row : rows()) {
+				if (row.outcome().matches("R|=|rejected")) {
+					assertThat(release.id(row.method(), row.parts())).as(row.key())
+						.isEqualTo(row.outcome().equals("R") ? row.expectedKey().id() : null);
+				}
+			}
+			Random random = new Random(SEED);
+			int accepted = 0;
+			for (int i = 0; i < 20_000; i++) {
+				String text = randomText(random);
+				String id = release.id("ids", text);
+				if (id != null) {
+					accepted++;
+					assertThat(key("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);
+				}
+			}
+			assertThat(accepted).isGreaterThan(1000);
+		}
+	}
+
+	@Test
+	void anyTextIsAcceptedOrRejectedWithASuggestionThatIsAccepted() {
+		Random random = new Random(SEED);
+		for (int i = 0; i < 1000; i++) {
+			String text = randomText(random);
+			try {
+				LockOperation operation = parse("ids", text);
+				if (operation.key().get(0).analysis().plain()) {
+					assertThat(text.replace("${app.prefix}", "")).as("seed %d", SEED).doesNotContain("#", "'", "{");
+					assertThat(text.trim()).as("seed %d", SEED).isNotIn("id", "name", "methodName", "1", "true");
+				}
+			}
+			catch (InvalidDistributedLockException ex) {
+				if (!ex.problem().contains("is not set")) {
+					assertThat(parse("ids", suggestion(ex.action())).notes().warnings()).as("%s (seed %d)", text, SEED)
+						.isEmpty();
+				}
+			}
+		}
+	}
+
+	private static String randomText(Random random) {
+		return Stream.generate(() -> TOKENS[random.nextInt(TOKENS.length)])
+			.limit(1 + random.nextInt(4))
+			.collect(Collectors.joining());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "T(java.lang.System).exit(0)", "#{1+1}", "${user.home}", "${app.prefix}", "' + #id + '" })
+	void argumentValuesStayText(String value) {
+		for (String key : List.of("#name", "#{#name}", "'' + #name", "''.concat(#name)", "#{#name}#{''}", "#args[1]",
+				"@keys.of(#name).substring(1)")) {
+			assertThat(parse("ids", key).request(null, new Object[] { 1L, value, null }).key().parts())
+				.containsExactly(value);
+		}
+	}
+
+	@Test
+	void plainTextWithoutANameIsTheName() {
+		for (String method : List.of("ids", "order")) {
+			assertThat(keys(method, Map.of("key", "task:run"))).containsExactly(LockKey.of("task:run"));
+		}
+		assertThat(keys("ids", Map.of("key", new String[] { "order", "#id" })))
+			.containsExactly(LockKey.of("order", 42));
+		assertThat(keys("ids", Map.of("key", "'task:run'"))).containsExactly(LockKey.of("Shop.ids", "task:run"));
+		assertThat(keys("ids", Map.of("key", "42"))).containsExactly(LockKey.of("Shop.ids", 42));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "#id", "order:#{id}", "order:#{#id}", "order:#id", "order_{id}", "#ID" })
+	void expressionInTheNameIsReportedAndTheSuggestionWorks(String name) {
+		assertThat(keys("ids", Map.of("name", name))).containsExactly(LockKey.of(name));
+		List<AnnotationProblem> warnings = this.shapes.parse("ids", Map.of("name", name)).notes().warnings();
+		assertThat(warnings).hasSize(1);
+		String[] quoted = warnings.get(0).action().split("\"");
+		Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
+		assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
+		assertThat(keys("ids", corrected)).containsExactly(LockKey.of(name.startsWith("#") ? "ids" : "order", 42));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "channel#general", "issue#1", "{eu}:stock" })
+	void nameWithoutAnExpressionIsNotReported(String name) {
+		assertThat(this.shapes.parse("ids", Map.of("name", name)).notes().warnings()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "#set", "#{#set}", "#set.![toLowerCase()]", "#set.toArray()", "#set.stream().toList()",
+			"{'a', 'b'}" })
+	void lockAllAcceptsKeysInAnyOrder(String expression) {
+		assertThat(Set.copyOf(keys("types", Map.of("name", "n", "lockAll", expression))))
+			.isEqualTo(Set.of(LockKey.of("n", "a"), LockKey.of("n", "b")));
+	}
+
+	@Test
+	void lockAllOfObjectsWithoutAKeyIsReportedAndTheSuggestionWorks() {
+		String action = this.shapes.parse("skus", Map.of("lockAll", "#skus")).notes().warnings().get(0).action();
+		assertThat(action).contains("LockKeyConverter<" + Sku.class.getSimpleName());
+		assertThat(keys("skus", Map.of("name", "n", "lockAll", suggestion(action))))
+			.containsExactly(LockKey.of("n", "a"), LockKey.of("n", "b"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "#name.length() < 3", "${app.enabled}", "#id < ${app.shards}", "#{#id == 0}",
+			"@keys.tenant.isEmpty()", "T(org.springframework.util.StringUtils).hasText(#none)",
+			"#root.targetClass != 'Shop'" })
+	void conditionSupportsTheSameExpressions(String condition) {
+		assertThat(this.shapes.parse("ids", Map.of("condition", condition)).applies(null, KeyShapes.arguments("ids")))
+			.isFalse();
+	}
+
+	@Test
+	void lockAllOfAMapIsRejectedAndTheSuggestionWorks() {
+		assertThatExceptionOfType(InvalidDistributedLockException.class)
+			.isThrownBy(() -> keys("map", Map.of("lockAll", "#map")))
+			.satisfies((ex) -> assertThat(keys("map", Map.of("lockAll", suggestion(ex.action())))).hasSize(2));
+		assertThatIllegalArgumentException().isThrownBy(() -> keys("map", Map.of("lockAll", "#args[0]")))
+			.withMessageContaining("Append .keySet()");
+	}
+
+	@Test
+	void kotlinDataAndValueClassesAreKeys() {
+		assertThat(LockKey.of("n", new Pair<>("a", 1)).parts()).containsExactly("(a,1)");
+		Method box = ReflectionUtils.findMethod(UInt.class, "box-impl", int.class);
+		assertThat(LockKey.of("n", ReflectionUtils.invokeMethod(box, null, 7))).isEqualTo(LockKey.of("n", 7));
+	}
+
+	@Test
+	void nativeImageIsToldOfTheTypesThatExpressionsUse() {
+		RuntimeHints hints = new RuntimeHints();
+		new ExpressionHints(hints, this.shapes.beans).register(KeyShapes.method("order"), Shop.class,
+				new String[] { "${missing}:#{@keys.of(#dto.getUser().name())}" }, new String[0],
+				"T(java.lang.Math).abs(1) > 0");
+		for (Class<?> type : List.of(KeyShapes.Keys.class, KeyShapes.OrderDto.class, KeyShapes.User.class, Math.class)) {
+			assertThat(hints.reflection().getTypeHint(type).getMemberCategories())
+				.contains(MemberCategory.INVOKE_PUBLIC_METHODS);
+		}
+	}
+
+	private static String suggestion(String action) {
+		Matcher matcher = SUGGESTION.matcher(action);
+		assertThat(matcher.find()).as(action).isTrue();
+		return matcher.group(1);
+	}
+
+	private LockOperation parse(String method, String... key) {
+		return this.shapes.parse(method, Map.of("name", "n", "key", key));
+	}
+
+	private LockKey key(String method, String... key) {
+		return parse(method, key).request(new Shop(), KeyShapes.arguments(method)).key();
+	}
+
+	private List<LockKey> keys(String method, Map<String, ?> attributes) {
+		return this.shapes.parse(method, attributes)
+			.requests(new Shop(), KeyShapes.arguments(method))
+			.stream()
+			.map((request) -> request.key())
+			.toList();
+	}
+
+	record Row(String method, String key, String outcome, String expected) {
+
+		String[] parts() {
+			return this.key.split(" ;; ");
+		}
+
+		LockKey expectedKey() {
+			return LockKey.of("n", (Object[]) this.expected.split(" ;; "));
+		}
+
+	}
+
+}
