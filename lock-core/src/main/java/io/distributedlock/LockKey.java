@@ -62,8 +62,8 @@ public final class LockKey {
 	 * characters, UUIDs, enum constants (by name), {@code java.time} values and dates, or
 	 * records, value objects, optionals, lists, arrays, sets and maps of these. None may
 	 * be null or blank. A value object is represented by the fields that its
-	 * {@code equals} method compares. The scale of a {@link BigDecimal} is significant: 42
-	 * and 42.00 are two keys
+	 * {@code equals} method compares. The scale of a {@link BigDecimal} is significant:
+	 * 42 and 42.00 are two keys
 	 * @return the key
 	 * @throws IllegalArgumentException if the name or a part is not usable; the message
 	 * says which and why

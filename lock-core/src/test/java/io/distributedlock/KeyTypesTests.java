@@ -34,8 +34,8 @@ class KeyTypesTests {
 	@Test
 	void timesDoNotDependOnTheZone() {
 		Instant time = Instant.parse("2026-03-01T10:00:00Z");
-		for (Object value : List.of(time, time.atZone(ZoneId.of("Asia/Shanghai")), time.atOffset(ZoneOffset.ofHours(-5)),
-				Date.from(time), Timestamp.from(time))) {
+		for (Object value : List.of(time, time.atZone(ZoneId.of("Asia/Shanghai")),
+				time.atOffset(ZoneOffset.ofHours(-5)), Date.from(time), Timestamp.from(time))) {
 			assertThat(text(value)).isEqualTo("2026-03-01T10:00:00Z");
 		}
 		assertThat(text(LocalDate.of(2026, 3, 1))).isEqualTo("2026-03-01")

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class EqualityFields {
 
 	// Any other foreign method, such as equalsIgnoreCase, may equate different values.
-	private static final Set<String> COMPARISONS = Set.of("equals", "equal", "areEqual", "deepEquals",
-			"nullSafeEquals", "compare", "getClass", "floatToIntBits", "doubleToLongBits", "valueOf", "intValue",
-			"longValue", "getHibernateLazyInitializer", "getPersistentClass");
+	private static final Set<String> COMPARISONS = Set.of("equals", "equal", "areEqual", "deepEquals", "nullSafeEquals",
+			"compare", "getClass", "floatToIntBits", "doubleToLongBits", "valueOf", "intValue", "longValue",
+			"getHibernateLazyInitializer", "getPersistentClass");
 
 	private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
 		@Override

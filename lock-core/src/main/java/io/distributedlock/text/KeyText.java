@@ -140,8 +140,8 @@ public final class KeyText {
 			return null;
 		}
 		String text = value.toString();
-		if (text.indexOf('@') > 0
-				&& text.equals(value.getClass().getName() + "@" + Integer.toHexString(System.identityHashCode(value)))) {
+		if (text.indexOf('@') > 0 && text
+			.equals(value.getClass().getName() + "@" + Integer.toHexString(System.identityHashCode(value)))) {
 			throw unusable(value);
 		}
 		return text;

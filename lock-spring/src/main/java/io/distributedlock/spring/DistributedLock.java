@@ -41,10 +41,11 @@ import org.springframework.core.annotation.AliasFor;
  * is declared on the same method; security checks come before it. What is written here is
  * checked when the application starts, as far as the declared types allow.
  * <p>
- * Text attributes may hold placeholders such as <code>${stock.ttl}</code>. Durations are written as {@code 10s}, {@code 500ms} or
- * {@code PT1M}; left empty, the configuration decides
- * (<code>distributed-lock.locks.&lt;name&gt;.*</code>, then {@code distributed-lock.*}).
- * An entry for the name in the configuration wins over what is written here.
+ * Text attributes may hold placeholders such as <code>${stock.ttl}</code>. Durations are
+ * written as {@code 10s}, {@code 500ms} or {@code PT1M}; left empty, the configuration
+ * decides (<code>distributed-lock.locks.&lt;name&gt;.*</code>, then
+ * {@code distributed-lock.*}). An entry for the name in the configuration wins over what
+ * is written here.
  */
 @Target({ ElementType.METHOD, ElementType.TYPE })
 @Retention(RetentionPolicy.RUNTIME)
@@ -119,7 +120,9 @@ public @interface DistributedLock {
 	 * What the lock protects, the same for all keys, such as {@code stock}. It is shown
 	 * in meters and names the lock's entry in the configuration. Methods that protect the
 	 * same thing use the same name.
-	 * @return the name, which is not an expression. If it is empty, the name is a plain text {@link #key}, or {@code distributed-lock.default-name} for a lock with a key, or else {@code SimpleClassName.methodName}
+	 * @return the name, which is not an expression. If it is empty, the name is a plain
+	 * text {@link #key}, or {@code distributed-lock.default-name} for a lock with a key,
+	 * or else {@code SimpleClassName.methodName}
 	 */
 	String name() default "";
 

@@ -53,12 +53,15 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 					.flatMap((annotation) -> fallbacks(type, annotation).stream())
 					.forEach((fallback) -> hints.registerMethod(fallback, ExecutableMode.INVOKE));
 			}
-			ExpressionHints expressions = new ExpressionHints(context.getRuntimeHints(), registeredBean.getBeanFactory());
+			ExpressionHints expressions = new ExpressionHints(context.getRuntimeHints(),
+					registeredBean.getBeanFactory());
 			for (Method method : LockAnnotations.methods(type)) {
-				Stream.concat(Stream.of(PrimaryAnnotations.find(method)).filter(MergedAnnotation::isPresent),
-						LockAnnotations.find(method, type).stream().map(LockAnnotations.Placement::annotation))
+				Stream
+					.concat(Stream.of(PrimaryAnnotations.find(method)).filter(MergedAnnotation::isPresent),
+							LockAnnotations.find(method, type).stream().map(LockAnnotations.Placement::annotation))
 					.map(MergedAnnotation::synthesize)
-					.forEach((lock) -> expressions.register(method, type, lock.key(), lock.lockAll(), lock.condition()));
+					.forEach(
+							(lock) -> expressions.register(method, type, lock.key(), lock.lockAll(), lock.condition()));
 			}
 			LockAnnotations.methods(type)
 				.stream()

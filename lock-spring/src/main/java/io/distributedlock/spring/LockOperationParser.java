@@ -94,7 +94,8 @@ final class LockOperationParser {
 	 * may cause
 	 * @throws InvalidDistributedLockException if another class has the same default name
 	 */
-	void claimDefaultName(LockOperation operation, Placement placement, Method method, Class<?> targetClass, boolean enforced) {
+	void claimDefaultName(LockOperation operation, Placement placement, Method method, Class<?> targetClass,
+			boolean enforced) {
 		Class<?> namingClass = namingClass(placement.annotation(), placement.declaration(), targetClass);
 		String name = operation.name();
 		if (!text(placement.annotation(), "name").isEmpty()
@@ -123,8 +124,9 @@ final class LockOperationParser {
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
 				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
-		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(), key.parts(), key.lockAll(), key.condition(), settings(annotation, key.name()), onFailure == OnFailure.SKIP,
-				skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
+		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(),
+				key.parts(), key.lockAll(), key.condition(), settings(annotation, key.name()),
+				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
 				ReturnTypes.of(method, targetClass), List.of());
 	}

@@ -199,6 +199,20 @@ class KeyShapesTests {
 			.isFalse();
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "#skus.![code]", "#array.![code]" })
+	void conditionThatIsSuggestedForNoKeysWorks(String lockAll) {
+		Object[] arguments = { null, List.of(), new Sku[0], null };
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> this.shapes.parse("skus", Map.of("lockAll", lockAll)).requests(null, arguments))
+			.satisfies((ex) -> {
+				LockOperation corrected = this.shapes.parse("skus",
+						Map.of("lockAll", lockAll, "condition", suggestion(ex.getMessage())));
+				assertThat(corrected.applies(null, arguments)).isFalse();
+				assertThat(corrected.applies(null, KeyShapes.arguments("skus"))).isTrue();
+			});
+	}
+
 	@Test
 	void lockAllOfAMapIsRejectedAndTheSuggestionWorks() {
 		assertThatExceptionOfType(InvalidDistributedLockException.class)
@@ -221,7 +235,8 @@ class KeyShapesTests {
 		new ExpressionHints(hints, this.shapes.beans).register(KeyShapes.method("order"), Shop.class,
 				new String[] { "${missing}:#{@keys.of(#dto.getUser().name())}" }, new String[0],
 				"T(java.lang.Math).abs(1) > 0");
-		for (Class<?> type : List.of(KeyShapes.Keys.class, KeyShapes.OrderDto.class, KeyShapes.User.class, Math.class)) {
+		for (Class<?> type : List.of(KeyShapes.Keys.class, KeyShapes.OrderDto.class, KeyShapes.User.class,
+				Math.class)) {
 			assertThat(hints.reflection().getTypeHint(type).getMemberCategories())
 				.contains(MemberCategory.INVOKE_PUBLIC_METHODS);
 		}

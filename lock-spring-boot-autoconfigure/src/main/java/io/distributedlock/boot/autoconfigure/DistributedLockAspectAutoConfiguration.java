@@ -91,7 +91,8 @@ public final class DistributedLockAspectAutoConfiguration {
 		Map<String, LockSettings> entries = properties.toLockSettings();
 		return new AspectSettings(properties.enabled(), properties.toSettings(),
 				(name) -> LockNames.entryFor(name, entries.keySet()).map(entries::get).orElse(LockSettings.NONE),
-				properties.transaction().onActiveTransaction(), properties.transaction().forgetEarlierReads(), properties.defaultName());
+				properties.transaction().onActiveTransaction(), properties.transaction().forgetEarlierReads(),
+				properties.defaultName());
 	}
 
 }

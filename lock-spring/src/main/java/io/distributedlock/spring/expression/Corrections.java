@@ -31,8 +31,8 @@ final class Corrections {
 	private static final Pattern VARIABLE = Pattern.compile("#(" + NAME + ")");
 
 	// {id}, {#id}, ${id} or {0}, or else #id with its properties.
-	private static final Pattern REFERENCE = Pattern.compile("\\$?\\{#?([\\p{L}\\p{N}_.()]+)}|#(" + NAME
-			+ ")((\\??\\." + NAME + "(\\(\\))?|\\[[^\\]]+])*)");
+	private static final Pattern REFERENCE = Pattern
+		.compile("\\$?\\{#?([\\p{L}\\p{N}_.()]+)}|#(" + NAME + ")((\\??\\." + NAME + "(\\(\\))?|\\[[^\\]]+])*)");
 
 	private final ExpressionSite site;
 
@@ -104,8 +104,7 @@ final class Corrections {
 		StringBuilder template = new StringBuilder();
 		for (Segment segment : ExpressionText.segments(text)) {
 			template.append((segment.kind() == Kind.EXPRESSION) ? "#{" + withHash(segment.text()) + "}"
-					: REFERENCE.matcher(segment.text())
-						.replaceAll((match) -> Matcher.quoteReplacement(embed(match))));
+					: REFERENCE.matcher(segment.text()).replaceAll((match) -> Matcher.quoteReplacement(embed(match))));
 		}
 		return template.toString();
 	}
@@ -188,8 +187,12 @@ final class Corrections {
 		List<String> names = this.variables.areUnnamed() ? List.of("p0") : this.variables.names();
 		Stream<String> parameters = names.stream()
 			.sorted(Comparator.comparing((String name) -> Objects.requireNonNull(this.variables.index(name))))
-			.flatMap((name) -> Stream.concat(narrowed("#" + name, ResolvableType.forMethodParameter(this.site.method(),
-					Objects.requireNonNull(this.variables.index(name)))), Stream.of("#" + name)));
+			.flatMap(
+					(name) -> Stream.concat(
+							narrowed("#" + name,
+									ResolvableType.forMethodParameter(this.site.method(),
+											Objects.requireNonNull(this.variables.index(name)))),
+							Stream.of("#" + name)));
 		return names.isEmpty() ? Stream.of("#root.methodName") : parameters;
 	}
 

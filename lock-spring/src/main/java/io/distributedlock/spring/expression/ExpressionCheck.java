@@ -166,8 +166,10 @@ final class ExpressionCheck {
 			Class<?> found = findType(node.getChild(0).toStringAST());
 			this.types.add(found);
 			if (node instanceof TypeReference && next instanceof MethodReference call
-					&& methods(found, call.getName(), -1).isEmpty() && methods(Class.class, call.getName(), -1).isEmpty()) {
-				throw new Mistake("calls " + call.getName() + "(), but " + found.getName() + " has no such method.", "");
+					&& methods(found, call.getName(), -1).isEmpty()
+					&& methods(Class.class, call.getName(), -1).isEmpty()) {
+				throw new Mistake("calls " + call.getName() + "(), but " + found.getName() + " has no such method.",
+						"");
 			}
 		}
 		return UNKNOWN;

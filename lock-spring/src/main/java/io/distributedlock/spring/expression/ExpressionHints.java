@@ -44,8 +44,8 @@ public final class ExpressionHints {
 	 */
 	public void register(Method method, Class<?> targetClass, String[] key, String[] lockAll, String condition) {
 		// The configuration is not known yet, and its values are literals.
-		LockExpressionParser parser = new LockExpressionParser(
-				new ExpressionSite(method, targetClass, new MethodVariables(List.of(method)), this.beans, (text) -> "0"));
+		LockExpressionParser parser = new LockExpressionParser(new ExpressionSite(method, targetClass,
+				new MethodVariables(List.of(method)), this.beans, (text) -> "0"));
 		register(parser::parseKeyPart, key);
 		register(parser::parseKeys, lockAll);
 		register(parser::parseCondition, condition);

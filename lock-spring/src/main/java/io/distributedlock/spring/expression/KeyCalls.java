@@ -1,5 +1,6 @@
 package io.distributedlock.spring.expression;
 
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.stream.BaseStream;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.expression.AccessException;
 import org.springframework.expression.ConstructorExecutor;
 import org.springframework.expression.ConstructorResolver;
@@ -35,8 +37,7 @@ final class KeyCalls {
 	static final Set<String> IGNORE_ORDER = Set.of("size", "isEmpty", "contains", "containsAll", "containsKey",
 			"containsValue", "equals", "getClass", "min", "max");
 
-	private static final Set<String> LOOKUPS = Set.of("get", "getOrDefault", "getFirst", "values", "orElse",
-			"orElseThrow", "isPresent", "requireNonNull");
+	private static final Set<String> LOOKUPS = Set.of("get", "getOrDefault", "getFirst", "values");
 
 	private static final Set<String> HASHES = Set.of("hashCode", "hash", "deepHashCode", "nullSafeHashCode",
 			"nullSafeHash");
@@ -68,30 +69,38 @@ final class KeyCalls {
 	}
 
 	MethodResolver methods() {
-		MethodResolver resolver = new ReflectiveMethodResolver();
-		return (context, receiver, name, types) -> {
-			MethodExecutor executor = resolver.resolve(context, receiver, name, types);
-			if (!(executor instanceof ReflectiveMethodExecutor reflective)) {
-				return executor;
+		// SpEL caches the executors of a ReflectiveMethodResolver only.
+		return new ReflectiveMethodResolver() {
+
+			@Override
+			public @Nullable MethodExecutor resolve(EvaluationContext context, Object target, String name,
+					List<TypeDescriptor> types) throws AccessException {
+				MethodExecutor executor = super.resolve(context, target, name, types);
+				return (executor instanceof ReflectiveMethodExecutor reflective) ? checked(reflective, name) : executor;
 			}
-			boolean library = LIBRARY.matcher(reflective.getMethod().getDeclaringClass().getName()).matches();
-			return (callContext, target, arguments) -> {
-				// The executor converts the arguments in place.
-				List<@Nullable Object> operands = new ArrayList<>(Arrays.asList(arguments));
-				if (!(target instanceof Class) || (name.equals("hashCode") && arguments.length == 0)) {
-					operands.add(target);
+
+		};
+	}
+
+	private MethodExecutor checked(ReflectiveMethodExecutor executor, String name) {
+		boolean library = LIBRARY.matcher(executor.getMethod().getDeclaringClass().getName()).matches();
+		boolean instance = !Modifier.isStatic(executor.getMethod().getModifiers());
+		return (context, target, arguments) -> {
+			// The executor converts the arguments in place.
+			List<@Nullable Object> operands = new ArrayList<>(Arrays.asList(arguments));
+			if (instance) {
+				operands.add(target);
+			}
+			try {
+				return check(name, library, operands, executor.execute(context, target, arguments));
+			}
+			catch (AccessException ex) {
+				// SpEL would hide the reason why an argument was not converted.
+				if (ex.getCause() instanceof EvaluationException cause) {
+					throw cause;
 				}
-				try {
-					return check(name, library, operands, executor.execute(callContext, target, arguments));
-				}
-				catch (AccessException ex) {
-					// SpEL would hide the reason why an argument was not converted.
-					if (ex.getCause() instanceof EvaluationException cause) {
-						throw cause;
-					}
-					throw ex;
-				}
-			};
+				throw ex;
+			}
 		};
 	}
 
@@ -164,7 +173,8 @@ final class KeyCalls {
 	static void checkIdentity(String name, Object operand, @Nullable Object result) {
 		Object identity = IDENTITIES.contains(name) ? operand : null;
 		if (HASHES.contains(name)) {
-			identity = UnstableText.findIdentityHash(operand, name.equals("hashCode") && result instanceof Integer hash && hash == operand.hashCode());
+			identity = UnstableText.findIdentityHash(operand,
+					name.equals("hashCode") && result instanceof Integer hash && hash == operand.hashCode());
 		}
 		if (identity != null) {
 			throw new EvaluationException("The key would depend on the identity hash code of an object of type "
@@ -184,8 +194,9 @@ final class KeyCalls {
 			}
 			return;
 		}
-		if (IGNORE_ORDER.contains(name) || LOOKUPS.contains(name) || HASHES.contains(name) || result instanceof Set
-				|| result instanceof Map || (result instanceof BaseStream && this.sortsStreams)) {
+		if (IGNORE_ORDER.contains(name) || (LOOKUPS.contains(name) && !(operand instanceof Set))
+				|| HASHES.contains(name) || result instanceof Set || result instanceof Map
+				|| (result instanceof BaseStream && this.sortsStreams)) {
 			return;
 		}
 		boolean text = result instanceof CharSequence;

@@ -40,9 +40,7 @@ import org.springframework.util.ObjectUtils;
 final class KeyConcatenation implements TypeConverter {
 
 	// The default converter of this context differs between Spring versions.
-	static final TypeConverter STANDARD = SimpleEvaluationContext.forReadOnlyDataBinding()
-		.build()
-		.getTypeConverter();
+	static final TypeConverter STANDARD = SimpleEvaluationContext.forReadOnlyDataBinding().build().getTypeConverter();
 
 	private static final TypeDescriptor STRING = TypeDescriptor.valueOf(String.class);
 
@@ -91,6 +89,9 @@ final class KeyConcatenation implements TypeConverter {
 			TypeDescriptor targetType) {
 		if (targetType.getType() != String.class) {
 			return STANDARD.convertValue(value, sourceType, targetType);
+		}
+		if (value instanceof String) {
+			return value;
 		}
 		if (value != null && this.beans.converter(value.getClass()) != null) {
 			return this.beans.text(value);
@@ -179,8 +180,8 @@ final class KeyConcatenation implements TypeConverter {
 	/**
 	 * Evaluates each path, such as {@code #order.skus.![code]}, step by step.
 	 * @param scope the object that {@code #this} refers to
-	 * @param sources receives each list that has the order of an unordered
-	 * collection, and that collection
+	 * @param sources receives each list that has the order of an unordered collection,
+	 * and that collection
 	 */
 	private static void collect(SpelNode node, TypedValue scope, EvaluationContext context,
 			Map<List<?>, Object> sources) {

@@ -104,11 +104,12 @@ public final class LockExpressionParser {
 		if (parts.isEmpty() && !name.matches("#\\p{L}.*")) {
 			return Optional.empty();
 		}
-		String fixed = parts.isEmpty() ? "" : segments.stream()
-			.filter((segment) -> segment.kind() == Kind.TEXT)
-			.map(Segment::text)
-			.collect(Collectors.joining())
-			.replaceAll("^[^\\p{L}\\p{N}]+|[^\\p{L}\\p{N}]+$", "");
+		String fixed = parts.isEmpty() ? ""
+				: segments.stream()
+					.filter((segment) -> segment.kind() == Kind.TEXT)
+					.map(Segment::text)
+					.collect(Collectors.joining())
+					.replaceAll("^[^\\p{L}\\p{N}]+|[^\\p{L}\\p{N}]+$", "");
 		List<String> moved = Stream.concat(parts.stream(), parts.isEmpty() ? Stream.of(name) : Stream.empty())
 			.flatMap((part) -> firstValid(Attribute.KEY,
 					Stream.of(Stream.of(part), this.corrections.proposals(part), this.corrections.examples())
@@ -121,7 +122,8 @@ public final class LockExpressionParser {
 		return Optional.of(new AnnotationProblem(
 				"the name \"" + name + "\" contains an expression, but names are not evaluated, so all calls use the"
 						+ " same name.",
-				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\"" + assignment + "."));
+				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\"" + assignment
+						+ "."));
 	}
 
 	private LockExpression parse(Attribute attribute, String text) {
@@ -145,9 +147,10 @@ public final class LockExpressionParser {
 			if (ExpressionText.isPlain(text) && (sole || !isRootExpression(text))) {
 				return constant(attribute, written, text.trim());
 			}
-			if (!sole && written.contains("${") && segments.stream()
-				.allMatch((segment) -> segment.kind() == Kind.PLACEHOLDER
-						|| (segment.kind() == Kind.TEXT && ExpressionText.isPlain(segment.text())))) {
+			if (!sole && written.contains("${")
+					&& segments.stream()
+						.allMatch((segment) -> segment.kind() == Kind.PLACEHOLDER
+								|| (segment.kind() == Kind.TEXT && ExpressionText.isPlain(segment.text())))) {
 				return constant(attribute, written, ExpressionText.replacePlaceholders(written, this::resolve).trim());
 			}
 		}
@@ -166,7 +169,8 @@ public final class LockExpressionParser {
 	}
 
 	private String withLiterals(String source) {
-		return ExpressionText.replacePlaceholders(source, (placeholder) -> ExpressionText.literal(resolve(placeholder)));
+		return ExpressionText.replacePlaceholders(source,
+				(placeholder) -> ExpressionText.literal(resolve(placeholder)));
 	}
 
 	private String resolve(String placeholder) {
@@ -203,10 +207,12 @@ public final class LockExpressionParser {
 		String resembled = this.corrections.resembled(text);
 		if (resembled != null) {
 			throw problem(attribute, written,
-					new Mistake("looks like a parameter or a property of one, but without # it would be the same"
-							+ " constant for all calls.",
+					new Mistake(
+							"looks like a parameter or a property of one, but without # it would be the same"
+									+ " constant for all calls.",
 							"For a constant, write " + attribute.assign(ExpressionText.quote(text)) + "."),
-					Stream.concat(Stream.of(resembled), this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
+					Stream.concat(Stream.of(resembled),
+							this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
 		}
 		return new LockExpression(written, this.site.beans(), (target, arguments) -> text,
 				new Analysis(ExpressionText.quote(text), -1, text, true, List.of(), Set.of()));
@@ -218,7 +224,8 @@ public final class LockExpressionParser {
 		if (!template && !check.bareParameters().isEmpty()) {
 			throw problem(attribute, written,
 					new Mistake("uses the parameter '" + check.bareParameters().get(0) + "' without #.", ""),
-					// In order-#id, the first word is text even if a parameter has its name.
+					// In order-#id, the first word is text even if a parameter has its
+					// name.
 					Stream.concat(this.corrections.proposals(written).filter((proposal) -> proposal.contains("#{")),
 							Stream.of(corrected)));
 		}
@@ -233,7 +240,8 @@ public final class LockExpressionParser {
 		}
 		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
 		return new LockExpression(written, this.site.beans(), new SpelEvaluator(expression, this.site, attribute),
-				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings), check.types()));
+				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings),
+						check.types()));
 	}
 
 	private static boolean isValid(String source) {
@@ -270,11 +278,13 @@ public final class LockExpressionParser {
 		}
 		Class<?> raw = type.toClass();
 		AnnotationProblem problem = problem(attribute, written,
-				new Mistake(((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName()
-						+ ", which has no text that is the same in every JVM.",
+				new Mistake(
+						((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName()
+								+ ", which has no text that is the same in every JVM.",
 						"A LockKeyConverter<" + unusable.getSimpleName() + "> bean makes the type usable."),
 				this.corrections.narrowed(source, type));
-		// Released versions start with any other expression, and a subclass may be usable.
+		// Released versions start with any other expression, and a subclass may be
+		// usable.
 		if (source.matches("(#root\\.)?target") || (element == null && (Modifier.isFinal(declared.getModifiers())
 				|| Collection.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared)))) {
 			throw problem;
@@ -295,9 +305,10 @@ public final class LockExpressionParser {
 						(node == ast) ? replacement : "(" + replacement + ")");
 			}
 		}
-		return corrected.equals(source) ? Optional.empty() : Optional.of(problem(attribute, written,
-				new Mistake("has a variable or placeholder inside quotes, where it is not evaluated.", ""),
-				Stream.of(corrected)));
+		return corrected.equals(source) ? Optional.empty()
+				: Optional.of(problem(attribute, written,
+						new Mistake("has a variable or placeholder inside quotes, where it is not evaluated.", ""),
+						Stream.of(corrected)));
 	}
 
 	private static String text(SpelNode literal) {

@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * expression uses {@code targetClass} as a {@code Class}
  * @param args the arguments
  */
-public record LockExpressionRoot(Method method, @Nullable Object target, Class<?> targetType,
-		@Nullable Object[] args) {
+public record LockExpressionRoot(Method method, @Nullable Object target, Class<?> targetType, @Nullable Object[] args) {
 
 	static final Set<String> PROPERTIES = Set.of("methodName", "targetClass", "args", "method", "target");
 

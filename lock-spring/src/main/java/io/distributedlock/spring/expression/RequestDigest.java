@@ -53,8 +53,8 @@ final class RequestDigest implements LockExpression.Evaluator {
 				+ "|org\\.reactivestreams\\.Publisher|kotlinx\\.coroutines\\.flow\\.Flow|jakarta\\.servlet\\.http\\.Part"
 				+ "|org\\.springframework\\.(http\\.codec\\.multipart\\.Part|core\\.io\\.InputStreamResource)");
 
-	private static final Pattern PRINTED = Pattern
-		.compile("java\\.(net\\.UR[IL]|io\\.File|nio\\.file\\.Path|nio\\.charset\\.Charset|util\\.(Optional.+|TimeZone))");
+	private static final Pattern PRINTED = Pattern.compile(
+			"java\\.(net\\.UR[IL]|io\\.File|nio\\.file\\.Path|nio\\.charset\\.Charset|util\\.(Optional.+|TimeZone))");
 
 	private static final String REMEDY = "Declare the parameter as the decoded value, or replace keyGenerator with a"
 			+ " key that identifies the request.";
@@ -84,8 +84,10 @@ final class RequestDigest implements LockExpression.Evaluator {
 		this.method.addAll(List.of(site.targetClass().getName(), site.method().getName()));
 		for (Class<?> type : site.method().getParameterTypes()) {
 			if (TREATMENTS.get(type) == Treatment.REJECT && !site.beans().mayConvert(type)) {
-				throw new AnnotationProblem("the content of its " + type.getSimpleName()
-						+ " parameter can be read only once, so duplicate requests cannot be recognized.", REMEDY);
+				throw new AnnotationProblem(
+						"the content of its " + type.getSimpleName()
+								+ " parameter can be read only once, so duplicate requests cannot be recognized.",
+						REMEDY);
 			}
 			this.method.add(type.getName());
 		}

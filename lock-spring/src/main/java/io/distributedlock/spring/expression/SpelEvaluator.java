@@ -140,8 +140,7 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 		}
 
 		@Override
-		public TypedValue read(EvaluationContext context, @Nullable Object target, String name)
-				throws AccessException {
+		public TypedValue read(EvaluationContext context, @Nullable Object target, String name) throws AccessException {
 			// SpEL calls the accessor of the previous evaluation without asking canRead.
 			if (target instanceof Map<?, ?> map && map.containsKey(name)
 					&& !this.preferred.canRead(context, target, name)) {

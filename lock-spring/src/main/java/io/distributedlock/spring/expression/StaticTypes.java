@@ -51,8 +51,10 @@ final class StaticTypes {
 			}
 		}
 		if (Arrays.stream(type.getMethods())
-			.anyMatch((method) -> method.getName().equals("get" + suffix) || method.getName().startsWith("get" + suffix + "-"))) {
-			// Inherited from a package-private class, or renamed for a Kotlin value class.
+			.anyMatch((method) -> method.getName().equals("get" + suffix)
+					|| method.getName().startsWith("get" + suffix + "-"))) {
+			// Inherited from a package-private class, or renamed for a Kotlin value
+			// class.
 			return ResolvableType.forClass(Object.class);
 		}
 		Field field = ReflectionUtils.findField(type, name);

@@ -189,8 +189,8 @@ public final class UnstableText {
 	 * collection of a persistence provider must not be iterated, which would load it
 	 */
 	private static Collection<?> parts(Object value, boolean printed) {
-		boolean iterable = printed || isOfJdk(value.getClass()) || value instanceof AbstractCollection
-				|| value instanceof AbstractMap;
+		boolean iterable = printed || isOfJdk(value.getClass()) || value instanceof Object[]
+				|| value instanceof AbstractCollection || value instanceof AbstractMap;
 		Collection<?> elements = iterable ? elements(value) : null;
 		if (elements != null) {
 			return elements;

@@ -47,10 +47,10 @@ import org.springframework.util.ObjectUtils;
  * @param parts the operations of all annotations if the method has several, otherwise
  * empty
  */
-public record LockOperation(Method method, String location, KeyNotes notes, String name,
-		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
-		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
+public record LockOperation(Method method, String location, KeyNotes notes, String name, List<LockExpression> key,
+		List<LockExpression> lockAll, @Nullable LockExpression condition, LockSettings settings, boolean skipsRefused,
+		@Nullable Object skipResult, FallbackMethods fallback, boolean interruptsLost, LockMode mode, MethodStyle style,
+		Class<?> returnType, List<LockOperation> parts) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of
@@ -190,7 +190,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
 					+ this.lockAll + "): the collection is empty. Return before the call if there is nothing to do, or"
-					+ " run without a lock then with condition = \"!#ids.empty\" or the like.");
+					+ " run without a lock then with condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
+					+ this.lockAll.get(0).analysis().source() + ")\".");
 		}
 		List<LockRequest> requests = new ArrayList<>(keys.size());
 		for (int i = 0; i < keys.size(); i++) {
@@ -245,7 +246,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 				: List.of();
 	}
 
-	private @Nullable Object evaluate(LockExpression expression, @Nullable Object target, @Nullable Object[] arguments) {
+	private @Nullable Object evaluate(LockExpression expression, @Nullable Object target,
+			@Nullable Object[] arguments) {
 		try {
 			return expression.evaluate(target, arguments);
 		}

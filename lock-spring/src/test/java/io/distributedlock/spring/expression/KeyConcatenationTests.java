@@ -36,7 +36,8 @@ class KeyConcatenationTests {
 
 	private static final int CASES = 5000;
 
-	private static final Method LOCKED = ReflectionUtils.findMethod(KeyConcatenationTests.class, "locked", (Class<?>[]) null);
+	private static final Method LOCKED = ReflectionUtils.findMethod(KeyConcatenationTests.class, "locked",
+			(Class<?>[]) null);
 
 	// Each one puts the text of #value into the key.
 	private static final Object[] SHAPES = { "'k:' + #value", "#value + ':k'", "'k:' + 1 + #value + 2",
@@ -147,7 +148,8 @@ class KeyConcatenationTests {
 		ExpressionSite site = new ExpressionSite(LOCKED, KeyConcatenationTests.class,
 				new MethodVariables(List.of(LOCKED)), new KeyBeans(() -> null), (text) -> text);
 		LockExpressionParser parser = new LockExpressionParser(site);
-		return (expression.startsWith("#value.![") ? parser.parseKeys(expression) : parser.parseKeyPart(expression)).evaluate(null, arguments(value));
+		return (expression.startsWith("#value.![") ? parser.parseKeys(expression) : parser.parseKeyPart(expression))
+			.evaluate(null, arguments(value));
 	}
 
 	private static Object plain(String expression, Object value) {
