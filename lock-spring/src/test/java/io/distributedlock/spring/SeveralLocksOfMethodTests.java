@@ -64,7 +64,7 @@ class SeveralLocksOfMethodTests {
 	void anEmptyCollectionIsAnErrorThatSaysWhatToDo() {
 		assertThatIllegalArgumentException().isThrownBy(() -> proxy(this.target).settle(List.of()))
 			.withMessageContaining("Bank.settle")
-			.withMessageContaining("condition = \"!#ids.empty\"");
+			.withMessageContaining("isEmpty(#ids)");
 		assertThatIllegalArgumentException().isThrownBy(() -> proxy(this.target).settle(Arrays.asList("a", null)))
 			.withMessageContaining("lockAll");
 		assertThat(this.locks.requests).isEmpty();

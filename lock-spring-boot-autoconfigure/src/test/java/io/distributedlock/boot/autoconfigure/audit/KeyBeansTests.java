@@ -18,9 +18,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.STRICT;
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.heldLocks;
-import static io.distributedlock.boot.autoconfigure.audit.AuditedApplications.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -32,7 +29,7 @@ class KeyBeansTests {
 
 	@Test
 	void beansAreCheckedAtStartupAndCreatedByTheFirstCall() {
-		runner().withPropertyValues(STRICT, "app.region=eu")
+		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT, "app.region=eu")
 			.withUserConfiguration(Shop.class, Keys.class)
 			.run((context) -> {
 				assertThat(context.getBean(Keys.class).created).hasValue(0);
@@ -52,7 +49,7 @@ class KeyBeansTests {
 
 	@Test
 	void wrongGeneratorFailsStartup() {
-		runner().withUserConfiguration(WrongGenerators.class, Keys.class)
+		AuditedApplications.runner().withUserConfiguration(WrongGenerators.class, Keys.class)
 			.run((context) -> assertThat(context).getFailure()
 				.hasMessageContainingAll("'missing' is not a bean", "java.lang.String, not a KeyGenerator",
 						"both keyGenerator and key", "Write keyGenerator = \""));
@@ -60,7 +57,7 @@ class KeyBeansTests {
 
 	@Test
 	void namelessMethodsWithTheSamePrefixAreReported(CapturedOutput output) {
-		runner().withUserConfiguration(Credits.class, Refunds.class).run((context) -> {
+		AuditedApplications.runner().withUserConfiguration(Credits.class, Refunds.class).run((context) -> {
 			assertThat(context.getBean(Credits.class).add(1)).containsExactly("Credits.add:credit%3A1");
 			assertThat(AuditedApplications.warnings(output)).singleElement()
 				.asString()
@@ -73,7 +70,7 @@ class KeyBeansTests {
 
 	@Test
 	void defaultNameAppliesToNamelessLocksThatHaveAKey() {
-		runner().withPropertyValues(STRICT, "distributed-lock.default-name=app")
+		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT, "distributed-lock.default-name=app")
 			.withUserConfiguration(Credits.class, Refunds.class)
 			.run((context) -> {
 				assertThat(context.getBean(Credits.class).add(1)).containsExactly("app:credit%3A1")
@@ -86,7 +83,7 @@ class KeyBeansTests {
 
 	@Test
 	void expressionsInNamesAndLiteralsAreWarnings(CapturedOutput output) {
-		runner().withUserConfiguration(Traps.class).run((context) -> {
+		AuditedApplications.runner().withUserConfiguration(Traps.class).run((context) -> {
 			assertThat(context.getBean(Traps.class).name(1)).containsExactly("order%3A%23%7Bid%7D");
 			assertThat(output).contains("Write name = \"order\", key = \"#id\".", "Write key = \"'order:' + #id\".");
 		});
@@ -145,12 +142,12 @@ class KeyBeansTests {
 
 		@DistributedLock(name = "n", keyGenerator = "joining")
 		public List<String> generated(Object first, int second) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(name = "n", keyGenerator = "simple")
 		public List<String> simple(String first, int second) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(name = "n", keyGenerator = "hashing")
@@ -159,17 +156,17 @@ class KeyBeansTests {
 
 		@DistributedLock(name = "n", key = { "#sku", "${app.region}-#{#sku}", "#skus" })
 		public List<String> converted(Sku sku, Set<Sku> skus) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(name = "n", lockAll = "#skus")
 		public List<String> all(List<Sku> skus) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(name = "n", key = "@tenant.toLowerCase()")
 		public List<String> tenant() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -194,7 +191,7 @@ class KeyBeansTests {
 
 		@DistributedLock(key = "'credit:' + #userId")
 		public List<String> add(long userId) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(key = "'other:' + #userId")
@@ -207,12 +204,12 @@ class KeyBeansTests {
 
 		@DistributedLock
 		public List<String> job() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock("search_lock")
 		public List<String> search() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -221,12 +218,12 @@ class KeyBeansTests {
 
 		@DistributedLock(key = "credit:#{#id}")
 		public List<String> refund(long id) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock("search_lock")
 		public List<String> search() {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 	}
@@ -235,7 +232,7 @@ class KeyBeansTests {
 
 		@DistributedLock(name = "order:#{id}")
 		public List<String> name(long id) {
-			return heldLocks();
+			return AuditedApplications.heldLocks();
 		}
 
 		@DistributedLock(name = "order", key = "'order:#id'")
