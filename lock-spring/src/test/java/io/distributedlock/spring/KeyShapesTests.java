@@ -17,6 +17,7 @@ import io.distributedlock.spring.KeyShapes.Shop;
 import io.distributedlock.spring.KeyShapes.Sku;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.ExpressionHints;
+import io.distributedlock.spring.key.LockUserResolver;
 import io.distributedlock.spring.method.LockOperation;
 import kotlin.Pair;
 import kotlin.UInt;
@@ -220,6 +221,16 @@ class KeyShapesTests {
 			.satisfies((ex) -> assertThat(keys("map", Map.of("lockAll", suggestion(ex.action())))).hasSize(2));
 		assertThatIllegalArgumentException().isThrownBy(() -> keys("map", Map.of("lockAll", "#args[0]")))
 			.withMessageContaining("Append .keySet()");
+	}
+
+	@Test
+	void doubleSubmitProtectionWorksWithoutSpringSecurity() {
+		Map<String, ?> attributes = Map.of("keyGenerator", DistributedLock.USER_AND_ARGUMENTS);
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> new KeyShapes().parse("order", attributes).request(null, KeyShapes.arguments("order")))
+			.withMessageContaining("no authenticated user");
+		this.shapes.beans.registerSingleton("user", (LockUserResolver) () -> "ann");
+		assertThat(keys("order", attributes)).isEqualTo(keys("order", attributes));
 	}
 
 	@Test

@@ -16,7 +16,6 @@ import java.util.Hashtable;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -106,7 +105,11 @@ public final class UnstableText {
 							|| candidate.hashCode() == candidate.getClass().hashCode())) {
 				return candidate;
 			}
-			List<@Nullable Object> parts = new ArrayList<>(Objects.requireNonNullElse(elements(candidate), List.of()));
+			List<@Nullable Object> parts = new ArrayList<>();
+			Collection<?> elements = elements(candidate);
+			if (elements != null) {
+				parts.addAll(elements);
+			}
 			KeyText.fields(candidate.getClass())
 				.forEach((field) -> parts.add(ReflectionUtils.getField(field, candidate)));
 			parts.stream().filter((part) -> part != null && visited.add(part)).forEach(queue::add);
