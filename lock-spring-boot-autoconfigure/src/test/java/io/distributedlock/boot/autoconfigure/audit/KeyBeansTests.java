@@ -29,7 +29,8 @@ class KeyBeansTests {
 
 	@Test
 	void beansAreCheckedAtStartupAndCreatedByTheFirstCall() {
-		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT, "app.region=eu")
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT, "app.region=eu")
 			.withUserConfiguration(Shop.class, Keys.class)
 			.run((context) -> {
 				assertThat(context.getBean(Keys.class).created).hasValue(0);
@@ -49,7 +50,8 @@ class KeyBeansTests {
 
 	@Test
 	void wrongGeneratorFailsStartup() {
-		AuditedApplications.runner().withUserConfiguration(WrongGenerators.class, Keys.class)
+		AuditedApplications.runner()
+			.withUserConfiguration(WrongGenerators.class, Keys.class)
 			.run((context) -> assertThat(context).getFailure()
 				.hasMessageContainingAll("'missing' is not a bean", "java.lang.String, not a KeyGenerator",
 						"both keyGenerator and key", "Write keyGenerator = \""));
@@ -70,7 +72,8 @@ class KeyBeansTests {
 
 	@Test
 	void defaultNameAppliesToNamelessLocksThatHaveAKey() {
-		AuditedApplications.runner().withPropertyValues(AuditedApplications.STRICT, "distributed-lock.default-name=app")
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT, "distributed-lock.default-name=app")
 			.withUserConfiguration(Credits.class, Refunds.class)
 			.run((context) -> {
 				assertThat(context.getBean(Credits.class).add(1)).containsExactly("app:credit%3A1")
