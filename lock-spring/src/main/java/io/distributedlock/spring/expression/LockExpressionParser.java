@@ -239,7 +239,7 @@ public final class LockExpressionParser {
 			checkType(attribute, written, corrected, check.type(), argument).ifPresent(warnings::add);
 		}
 		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
-		return new LockExpression(written, this.site.beans(), new SpelEvaluator(expression, this.site, attribute),
+		return new LockExpression(written, this.site.beans(), PropertyPath.of(expression, this.site, attribute),
 				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings),
 						check.types()));
 	}
