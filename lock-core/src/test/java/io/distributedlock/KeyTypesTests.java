@@ -1,6 +1,5 @@
 package io.distributedlock;
 
-import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -35,11 +34,10 @@ class KeyTypesTests {
 	void timesDoNotDependOnTheZone() {
 		Instant time = Instant.parse("2026-03-01T10:00:00Z");
 		for (Object value : List.of(time, time.atZone(ZoneId.of("Asia/Shanghai")),
-				time.atOffset(ZoneOffset.ofHours(-5)), Date.from(time), Timestamp.from(time))) {
+				time.atOffset(ZoneOffset.ofHours(-5)), Date.from(time))) {
 			assertThat(text(value)).isEqualTo("2026-03-01T10:00:00Z");
 		}
-		assertThat(text(LocalDate.of(2026, 3, 1))).isEqualTo("2026-03-01")
-			.isEqualTo(text(java.sql.Date.valueOf("2026-03-01")));
+		assertThat(text(LocalDate.of(2026, 3, 1))).isEqualTo("2026-03-01");
 		assertThat(text(Duration.ofMinutes(90))).isEqualTo("PT1H30M");
 	}
 

@@ -3,6 +3,8 @@ package io.distributedlock.spring;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
+import java.sql.Date;
+import java.sql.Timestamp;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -231,6 +233,12 @@ class KeyShapesTests {
 			.withMessageContaining("no authenticated user");
 		this.shapes.beans.registerSingleton("user", (LockUserResolver) () -> "ann");
 		assertThat(keys("order", attributes)).isEqualTo(keys("order", attributes));
+	}
+
+	@Test
+	void jdbcDatesHaveTheKeysOfTheirJavaTimeValues() {
+		assertThat(LockKey.of("n", Date.valueOf("2026-03-01"), new Timestamp(1000)).parts())
+			.containsExactly("2026-03-01", "1970-01-01T00:00:01Z");
 	}
 
 	@Test
