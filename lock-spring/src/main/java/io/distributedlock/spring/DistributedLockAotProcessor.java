@@ -3,7 +3,9 @@ package io.distributedlock.spring;
 import java.lang.reflect.AnnotatedElement;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.ProxyExposure;
@@ -23,7 +25,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Tells native images what annotations reach by reflection: fallback methods, and the
- * properties of arguments that expressions read.
+ * members that expressions use.
  */
 final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor {
 
@@ -50,6 +52,16 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 						.named(annotation.getString("fallback"), type, registeredBean.getBeanFactory())
 						.stream())
 					.forEach((fallback) -> hints.registerMethod(fallback, ExecutableMode.INVOKE));
+			}
+			ExpressionHints expressions = new ExpressionHints(context.getRuntimeHints(),
+					registeredBean.getBeanFactory());
+			for (Method method : LockAnnotations.methods(type)) {
+				Stream
+					.concat(Stream.of(PrimaryAnnotations.find(method)).filter(MergedAnnotation::isPresent),
+							LockAnnotations.find(method, type).stream().map(LockAnnotations.Placement::annotation))
+					.map(MergedAnnotation::synthesize)
+					.forEach(
+							(lock) -> expressions.register(method, type, lock.key(), lock.lockAll(), lock.condition()));
 			}
 			LockAnnotations.methods(type)
 				.stream()

@@ -3,6 +3,7 @@ package io.distributedlock.spring.method;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,7 +32,7 @@ import org.springframework.util.ObjectUtils;
  *
  * @param method the method
  * @param location the method as people write it
- * @param simpleClassName simple name of the class
+ * @param notes what the startup audit reports about the name and key
  * @param name what the lock protects
  * @param key the parts of the key
  * @param lockAll what gives the keys of several locks, empty for one lock
@@ -48,11 +49,10 @@ import org.springframework.util.ObjectUtils;
  * @param parts the operations of all annotations if the method has several, otherwise
  * empty
  */
-public record LockOperation(Method method, String location, String simpleClassName, String name,
-		List<LockExpression> key, List<LockExpression> lockAll, @Nullable LockExpression condition,
-		LockSettings settings, boolean skipsRefused, @Nullable Object skipResult, FallbackMethods fallback,
-		@Nullable UserMessage message, boolean interruptsLost, LockMode mode, MethodStyle style, Class<?> returnType,
-		List<LockOperation> parts) {
+public record LockOperation(Method method, String location, KeyNotes notes, String name, List<LockExpression> key,
+		List<LockExpression> lockAll, @Nullable LockExpression condition, LockSettings settings, boolean skipsRefused,
+		@Nullable Object skipResult, FallbackMethods fallback, @Nullable UserMessage message, boolean interruptsLost, LockMode mode, MethodStyle style,
+		Class<?> returnType, List<LockOperation> parts) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of
@@ -65,7 +65,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			.filter(Objects::nonNull)
 			.findAny()
 			.orElse(null);
-		return new LockOperation(first.method, first.location, first.simpleClassName,
+		return new LockOperation(first.method, first.location, first.notes,
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
 				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts), null,
 				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
@@ -97,7 +97,7 @@ public record LockOperation(Method method, String location, String simpleClassNa
 		if (this.condition == null) {
 			return this.parts.isEmpty() || this.parts.stream().anyMatch((part) -> part.applies(target, arguments));
 		}
-		Object value = evaluate(this.condition, arguments);
+		Object value = evaluate(this.condition, target, arguments);
 		if (value instanceof Boolean applies) {
 			return applies;
 		}
@@ -130,9 +130,12 @@ public record LockOperation(Method method, String location, String simpleClassNa
 	public LockRequest request(@Nullable Object target, @Nullable Object[] arguments) {
 		@Nullable Object[] parts = new Object[this.key.size()];
 		for (int i = 0; i < parts.length; i++) {
-			parts[i] = evaluate(this.key.get(i), arguments);
+			parts[i] = evaluate(this.key.get(i), target, arguments);
 		}
 		try {
+			for (int i = 0; i < parts.length; i++) {
+				parts[i] = this.key.get(i).toKeyPart(parts[i]);
+			}
 			return request(LockKey.of(this.name, parts));
 		}
 		catch (IllegalArgumentException ex) {
@@ -168,8 +171,13 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			return requestsOfParts(target, arguments);
 		}
 		List<@Nullable Object> keys = new ArrayList<>();
+		List<LockExpression> origins = new ArrayList<>();
 		for (LockExpression expression : this.lockAll) {
-			Object value = evaluate(expression, arguments);
+			Object value = ObjectUtils.unwrapOptional(evaluate(expression, target, arguments));
+			if (value instanceof Map) {
+				throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + ": \""
+						+ expression + "\" is a map, not a collection of keys. Append .keySet() to the expression.");
+			}
 			if (value instanceof Iterable<?> several) {
 				several.forEach(keys::add);
 			}
@@ -179,16 +187,18 @@ public record LockOperation(Method method, String location, String simpleClassNa
 			else {
 				keys.add(value);
 			}
+			origins.addAll(Collections.nCopies(keys.size() - origins.size(), expression));
 		}
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
 					+ this.lockAll + "): the collection is empty. Return before the call if there is nothing to do, or"
-					+ " run without a lock then with condition = \"!#ids.empty\" or the like.");
+					+ " run without a lock then with condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
+					+ this.lockAll.get(0).analysis().source() + ")\".");
 		}
 		List<LockRequest> requests = new ArrayList<>(keys.size());
-		for (Object key : keys) {
+		for (int i = 0; i < keys.size(); i++) {
 			try {
-				requests.add(request(LockKey.of(this.name, key)));
+				requests.add(request(LockKey.of(this.name, origins.get(i).toKeyPart(keys.get(i)))));
 			}
 			catch (IllegalArgumentException ex) {
 				throw new IllegalArgumentException("No key for @DistributedLock on " + this.location + " (lockAll = "
@@ -255,9 +265,10 @@ public record LockOperation(Method method, String location, String simpleClassNa
 				: List.of();
 	}
 
-	private @Nullable Object evaluate(LockExpression expression, @Nullable Object[] arguments) {
+	private @Nullable Object evaluate(LockExpression expression, @Nullable Object target,
+			@Nullable Object[] arguments) {
 		try {
-			return expression.evaluate(this.method.getName(), this.simpleClassName, arguments);
+			return expression.evaluate(target, arguments);
 		}
 		catch (EvaluationException ex) {
 			throw new IllegalArgumentException(
