@@ -250,4 +250,11 @@ public @interface DistributedLock {
 	 */
 	String store() default "";
 
+	/**
+	 * Whether all tenants share this lock. It has an effect only if the application
+	 * declares a {@link io.distributedlock.LockTenantResolver}.
+	 * @return true if the key is not scoped to the caller's tenant
+	 */
+	boolean global() default false;
+
 }

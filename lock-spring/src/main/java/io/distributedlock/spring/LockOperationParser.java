@@ -127,8 +127,9 @@ final class LockOperationParser {
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
 		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(),
 				key.parts(), key.lockAll(), key.condition(), settings(annotation, key.name()),
-				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback, message(annotation, method, targetClass),
-				interruptsLost(annotation, style), annotation.getEnum("mode", LockMode.class), style,
+				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
+				message(annotation, method, targetClass), interruptsLost(annotation, style),
+				annotation.getEnum("mode", LockMode.class), annotation.getBoolean("global"), style,
 				ReturnTypes.of(method, targetClass), List.of());
 	}
 

@@ -37,7 +37,7 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	 */
 	boolean covers(SymbolicLock other) {
 		LockOperation needed = other.operation;
-		if (!this.operation.name().equals(needed.name())
+		if (!this.operation.name().equals(needed.name()) || this.operation.global() != needed.global()
 				|| !Objects.equals(this.operation.settings().store(), needed.settings().store())
 				|| (this.operation.mode() == LockMode.READ && needed.mode() != LockMode.READ)
 				|| (this.operation.condition() != null && !condition().equals(other.condition()))) {

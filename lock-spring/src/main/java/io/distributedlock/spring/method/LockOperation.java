@@ -44,6 +44,7 @@ import org.springframework.util.ObjectUtils;
  * @param message the message for the end user, or null
  * @param interruptsLost whether the thread is interrupted when the lock is lost
  * @param mode whether the lock is shared with readers
+ * @param global whether all tenants share the lock
  * @param style when the work of the method is over
  * @param returnType type of what the method returns, as the class declares it
  * @param parts the operations of all annotations if the method has several, otherwise
@@ -51,8 +52,8 @@ import org.springframework.util.ObjectUtils;
  */
 public record LockOperation(Method method, String location, KeyNotes notes, String name, List<LockExpression> key,
 		List<LockExpression> lockAll, @Nullable LockExpression condition, LockSettings settings, boolean skipsRefused,
-		@Nullable Object skipResult, FallbackMethods fallback, @Nullable UserMessage message, boolean interruptsLost, LockMode mode, MethodStyle style,
-		Class<?> returnType, List<LockOperation> parts) {
+		@Nullable Object skipResult, FallbackMethods fallback, @Nullable UserMessage message, boolean interruptsLost,
+		LockMode mode, boolean global, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of
@@ -68,8 +69,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		return new LockOperation(first.method, first.location, first.notes,
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
 				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts), null,
-				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.style, first.returnType,
-				List.copyOf(parts));
+				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.global, first.style,
+				first.returnType, List.copyOf(parts));
 	}
 
 	boolean isConcernedBy(LockException failure) {
@@ -146,7 +147,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 	}
 
 	private LockRequest request(LockKey key) {
-		return LockRequest.of(key, this.settings).withMode(this.mode).asDeclared().asWork();
+		LockRequest request = LockRequest.of(key, this.settings).withMode(this.mode).asDeclared().asWork();
+		return this.global ? request.asGlobal() : request;
 	}
 
 	/**
@@ -216,8 +218,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 			.sorted(Comparator.comparing((LockOperation part) -> part.mode == LockMode.READ)
 				.thenComparing((part) -> !part.keeps()))
 			.flatMap((part) -> part.requests(target, arguments).stream())
-			.forEach((request) -> requests.putIfAbsent(Arrays.asList(request.key(), request.settings().store()),
-					request));
+			.forEach((request) -> requests
+				.putIfAbsent(Arrays.asList(request.key(), request.settings().store(), request.isGlobal()), request));
 		return List.copyOf(requests.values());
 	}
 
