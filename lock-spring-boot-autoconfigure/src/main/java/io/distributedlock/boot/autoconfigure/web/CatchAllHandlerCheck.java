@@ -2,7 +2,6 @@ package io.distributedlock.boot.autoconfigure.web;
 
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Locale;
 
 import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockException;
@@ -14,9 +13,6 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
-import org.springframework.http.ProblemDetail;
-import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
 

@@ -6,7 +6,6 @@ import java.time.temporal.ChronoUnit;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
-import org.springframework.http.ProblemDetail;
 
 /**
  * Properties of the HTTP responses for lock exceptions.
