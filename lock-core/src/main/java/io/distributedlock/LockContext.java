@@ -144,13 +144,14 @@ public final class LockContext {
 	/**
 	 * Returns the innermost lease of a key around the running code. With a
 	 * {@link LockTenantResolver}, a key without a tenant refers to the lock of the
-	 * thread's tenant. If the thread has none, it refers to the lock that is held.
+	 * thread's tenant. If the thread has none, it refers to the lock that is held. If the
+	 * global lock of that key is held as well, the innermost lease is returned.
 	 * @param key what is locked
 	 * @return the lease, which may be lost; empty if the code does not hold that key
 	 */
 	public static Optional<Lease> current(LockKey key) {
 		LockOwner owner = CURRENT.get();
-		List<Lease> leases = (owner != null) ? owner.leasesInScope(owner.heldKey(key)) : List.of();
+		List<Lease> leases = (owner != null) ? owner.leasesInScope(owner.innermostKey(key)) : List.of();
 		return leases.isEmpty() ? Optional.empty() : Optional.of(leases.get(leases.size() - 1));
 	}
 

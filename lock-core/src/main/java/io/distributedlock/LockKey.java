@@ -189,7 +189,8 @@ public final class LockKey {
 	/**
 	 * Returns the key of this lock for a tenant, as a {@link LockTenantResolver} creates
 	 * it. Its first part is {@code @tenant=} followed by the tenant. A resolver does not
-	 * scope the result again.
+	 * scope the result again, and removes the tenant if it declares the name
+	 * {@linkplain LockTenantResolver#isGlobal global}.
 	 * @param tenant the tenant, which replaces the one that this key has
 	 * @return the key
 	 * @throws IllegalArgumentException if the tenant is null or blank

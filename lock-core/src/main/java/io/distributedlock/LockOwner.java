@@ -187,6 +187,17 @@ public final class LockOwner {
 	}
 
 	/**
+	 * Returns the key or its scoped form, whichever has the innermost lease. Among leases
+	 * that were acquired together, the exact key takes precedence.
+	 */
+	LockKey innermostKey(LockKey key) {
+		if (!this.scoped || innermost(key.name()).stream().anyMatch((lease) -> TenantKeys.isExact(key, lease))) {
+			return key;
+		}
+		return TenantKeys.innermost(key, leasesInScope(null));
+	}
+
+	/**
 	 * Returns whether this is the owner of a thread.
 	 * @return false for explicit and nested owners
 	 */

@@ -29,11 +29,13 @@ public interface MultiLease extends AutoCloseable {
 	/**
 	 * Returns the lease of one of the locks.
 	 * @param key which lock; it needs a tenant only if the lock is held for several
+	 * tenants, or globally as well
 	 * @return its lease
 	 * @throws IllegalArgumentException if there is no such lock among them
 	 */
 	default Lease lease(LockKey key) {
-		LockKey scoped = TenantKeys.only(key, TenantKeys.scopedFrom(key, leases()));
+		boolean exact = leases().stream().anyMatch((lease) -> TenantKeys.isExact(key, lease));
+		LockKey scoped = exact ? null : TenantKeys.only(key, TenantKeys.scopedFrom(key, leases()));
 		return leases().stream()
 			.filter((lease) -> lease.key().equals((scoped != null) ? scoped : key))
 			.findFirst()

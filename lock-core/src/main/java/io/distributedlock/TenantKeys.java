@@ -61,7 +61,9 @@ public final class TenantKeys {
 				scoped.add(request.withKey(key.scoped(tenant, resolver)));
 			}
 			else {
-				scoped.add(request.withKey(key.resolvedBy(resolver)));
+				// A global name is one lock, even for a request that specifies a tenant.
+				boolean global = key.isScoped() && resolver.isGlobal(key.name());
+				scoped.add(request.withKey((global ? key.withoutTenant() : key).resolvedBy(resolver)));
 			}
 		}
 		return scoped;
@@ -131,6 +133,28 @@ public final class TenantKeys {
 	 */
 	static @Nullable LockKey find(LockKey key, List<Lease> leases) {
 		return only(key, scopedFrom(key, leases).stream().filter(TenantKeys::isOfCurrentTenant).toList());
+	}
+
+	/**
+	 * Returns whether a lease has exactly this key. An unscoped key does not match a
+	 * scoped one that it only imitates.
+	 */
+	static boolean isExact(LockKey key, Lease lease) {
+		return lease.key().equals(key) && lease.key().isScoped() == key.isScoped();
+	}
+
+	/**
+	 * Returns the key of the innermost lease that has exactly this key or its scoped form.
+	 * @param leases the leases, outermost first
+	 * @return the scoped key, or else the given one
+	 */
+	static LockKey innermost(LockKey key, List<Lease> leases) {
+		int start = leases.size();
+		while (start > 0 && !isExact(key, leases.get(start - 1))) {
+			start--;
+		}
+		LockKey scoped = find(key, leases.subList(start, leases.size()));
+		return (scoped != null) ? scoped : key;
 	}
 
 	/**

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.TenantKeys;
 import io.distributedlock.spring.future.FutureCall;
 import io.distributedlock.spring.future.MethodThreads;
@@ -71,13 +72,15 @@ final class AsynchronousCalls {
 			return invocation.proceed();
 		}
 		LockTemplate template = this.locks.get();
+		LockTenantResolver resolver = template.tenantResolver();
 		try {
-			requests = TenantKeys.scope(template.tenantResolver(), requests);
+			requests = TenantKeys.scope(resolver, requests);
 		}
 		catch (IllegalStateException ex) {
 			return CompletableFuture.failedFuture(ex);
 		}
-		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get())
+		MethodThreads threads = (resolver != null) ? this.threads.get().withoutInheritance() : this.threads.get();
+		return new FutureCall(operation, new LockedCall(invocation, lock), threads, this.transactions.get())
 			.start(template, requests);
 	}
 

@@ -131,6 +131,50 @@ class TenantLocksTests implements LockTenantResolver {
 	}
 
 	@Test
+	void globalNameIgnoresAnExplicitTenant() {
+		for (String part : List.of("nightly", "@tenant=acme")) {
+			LockRequest job = LockRequest.of("job", part).withWaitTime(Duration.ZERO);
+			try (Lease lease = this.engine.acquire(job)) {
+				assertThat(isFree(job.forTenant("acme"))).isFalse();
+				assertThat(this.engine.current(job.forTenant("acme"))).contains(lease);
+			}
+		}
+	}
+
+	@Test
+	void lastOfAsGlobalAndForTenantApplies() {
+		try (Lease lease = this.engine.acquire(ORDER.asGlobal().forTenant("acme"))) {
+			assertThat(lease.key().tenant()).isEqualTo("acme");
+			assertThat(isFree(ORDER)).isFalse();
+			assertThat(isFree(ORDER.forTenant("acme").asGlobal())).isTrue();
+		}
+	}
+
+	@Test
+	void globalLeaseIsPreferredAmongLeasesThatWereAcquiredTogether() {
+		for (LockRequest request : List.of(ORDER, LockRequest.of("order"))) {
+			try (MultiLease leases = this.engine.acquireAll(List.of(request, request.asGlobal()))) {
+				assertThat(leases.leases()).hasSize(2)
+					.allSatisfy((lease) -> assertThat(leases.lease(lease.key())).isSameAs(lease))
+					.allSatisfy((lease) -> assertThat(LockContext.current(lease.key())).contains(lease));
+			}
+		}
+	}
+
+	@Test
+	void contextFindsTheInnermostOfTheGlobalAndTheScopedLease() {
+		for (List<LockRequest> requests : List.of(List.of(ORDER, ORDER.asGlobal()), List.of(ORDER.asGlobal(), ORDER))) {
+			try (Lease outer = this.engine.acquire(requests.get(0))) {
+				try (Lease inner = this.engine.acquire(requests.get(1)); Lease other = this.engine.acquire(OTHER)) {
+					assertThat(LockContext.current(ORDER.key())).contains(inner);
+					assertThat(LockContext.current(OTHER.key())).contains(other);
+				}
+				assertThat(LockContext.current(ORDER.key())).contains(outer);
+			}
+		}
+	}
+
+	@Test
 	void lockIsReenteredByItsWrittenKeyAndByTheKeyOfItsLease() {
 		try (Lease outer = this.engine.acquire(ORDER);
 				Lease written = this.engine.acquire(ORDER);

@@ -3,8 +3,10 @@ package io.distributedlock.spring.future;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
@@ -30,23 +32,58 @@ public final class MethodThreads implements Executor {
 
 	private final List<TaskDecorator> decorators;
 
+	private final MethodThreads withoutInheritance;
+
 	/**
 	 * Makes the threads.
 	 * @param virtual whether they are virtual
 	 * @param decorators take the context of a caller along, the first outermost
 	 */
 	public MethodThreads(boolean virtual, List<TaskDecorator> decorators) {
-		this.executor = virtual ? new VirtualThreadTaskExecutor(PREFIX) : pool();
-		this.decorators = List.copyOf(decorators);
-	}
-
-	private static Executor pool() {
 		CustomizableThreadFactory factory = new CustomizableThreadFactory(PREFIX);
 		factory.setDaemon(true);
+		Executor executor = virtual ? new VirtualThreadTaskExecutor(PREFIX) : pool(factory);
+		Executor clean = pool(nonInheritingFactory());
+		this.executor = executor;
+		this.decorators = List.copyOf(decorators);
+		// A virtual thread inherits from the thread that starts it, so a thread without
+		// variables does that.
+		this.withoutInheritance = new MethodThreads(
+				virtual ? (task) -> clean.execute(() -> executor.execute(task)) : clean, this.decorators);
+	}
+
+	private MethodThreads(Executor executor, List<TaskDecorator> decorators) {
+		this.executor = executor;
+		this.decorators = decorators;
+		this.withoutInheritance = this;
+	}
+
+	private static ThreadFactory nonInheritingFactory() {
+		AtomicInteger count = new AtomicInteger();
+		return (task) -> {
+			Thread thread = new Thread(null, task, PREFIX + count.incrementAndGet(), 0, false);
+			// Newer JDKs do not pass on the class loader to such a thread either.
+			thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+			thread.setDaemon(true);
+			return thread;
+		};
+	}
+
+	private static Executor pool(ThreadFactory factory) {
 		ThreadPoolExecutor pool = new ThreadPoolExecutor(MAX_THREADS, MAX_THREADS, 10, TimeUnit.SECONDS,
 				new LinkedBlockingQueue<>(), factory);
 		pool.allowCoreThreadTimeOut(true);
 		return pool;
+	}
+
+	/**
+	 * Returns threads that do not inherit the values of {@link InheritableThreadLocal}
+	 * variables. Such a value comes from the thread that caused the creation of a thread,
+	 * which may have been working for another tenant.
+	 * @return the threads for an application with tenants
+	 */
+	public MethodThreads withoutInheritance() {
+		return this.withoutInheritance;
 	}
 
 	/**

@@ -39,17 +39,30 @@ public final class SubscriberTenant {
 				|| requests.stream().noneMatch((request) -> TenantKeys.needsTenant(resolver, request))) {
 			return Mono.just(TenantKeys.scope(resolver, requests));
 		}
-		Thread subscribing = Thread.currentThread();
-		// Any other thread may carry the tenant of an unrelated caller.
-		Supplier<@Nullable String> ofThread = () -> (Thread.currentThread() == subscribing) ? resolver.currentTenant()
-				: null;
+		// When the Mono completes, any thread, including this one, may carry the tenant of
+		// an unrelated caller.
+		Supplier<@Nullable String> ofThread = captureCurrentTenant(resolver);
 		return Mono.defer(reactive::subscriberTenant)
 			.<Supplier<@Nullable String>>map((tenant) -> () -> tenant)
-			.onErrorResume(RuntimeException.class, (ex) -> Mono.just(() -> {
-				throw ex;
-			}))
+			.onErrorResume(RuntimeException.class, (ex) -> Mono.just(failing(ex)))
 			.defaultIfEmpty(ofThread)
 			.map((tenant) -> TenantKeys.scope(resolver, requests, tenant));
+	}
+
+	private static Supplier<@Nullable String> captureCurrentTenant(LockTenantResolver resolver) {
+		try {
+			String tenant = resolver.currentTenant();
+			return () -> tenant;
+		}
+		catch (RuntimeException ex) {
+			return failing(ex);
+		}
+	}
+
+	private static Supplier<@Nullable String> failing(RuntimeException failure) {
+		return () -> {
+			throw failure;
+		};
 	}
 
 }

@@ -41,11 +41,31 @@ public final class MockedLocks implements InvocationHandler {
 
 	private final LockTemplate mock;
 
+	private final @Nullable LockTemplate spied;
+
 	private final Supplier<LockTemplate> standIn = SingletonSupplier
 		.of(() -> LockEngine.builder().store(new FreeStore()).deadlockDetection(false).build());
 
 	private MockedLocks(LockTemplate mock) {
 		this.mock = mock;
+		this.spied = spiedInstance(mock);
+	}
+
+	/** Returns the original of a spy, whose calls are not recorded, or else null. */
+	private static @Nullable LockTemplate spiedInstance(LockTemplate mock) {
+		try {
+			Object details = mockito("Mockito").getMethod("mockingDetails", Object.class).invoke(null, mock);
+			Object settings = mockito("MockingDetails").getMethod("getMockCreationSettings").invoke(details);
+			Object spied = mockito("mock.MockCreationSettings").getMethod("getSpiedInstance").invoke(settings);
+			return (spied instanceof LockTemplate template) ? template : null;
+		}
+		catch (ReflectiveOperationException ex) {
+			throw new IllegalStateException("This version of Mockito does not expose the original of a spy", ex);
+		}
+	}
+
+	private static Class<?> mockito(String name) throws ClassNotFoundException {
+		return Class.forName("org.mockito." + name, true, TestDoubles.class.getClassLoader());
 	}
 
 	/**
@@ -61,9 +81,9 @@ public final class MockedLocks implements InvocationHandler {
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments)
 			throws Throwable {
-		if (method.getName().equals("tenantResolver") && !(this.mock instanceof LockEngine)) {
+		if (method.getName().equals("tenantResolver")) {
 			// A test that verifies all interactions does not expect this one.
-			return null;
+			return (this.spied != null) ? this.spied.tenantResolver() : null;
 		}
 		Object answer;
 		try {

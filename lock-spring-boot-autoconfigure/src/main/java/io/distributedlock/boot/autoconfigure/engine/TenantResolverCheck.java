@@ -24,14 +24,19 @@ public final class TenantResolverCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		// Only existing templates are checked. The auto-configured one is lazy, since it
-		// requires a store.
+		// Nothing is checked unless a template exists. The auto-configured one is lazy,
+		// since it requires a store.
 		List<LockTemplate> templates = Stream.of(this.beanFactory.getBeanNamesForType(LockTemplate.class, false, false))
 			.filter(this.beanFactory::containsSingleton)
 			.map((name) -> this.beanFactory.getBean(name, LockTemplate.class))
 			.toList();
-		if (!templates.isEmpty() && templates.stream()
-			.allMatch((locks) -> !TestDoubles.isMock(locks) && locks.tenantResolver() == null)) {
+		if (templates.isEmpty()) {
+			return;
+		}
+		// Without a unique candidate, each injection point selects its own template.
+		LockTemplate injected = this.beanFactory.getBeanProvider(LockTemplate.class).getIfUnique();
+		List<LockTemplate> candidates = (injected != null) ? List.of(injected) : templates;
+		if (candidates.stream().allMatch((locks) -> !TestDoubles.isMock(locks) && locks.tenantResolver() == null)) {
 			throw new IllegalStateException("The application declares a LockTenantResolver, but its LockTemplate bean"
 					+ " does not use it, so all tenants would share their locks. Pass the resolver to"
 					+ " LockEngine.builder().tenantResolver(...). If the bean delegates to another LockTemplate,"

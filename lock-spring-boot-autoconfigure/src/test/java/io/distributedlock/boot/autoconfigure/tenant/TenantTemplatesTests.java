@@ -1,0 +1,121 @@
+package io.distributedlock.boot.autoconfigure.tenant;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+import io.distributedlock.LockSettings;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.LockTenantResolver;
+import io.distributedlock.boot.autoconfigure.engine.MockedLocks;
+import io.distributedlock.boot.autoconfigure.engine.TenantResolverCheck;
+import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Orders;
+import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Resolver;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.AspectSettings;
+import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.test.InMemoryLockServer;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.BDDMockito.then;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.spy;
+
+/**
+ * Tests for tenants with templates that the application or its tests supply.
+ */
+class TenantTemplatesTests {
+
+	private final InheritableThreadLocal<String> inherited = new InheritableThreadLocal<>();
+
+	private static LockEngine engine(LockTenantResolver resolver) {
+		return LockEngine.builder().store(InMemoryLockServer.create().connect("a")).tenantResolver(resolver).build();
+	}
+
+	private static Orders orders(LockTemplate locks) {
+		AspectSettings settings = new AspectSettings(true, LockSettings.NONE, (name) -> LockSettings.NONE, OnActiveTransaction.REJECT, false);
+		ProxyFactory factory = new ProxyFactory(new Orders());
+		factory.addAdvisor(new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks), () -> settings,
+				(text) -> text, () -> false, List::of));
+		return (Orders) factory.getProxy();
+	}
+
+	private static void check(LockTemplate primary, LockTemplate secondary) {
+		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+		RootBeanDefinition definition = new RootBeanDefinition(LockTemplate.class, () -> primary);
+		definition.setPrimary(true);
+		beans.registerBeanDefinition("primary", definition);
+		beans.registerSingleton("secondary", secondary);
+		beans.preInstantiateSingletons();
+		new TenantResolverCheck(beans).afterSingletonsInstantiated();
+	}
+
+	@Test
+	void primaryTemplateMustUseTheResolver() {
+		try (LockEngine scoped = engine(() -> "acme"); LockEngine plain = engine(null)) {
+			assertThatIllegalStateException().isThrownBy(() -> check(plain, scoped))
+				.withMessageContaining("tenantResolver(...)");
+			assertThatNoException().isThrownBy(() -> check(scoped, plain));
+		}
+	}
+
+	@Test
+	void methodThreadDoesNotInheritATenant() {
+		this.inherited.set("acme");
+		try (LockEngine engine = engine(this.inherited::get)) {
+			Orders orders = orders(engine);
+			CompletableFuture<String> nested = orders.payLater(1, () -> orders.pay(2, () -> Orders.tenantOfLease(2)));
+			assertThat(nested.exceptionally(Throwable::getMessage).join()).contains("'order:2' requires a tenant");
+		}
+		finally {
+			this.inherited.remove();
+		}
+	}
+
+	@Test
+	void methodThreadInheritsVariablesWithoutAResolver() {
+		this.inherited.set("value");
+		try (LockEngine engine = engine(null)) {
+			assertThat(orders(engine).payLater(1, this.inherited::get).join()).isEqualTo("value");
+		}
+		finally {
+			this.inherited.remove();
+		}
+	}
+
+	@Test
+	void mockedEngineRecordsOnlyTheAcquisition() {
+		LockEngine engine = mock(LockEngine.class);
+		assertThat(orders(engine).pay(1, () -> "paid")).isEqualTo("paid");
+		then(engine).should().acquire(any());
+		then(engine).shouldHaveNoMoreInteractions();
+	}
+
+	@Test
+	void spyIsNotAskedForItsResolver() {
+		try (LockEngine engine = spy(engine(null))) {
+			assertThat(orders(engine).pay(1, () -> "paid")).isEqualTo("paid");
+			then(engine).should(never()).tenantResolver();
+		}
+	}
+
+	@Test
+	void spyScopesKeysToTheTenantOfTheSubscriber() {
+		try (LockEngine engine = spy(engine(new Resolver()))) {
+			assertThat(orders(engine).stream(1).contextWrite(Context.of("tenant", Mono.just("acme"))).blockLast())
+				.isEqualTo("acme");
+		}
+	}
+
+}
