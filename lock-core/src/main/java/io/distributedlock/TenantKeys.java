@@ -144,7 +144,8 @@ public final class TenantKeys {
 	}
 
 	/**
-	 * Returns the key of the innermost lease that has exactly this key or its scoped form.
+	 * Returns the key of the innermost lease that has exactly this key or its scoped
+	 * form.
 	 * @param leases the leases, outermost first
 	 * @return the scoped key, or else the given one
 	 */

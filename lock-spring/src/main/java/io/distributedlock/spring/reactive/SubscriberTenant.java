@@ -39,7 +39,8 @@ public final class SubscriberTenant {
 				|| requests.stream().noneMatch((request) -> TenantKeys.needsTenant(resolver, request))) {
 			return Mono.just(TenantKeys.scope(resolver, requests));
 		}
-		// When the Mono completes, any thread, including this one, may carry the tenant of
+		// When the Mono completes, any thread, including this one, may carry the tenant
+		// of
 		// an unrelated caller.
 		Supplier<@Nullable String> ofThread = captureCurrentTenant(resolver);
 		return Mono.defer(reactive::subscriberTenant)

@@ -272,9 +272,13 @@ class TenantCallsTests {
 		for (boolean sameThread : List.of(true, false)) {
 			CompletableFuture<String> empty = new CompletableFuture<>();
 			CompletableFuture<String> tenant = TenantApplication.as("acme",
-					() -> this.orders.stream(11).single().contextWrite(Context.of("tenant", Mono.fromFuture(empty))).toFuture());
+					() -> this.orders.stream(11)
+						.single()
+						.contextWrite(Context.of("tenant", Mono.fromFuture(empty)))
+						.toFuture());
 			Runnable complete = () -> TenantApplication.as("globex", () -> empty.complete(null));
-			(sameThread ? CompletableFuture.runAsync(complete, Runnable::run) : CompletableFuture.runAsync(complete)).join();
+			(sameThread ? CompletableFuture.runAsync(complete, Runnable::run) : CompletableFuture.runAsync(complete))
+				.join();
 			assertThat(tenant).succeedsWithin(30, TimeUnit.SECONDS).isEqualTo("acme");
 		}
 	}

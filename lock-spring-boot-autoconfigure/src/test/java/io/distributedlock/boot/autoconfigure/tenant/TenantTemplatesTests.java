@@ -15,7 +15,10 @@ import io.distributedlock.spring.AspectSettings;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
@@ -44,10 +47,15 @@ class TenantTemplatesTests {
 	}
 
 	private static Orders orders(LockTemplate locks) {
-		AspectSettings settings = new AspectSettings(true, LockSettings.NONE, (name) -> LockSettings.NONE, OnActiveTransaction.REJECT, false);
+		return orders(locks, false);
+	}
+
+	private static Orders orders(LockTemplate locks, boolean virtual) {
+		AspectSettings settings = new AspectSettings(true, LockSettings.NONE, (name) -> LockSettings.NONE,
+				OnActiveTransaction.REJECT, false);
 		ProxyFactory factory = new ProxyFactory(new Orders());
 		factory.addAdvisor(new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks), () -> settings,
-				(text) -> text, () -> false, List::of));
+				(text) -> text, () -> virtual, List::of));
 		return (Orders) factory.getProxy();
 	}
 
@@ -70,11 +78,13 @@ class TenantTemplatesTests {
 		}
 	}
 
-	@Test
-	void methodThreadDoesNotInheritATenant() {
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void methodThreadDoesNotInheritATenant(boolean virtual) {
+		Assumptions.assumeTrue(!virtual || Runtime.version().feature() >= 21);
 		this.inherited.set("acme");
 		try (LockEngine engine = engine(this.inherited::get)) {
-			Orders orders = orders(engine);
+			Orders orders = orders(engine, virtual);
 			CompletableFuture<String> nested = orders.payLater(1, () -> orders.pay(2, () -> Orders.tenantOfLease(2)));
 			assertThat(nested.exceptionally(Throwable::getMessage).join()).contains("'order:2' requires a tenant");
 		}
