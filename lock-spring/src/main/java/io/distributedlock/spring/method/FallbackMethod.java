@@ -33,7 +33,7 @@ record FallbackMethod(Method method, boolean takesArguments, boolean takesExcept
 		// The last argument of a suspend function is its continuation.
 		boolean suspending = ReturnTypes.isSuspending(this.method);
 		int declared = arguments.length - (suspending ? 1 : 0);
-		List<@Nullable Object> values = new ArrayList<>(Arrays.asList(arguments));
+		List<@Nullable Object> values = new ArrayList<@Nullable Object>(Arrays.<@Nullable Object>asList(arguments));
 		if (this.takesException) {
 			values.add(declared, exception);
 		}
