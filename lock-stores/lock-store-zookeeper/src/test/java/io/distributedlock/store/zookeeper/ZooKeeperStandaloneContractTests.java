@@ -1,10 +1,11 @@
 package io.distributedlock.store.zookeeper;
 
+import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
-
+@Tag("all")
 class ZooKeeperStandaloneContractTests extends ZooKeeperContractTests {
 
 	private static ZooKeeperServerProcess server;
