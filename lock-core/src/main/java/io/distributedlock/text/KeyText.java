@@ -89,6 +89,13 @@ public final class KeyText {
 		return EqualityFields.of(type);
 	}
 
+	/**
+	 * Returns the accessible fields that enter the hash code of an object.
+	 */
+	public static List<Field> hashFields(Class<?> type) {
+		return HashFields.of(type);
+	}
+
 	private @Nullable String text(@Nullable Object original, int depth, boolean nested) {
 		if (depth > MAX_DEPTH) {
 			throw new UnusableValueException("refers to itself or is nested more than " + MAX_DEPTH
@@ -131,7 +138,8 @@ public final class KeyText {
 		}
 		if (value instanceof Date date) {
 			return switch (date.getClass().getName()) {
-				case "java.sql.Date", "java.sql.Time" -> date.toString();
+				case "java.sql.Date" -> throw zoned(date, "toLocalDate()");
+				case "java.sql.Time" -> throw zoned(date, "toLocalTime()");
 				case "java.sql.Timestamp" -> date.toInstant().toString();
 				default -> Instant.ofEpochMilli(date.getTime()).toString();
 			};
@@ -195,6 +203,12 @@ public final class KeyText {
 			escaped.append((DELIMITERS.indexOf(c) >= 0) ? "\\" : "").append(c);
 		}
 		return escaped.toString();
+	}
+
+	private static UnusableValueException zoned(Date date, String conversion) {
+		return new UnusableValueException("is or contains a " + date.getClass().getName()
+				+ ", which equals a java.util.Date but stands for a local value in the time zone of the JVM. Use the"
+				+ " result of its method " + conversion + " instead.");
 	}
 
 	private static UnusableValueException unusable(Object value) {

@@ -52,6 +52,13 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 		parser.checkName(ownName, (several.isEmpty() && generator.isEmpty()) ? key : null).ifPresent(warnings::add);
 		Stream.concat(keys.stream(), Stream.ofNullable(condition))
 			.forEach((expression) -> warnings.addAll(expression.analysis().warnings()));
+		if (warnings.isEmpty() && lockAll.isEmpty() && parts.stream().allMatch((part) -> part.analysis().plain())) {
+			parser
+				.checkPrefix(Stream.concat(Stream.of(ownName), parts.stream().map((part) -> part.analysis().prefix()))
+					.filter(StringUtils::hasText)
+					.toList())
+				.ifPresent(warnings::add);
+		}
 		String name = ownName;
 		String prefix = "";
 		if (name.isEmpty() && !parts.isEmpty() && parts.get(0).analysis().plain()) {

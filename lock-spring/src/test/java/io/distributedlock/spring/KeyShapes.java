@@ -1,6 +1,8 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
+import java.security.Principal;
+import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.Date;
@@ -61,6 +63,8 @@ public final class KeyShapes {
 					Optional.of("x"), new Entity() };
 			case "skus" -> new Object[] { new Sku("a"), List.of(new Sku("a"), new Sku("b")), new Sku[] { new Sku("a") },
 					Optional.of(new Sku("a")) };
+			case "pay" -> new Object[] { 17L, 2L, "o" };
+			case "hashed" -> new Object[] { new Hashed(DayOfWeek.MONDAY), new Hashed("stable") };
 			default -> new Object[] { 42L, "Ann", null };
 		};
 	}
@@ -77,6 +81,12 @@ public final class KeyShapes {
 		}
 
 		public void ids(long id, String name, String none) {
+		}
+
+		public void pay(long userId, long orderId, String order) {
+		}
+
+		public void hashed(Hashed unstable, Hashed stable) {
 		}
 
 		public void order(OrderDto dto) {
@@ -152,6 +162,31 @@ public final class KeyShapes {
 		@Override
 		public int hashCode() {
 			return Long.hashCode(this.id);
+		}
+
+	}
+
+	static class Hashed implements Principal {
+
+		private final Object value;
+
+		Hashed(Object value) {
+			this.value = value;
+		}
+
+		@Override
+		public String getName() {
+			return toString();
+		}
+
+		@Override
+		public boolean equals(Object other) {
+			return other instanceof Hashed hashed && this.value.equals(hashed.value);
+		}
+
+		@Override
+		public int hashCode() {
+			return Objects.hash(this.value);
 		}
 
 	}

@@ -4,11 +4,15 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.sql.Date;
+import java.sql.Time;
 import java.sql.Timestamp;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -168,7 +172,8 @@ class KeyShapesTests {
 		String[] quoted = warnings.get(0).action().split("\"");
 		Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
 		assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
-		assertThat(keys("ids", corrected)).containsExactly(LockKey.of(name.startsWith("#") ? "ids" : "order", 42));
+		assertThat(keys("ids", corrected))
+			.containsExactly(LockKey.of(name.startsWith("#") ? name.substring(1) : "order", 42));
 	}
 
 	@ParameterizedTest
@@ -236,9 +241,88 @@ class KeyShapesTests {
 	}
 
 	@Test
-	void jdbcDatesHaveTheKeysOfTheirJavaTimeValues() {
-		assertThat(LockKey.of("n", Date.valueOf("2026-03-01"), new Timestamp(1000)).parts())
-			.containsExactly("2026-03-01", "1970-01-01T00:00:01Z");
+	void jdbcDatesAndTimesAreRejectedAndTimestampsAreInstants() {
+		assertThatIllegalArgumentException().isThrownBy(() -> LockKey.of("n", Date.valueOf("2026-03-01")))
+			.withMessageContaining("toLocalDate()");
+		assertThatIllegalArgumentException().isThrownBy(() -> LockKey.of("n", Time.valueOf("10:00:00")))
+			.withMessageContaining("toLocalTime()");
+		assertThat(LockKey.of("n", new Timestamp(1001))).isEqualTo(LockKey.of("n", new java.util.Date(1001)));
+		Object[] arguments = { null, Date.valueOf("2026-03-01"), null, null, null, null };
+		for (String key : List.of("#date.toLocalDate()", "'' + #date")) {
+			assertThat(parse("types", key).request(null, arguments).key()).isEqualTo(LockKey.of("n", "2026-03-01"));
+		}
+		this.shapes.beans.registerSingleton("user", (LockUserResolver) () -> "ann");
+		assertThat(this.shapes.parse("types", Map.of("keyGenerator", DistributedLock.USER_AND_ARGUMENTS))
+			.hasKey(null, arguments)).isTrue();
+	}
+
+	@Test
+	void conditionThatIsSuggestedForNoKeysTestsEveryExpression() {
+		String[] lockAll = { "#list", "#set" };
+		Object[] none = { null, null, List.of(), Set.of(), null, null };
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> this.shapes.parse("types", Map.of("lockAll", lockAll)).requests(null, none))
+			.satisfies((ex) -> {
+				LockOperation corrected = this.shapes.parse("types",
+						Map.of("lockAll", lockAll, "condition", suggestion(ex.getMessage())));
+				assertThat(corrected.applies(null, none)).isFalse();
+				assertThat(corrected.applies(null, new Object[] { null, null, List.of(), Set.of("a"), null, null }))
+					.isTrue();
+			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "#set.![#this]", "#set.?[length() > 0]" })
+	void projectionOfEqualSetsHasOneKey(String key) {
+		for (Set<String> set : List.of(Set.of("a", "b"), new TreeSet<>(Set.of("a", "b")),
+				new LinkedHashSet<>(List.of("a", "b")), new LinkedHashSet<>(List.of("b", "a")))) {
+			assertThat(parse("types", key).request(null, new Object[] { null, null, null, set, null, null }).key())
+				.isEqualTo(LockKey.of("n", "{a,b}"));
+		}
+	}
+
+	@Test
+	void lockAllRejectsAnArbitraryElement() {
+		assertThatIllegalArgumentException().isThrownBy(() -> keys("types", Map.of("lockAll", "#set[0]")))
+			.withMessageContaining("iteration order");
+	}
+
+	@Test
+	void userWithoutANameOfItsOwnIsRejected() {
+		LockOperation operation = this.shapes.parse("hashed",
+				Map.of("keyGenerator", DistributedLock.USER_AND_ARGUMENTS));
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> operation.request(null, new Object[] { new KeyShapes.Hashed(0), null }))
+			.withMessageContainingAll("different users could share a lock", "LockUserResolver");
+	}
+
+	@Test
+	void caseDoesNotDependOnTheDefaultLocale() {
+		Locale original = Locale.getDefault();
+		Locale.setDefault(Locale.forLanguageTag("tr"));
+		try {
+			assertThat(parse("ids", "#name.toLowerCase()", "#name.toUpperCase()")
+				.request(null, new Object[] { 1L, "Ii", null })
+				.key()).isEqualTo(LockKey.of("n", "ii", "II"));
+		}
+		finally {
+			Locale.setDefault(original);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "name", "key" })
+	void prefixWithoutAKeyIsReportedAndTheSuggestionWorks(String attribute) {
+		for (String prefix : List.of("coupon:issue:", "coupon:issue_")) {
+			assertThat(this.shapes.parse("getRegion", Map.of(attribute, prefix)).notes().warnings()).isEmpty();
+			List<AnnotationProblem> warnings = this.shapes.parse("ids", Map.of(attribute, prefix)).notes().warnings();
+			assertThat(warnings).hasSize(1);
+			String[] quoted = warnings.get(0).action().split("\"");
+			Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
+			assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
+			assertThat(keys("ids", corrected)).containsExactly(LockKey.of("coupon:issue", 42));
+		}
+		assertThat(this.shapes.parse("ids", Map.of("name", "order:", "key", "#id")).notes().warnings()).isEmpty();
 	}
 
 	@Test

@@ -34,6 +34,8 @@ final class Corrections {
 	private static final Pattern REFERENCE = Pattern
 		.compile("\\$?\\{#?([\\p{L}\\p{N}_.()]+)}|#(" + NAME + ")((\\??\\." + NAME + "(\\(\\))?|\\[[^\\]]+])*)");
 
+	private static final Pattern FORMULA = Pattern.compile("%\\s*\\w|\\?[:.]|[=!]=| [*?<>] | [-/] \\d");
+
 	private final ExpressionSite site;
 
 	private final MethodVariables variables;
@@ -61,7 +63,7 @@ final class Corrections {
 			if (this.variables.areUnnamed() && text.matches("id|[a-z]+[A-Z][A-Za-z]*")) {
 				return "#p0";
 			}
-			return ownerOf(first).map((owner) -> "#" + owner + "." + text).orElse(null);
+			return ownerOf(first).map((owner) -> "#" + owner + "." + text).orElse(withParameters(text));
 		}
 		// In order:orderId, but not in task:run, a segment is unlikely to be a word.
 		String embedded = Arrays.stream(text.split(":", -1))
@@ -72,12 +74,41 @@ final class Corrections {
 			return embedded;
 		}
 		List<String> parts = Arrays.stream(text.split("[+,]")).map(String::trim).toList();
-		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null)) {
-			return null;
+		if (parts.size() < 2 || parts.stream().allMatch((part) -> resembled(part) == null)
+				|| parts.stream().anyMatch((part) -> withParameters(part) != null && !isParameterPath(part))) {
+			return withParameters(text);
 		}
 		return parts.stream()
 			.map((part) -> (resembled(part) != null) ? "#{" + resembled(part) + "}" : part)
 			.collect(Collectors.joining(":"));
+	}
+
+	/**
+	 * Marks the parameters in a formula such as {@code id % 16}, or in text such as
+	 * {@code order_orderId}. In text, a name in lower case is taken for a word.
+	 * @return an expression or a template, or null if the text has no parameter
+	 */
+	private @Nullable String withParameters(String text) {
+		if (this.variables.names().isEmpty()) {
+			return null;
+		}
+		boolean formula = FORMULA.matcher(text).find();
+		String names = this.variables.names().stream().map(Pattern::quote).collect(Collectors.joining("|"));
+		String marked = Pattern
+			.compile("(\\$|(?<![\\p{L}\\p{N}]))(" + names + ")(\\.[\\p{L}\\p{N}]+)?(?![\\p{L}\\p{N}])")
+			.matcher(text)
+			.replaceAll((match) -> Matcher.quoteReplacement(mark(match, formula)));
+		return marked.equals(text) ? null : marked;
+	}
+
+	private String mark(MatchResult match, boolean formula) {
+		String written = match.group().substring(match.group(1).length());
+		if (formula) {
+			return "#" + written;
+		}
+		String path = isParameterPath(written) ? written : match.group(2);
+		return (match.group(1) + path).matches(".*[$.\\p{Lu}].*")
+				? "#{#" + path + "}" + written.substring(path.length()) : match.group();
 	}
 
 	private Optional<String> ownerOf(String property) {

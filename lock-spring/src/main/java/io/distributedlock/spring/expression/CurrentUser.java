@@ -72,6 +72,11 @@ final class CurrentUser {
 					+ " each request would get a different lock. Declare a LockUserResolver bean that returns the id"
 					+ " of the user.");
 		}
+		if (name.isPresent() && UnstableText.containsDefaultText(principal, name.get())) {
+			throw new EvaluationException("The name of the authenticated user consists of a class name and a hash code,"
+					+ " so different users could share a lock. Declare a LockUserResolver bean that returns the id of"
+					+ " the user.");
+		}
 		return name;
 	}
 

@@ -4,6 +4,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -75,11 +76,20 @@ final class KeyCalls {
 			@Override
 			public @Nullable MethodExecutor resolve(EvaluationContext context, Object target, String name,
 					List<TypeDescriptor> types) throws AccessException {
+				if (target instanceof String && types.isEmpty() && name.matches("to(Lower|Upper)Case")) {
+					return changeCase(name.equals("toLowerCase"));
+				}
 				MethodExecutor executor = super.resolve(context, target, name, types);
 				return (executor instanceof ReflectiveMethodExecutor reflective) ? checked(reflective, name) : executor;
 			}
 
 		};
+	}
+
+	// The default locale differs between JVMs, and Turkish has its own rules for I.
+	private static MethodExecutor changeCase(boolean lower) {
+		return (context, target, arguments) -> new TypedValue(
+				lower ? target.toString().toLowerCase(Locale.ROOT) : target.toString().toUpperCase(Locale.ROOT));
 	}
 
 	private MethodExecutor checked(ReflectiveMethodExecutor executor, String name) {

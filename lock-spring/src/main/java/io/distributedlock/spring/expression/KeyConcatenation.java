@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -20,10 +21,16 @@ import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.ConstructorReference;
+import org.springframework.expression.spel.ast.Elvis;
+import org.springframework.expression.spel.ast.Indexer;
 import org.springframework.expression.spel.ast.MethodReference;
+import org.springframework.expression.spel.ast.OpAnd;
+import org.springframework.expression.spel.ast.OpOr;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.Projection;
 import org.springframework.expression.spel.ast.Selection;
+import org.springframework.expression.spel.ast.StringLiteral;
+import org.springframework.expression.spel.ast.Ternary;
 import org.springframework.expression.spel.support.SimpleEvaluationContext;
 import org.springframework.util.ObjectUtils;
 
@@ -52,6 +59,8 @@ final class KeyConcatenation implements TypeConverter {
 
 	private final boolean projects;
 
+	private final boolean picks;
+
 	private final boolean calls;
 
 	KeyConcatenation(SpelNode expression, Attribute attribute, KeyBeans beans) {
@@ -63,6 +72,7 @@ final class KeyConcatenation implements TypeConverter {
 			.filter((node) -> attribute == Attribute.KEY || node instanceof OpPlus || node instanceof MethodReference)
 			.flatMap(KeyConcatenation::nodes)
 			.anyMatch(KeyConcatenation::iterates);
+		this.picks = nodes(expression).anyMatch(KeyConcatenation::mayPick);
 		this.calls = nodes(expression).filter(MethodReference.class::isInstance)
 			.anyMatch((call) -> !KeyCalls.IGNORE_ORDER.contains(((MethodReference) call).getName()));
 	}
@@ -77,6 +87,19 @@ final class KeyConcatenation implements TypeConverter {
 
 	private static boolean iterates(SpelNode node) {
 		return node instanceof Projection || node instanceof Selection;
+	}
+
+	// Whether a path may take one element by its position. The arguments have an order.
+	private static boolean mayPick(SpelNode path) {
+		return path instanceof CompoundExpression
+				&& IntStream.range(1, path.getChildCount())
+					.anyMatch((i) -> selectsOne(path.getChild(i)) || (path.getChild(i) instanceof Indexer index
+							&& !(index.getChild(0) instanceof StringLiteral)
+							&& !path.toStringAST().matches("(#root\\.|#)?args\\[\\d+][^\\[]*")));
+	}
+
+	private static boolean selectsOne(SpelNode node) {
+		return node instanceof Selection && node.toStringAST().matches("(?s)(\\?\\.)?[$^].*");
 	}
 
 	@Override
@@ -146,15 +169,23 @@ final class KeyConcatenation implements TypeConverter {
 	 * @return the result, as a set if it is itself such a projection
 	 */
 	@Nullable Object checkProjections(@Nullable Object result, EvaluationContext context) {
-		if (!this.projects) {
+		if (!this.projects && !this.picks) {
 			return result;
 		}
 		Map<List<?>, Object> sources = new HashMap<>();
 		collect(this.expression, context.getRootObject(), context, sources);
+		if (!this.projects) {
+			return result;
+		}
 		boolean several = this.attribute == Attribute.LOCK_ALL;
-		if (!several && result instanceof List<?> list && sources.size() == 1 && sources.containsKey(list)) {
+		boolean endsWithCall = this.expression instanceof CompoundExpression
+				&& this.expression.getChild(this.expression.getChildCount() - 1) instanceof MethodReference;
+		// A sorted set equals an unordered one, so both must give the same key.
+		if (!several && !endsWithCall && result instanceof List<?> list && sources.size() == 1
+				&& sources.containsKey(list)) {
 			return new HashSet<>(list);
 		}
+		sources.values().removeIf((source) -> !UnstableText.isUnordered(source));
 		Collection<?> elements = UnstableText.elements(result);
 		Collection<?> keys = (elements != null) ? elements : List.of(String.valueOf(result));
 		sources.forEach((list, source) -> {
@@ -180,8 +211,8 @@ final class KeyConcatenation implements TypeConverter {
 	/**
 	 * Evaluates each path, such as {@code #order.skus.![code]}, step by step.
 	 * @param scope the object that {@code #this} refers to
-	 * @param sources receives each list that has the order of an unordered collection,
-	 * and that collection
+	 * @param sources receives each list that has the order of a set, a map or an
+	 * unordered collection, and that collection
 	 */
 	private static void collect(SpelNode node, TypedValue scope, EvaluationContext context,
 			Map<List<?>, Object> sources) {
@@ -189,15 +220,16 @@ final class KeyConcatenation implements TypeConverter {
 			return;
 		}
 		if (!(node instanceof CompoundExpression)) {
-			children(node).forEach((child) -> collect(child, scope, context, sources));
+			evaluatedChildren(node, scope, context).forEach((child) -> collect(child, scope, context, sources));
 			return;
 		}
-		if (nodes(node).noneMatch(KeyConcatenation::iterates)) {
+		if (nodes(node).noneMatch((child) -> iterates(child) || mayPick(child))) {
 			return;
 		}
 		collect(node.getChild(0), scope, context, sources);
 		TypedValue value = scope;
 		Object unordered = null;
+		Object picked = null;
 		try {
 			for (SpelNode step : children(node)) {
 				Object source = ObjectUtils.unwrapOptional(value.getValue());
@@ -211,17 +243,66 @@ final class KeyConcatenation implements TypeConverter {
 				if (elements != null) {
 					elements.forEach((element) -> collect(step, new TypedValue(element), context, sources));
 				}
-				unordered = (elements != null) ? (UnstableText.isUnordered(source) ? source : unordered) : null;
-				ExpressionState state = new ExpressionState(context);
-				state.pushActiveContextObject(value);
-				value = step.getTypedValue(state);
+				Object origin = (source instanceof Set || source instanceof Map || UnstableText.isUnordered(source))
+						? source : unordered;
+				if (UnstableText.isUnordered(origin) && picksOneOfSeveral(step, source, context)) {
+					picked = origin;
+				}
+				unordered = (elements != null) ? origin : null;
+				value = evaluate(step, value, context);
 			}
 			record(value.getValue(), unordered, sources);
 		}
 		catch (RuntimeException ex) {
 			// The expression as a whole has succeeded, so the key does not use this path.
-			// It is, for example, in the other branch of a ternary operator.
+			// It follows, for example, a safe navigation operator on null.
 		}
+		if (picked != null) {
+			throw unordered(picked);
+		}
+	}
+
+	private static TypedValue evaluate(SpelNode node, TypedValue scope, EvaluationContext context) {
+		ExpressionState state = new ExpressionState(context);
+		state.pushActiveContextObject(scope);
+		return node.getTypedValue(state);
+	}
+
+	// Leaves out a branch that is not taken, as in #set.size() == 1 ? #set[0] : 'many'.
+	private static List<SpelNode> evaluatedChildren(SpelNode node, TypedValue scope, EvaluationContext context) {
+		if (!(node instanceof Ternary || node instanceof Elvis || node instanceof OpAnd || node instanceof OpOr)) {
+			return children(node);
+		}
+		SpelNode first = node.getChild(0);
+		Object value;
+		try {
+			value = ObjectUtils.unwrapOptional(evaluate(first, scope, context).getValue());
+		}
+		catch (RuntimeException ex) {
+			return children(node);
+		}
+		if (node instanceof Elvis) {
+			return (value == null || "".equals(value)) ? children(node) : List.of(first);
+		}
+		if (!(value instanceof Boolean condition)) {
+			return children(node);
+		}
+		if (node instanceof Ternary) {
+			return List.of(first, node.getChild(condition ? 1 : 2));
+		}
+		return (condition == (node instanceof OpAnd)) ? children(node) : List.of(first);
+	}
+
+	private static boolean picksOneOfSeveral(SpelNode step, @Nullable Object source, EvaluationContext context) {
+		if (step instanceof Indexer) {
+			return source instanceof Collection<?> elements && elements.stream().distinct().count() > 1;
+		}
+		Collection<?> elements = selectsOne(step) ? UnstableText.elements(source) : null;
+		return elements != null && elements.stream()
+			.distinct()
+			.filter((element) -> Boolean.TRUE
+				.equals(evaluate(step.getChild(0), new TypedValue(element), context).getValue()))
+			.count() > 1;
 	}
 
 	private static void record(@Nullable Object value, @Nullable Object unordered, Map<List<?>, Object> sources) {

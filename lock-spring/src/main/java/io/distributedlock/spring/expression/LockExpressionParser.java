@@ -117,13 +117,38 @@ public final class LockExpressionParser {
 				.stream())
 			.toList();
 		List<String> all = (key != null) ? Stream.concat(moved.stream(), key.stream()).distinct().toList() : List.of();
-		String keys = all.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
-		String assignment = all.isEmpty() ? "" : ", key = " + ((all.size() == 1) ? keys : "{ " + keys + " }");
+		// Methods that share this name must still share the suggested one.
+		String words = name.replaceAll("[^\\p{L}\\p{N}]+", "-").replaceAll("^-|-$", "");
+		return Optional.of(new AnnotationProblem("the name \"" + name
+				+ "\" contains an expression, but names are not evaluated, so all calls use the" + " same name.",
+				write(fixed.isEmpty() ? (words.isEmpty() ? "lock" : words) : fixed, all)));
+	}
+
+	/**
+	 * Finds a constant lock that was probably meant as the prefix of a key.
+	 * @param constants the name, if there is one, and the plain text of each key part
+	 */
+	public Optional<AnnotationProblem> checkPrefix(List<String> constants) {
+		List<String> trimmed = constants.stream().map((text) -> text.replaceAll("(?<=[^-:_./])[-:_./]+$", "")).toList();
+		if (this.site.method().getParameterCount() == 0 || trimmed.equals(constants)) {
+			return Optional.empty();
+		}
+		String prefix = constants.stream().filter((text) -> !trimmed.contains(text)).findFirst().orElse("");
+		List<String> key = Stream
+			.concat(trimmed.stream().skip(1).map(ExpressionText::quote),
+					firstValid(Attribute.KEY, this.corrections.examples()).stream())
+			.toList();
 		return Optional.of(new AnnotationProblem(
-				"the name \"" + name + "\" contains an expression, but names are not evaluated, so all calls use the"
-						+ " same name.",
-				"Write name = \"" + (fixed.isEmpty() ? this.site.method().getName() : fixed) + "\"" + assignment
-						+ "."));
+				"\"" + prefix + "\" ends with a separator like a prefix, but nothing is appended to it, so all calls"
+						+ " share one lock.",
+				write(trimmed.get(0), key) + " Use the argument that identifies what is locked. If all calls should"
+						+ " share one lock, only remove the separator."));
+	}
+
+	private static String write(String name, List<String> key) {
+		String parts = key.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
+		return "Write name = \"" + name + "\""
+				+ (key.isEmpty() ? "" : ", key = " + ((key.size() == 1) ? parts : "{ " + parts + " }")) + ".";
 	}
 
 	private LockExpression parse(Attribute attribute, String text) {
@@ -143,6 +168,10 @@ public final class LockExpressionParser {
 		List<Segment> segments = ExpressionText.segments(written.trim());
 		boolean sole = segments.size() == 1 && segments.get(0).kind() == Kind.PLACEHOLDER;
 		String text = sole ? resolve(written.trim()) : written;
+		if (attribute == Attribute.KEY && text.trim().matches("\\{\\d+}")
+				&& !this.corrections.asTemplate(text).equals(text)) {
+			throw new Mistake("looks like the position of a parameter, but is the same list for all calls.", "");
+		}
 		if (attribute != Attribute.CONDITION) {
 			if (ExpressionText.isPlain(text) && (sole || !isRootExpression(text))) {
 				return constant(attribute, written, text.trim());

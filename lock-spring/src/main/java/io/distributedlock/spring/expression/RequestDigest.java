@@ -144,6 +144,10 @@ final class RequestDigest implements LockExpression.Evaluator {
 		if (value instanceof Collection<?> collection) {
 			return (value instanceof Set) ? value : new ArrayList<>(collection);
 		}
+		// These are no key types, but a repeated request has the same type and text.
+		if (type.getName().equals("java.sql.Date") || type.getName().equals("java.sql.Time")) {
+			return value.toString();
+		}
 		if (KeyText.isScalar(type) || type.isArray() || value instanceof Map || type.getName().startsWith("java.")) {
 			return value;
 		}

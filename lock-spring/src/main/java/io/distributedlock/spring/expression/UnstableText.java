@@ -23,6 +23,7 @@ import java.util.Spliterator;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 import io.distributedlock.text.KeyText;
@@ -64,13 +65,33 @@ public final class UnstableText {
 		if (text.indexOf('@') < 0 || !HASH_CODE.matcher(text).find()) {
 			return null;
 		}
+		// JPA entities often return getClass().hashCode() as their hash code.
+		return find(value, text,
+				(candidate) -> showsIdentity(text, candidate) || showsIdentity(text, candidate.getClass())
+						|| (showsHashCode(text, candidate) && findIdentityHash(candidate, false) != null));
+	}
+
+	/**
+	 * Returns whether the text of a value contains the result of
+	 * {@link Object#toString()}, which different objects can share.
+	 */
+	static boolean containsDefaultText(Object value, String text) {
+		return text.indexOf('@') >= 0 && find(value, text, (candidate) -> showsHashCode(text, candidate)) != null;
+	}
+
+	private static boolean showsHashCode(String text, Object candidate) {
+		// The hash code of an object that is not printed must not be computed.
+		String prefix = candidate.getClass().getName() + "@";
+		return text.contains(prefix) && text.contains(prefix + Integer.toHexString(candidate.hashCode()));
+	}
+
+	private static @Nullable Object find(Object value, String text, Predicate<Object> shown) {
 		Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 		List<Object> queue = new ArrayList<>(List.of(value));
 		int limit = text.length() + UNPRINTED_OBJECTS;
 		for (int i = 0; i < queue.size(); i++) {
 			Object candidate = queue.get(i);
-			// JPA entities often return getClass().hashCode() as their hash code.
-			if (showsIdentity(text, candidate) || showsIdentity(text, candidate.getClass())) {
+			if (shown.test(candidate)) {
 				return candidate;
 			}
 			try {
@@ -110,7 +131,7 @@ public final class UnstableText {
 			if (elements != null) {
 				parts.addAll(elements);
 			}
-			KeyText.fields(candidate.getClass())
+			KeyText.hashFields(candidate.getClass())
 				.forEach((field) -> parts.add(ReflectionUtils.getField(field, candidate)));
 			parts.stream().filter((part) -> part != null && visited.add(part)).forEach(queue::add);
 		}

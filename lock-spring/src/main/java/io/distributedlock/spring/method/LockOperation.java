@@ -194,8 +194,12 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
 					+ this.lockAll + "): the collection is empty. Return before the call if there is nothing to do, or"
-					+ " run without a lock then with condition = \"!T(org.springframework.util.ObjectUtils).isEmpty("
-					+ this.lockAll.get(0).analysis().source() + ")\".");
+					+ " run without a lock then with condition = \""
+					+ this.lockAll.stream()
+						.map((expression) -> "!T(org.springframework.util.ObjectUtils).isEmpty("
+								+ expression.analysis().source() + ")")
+						.collect(Collectors.joining(" or "))
+					+ "\".");
 		}
 		List<LockRequest> requests = new ArrayList<>(keys.size());
 		for (int i = 0; i < keys.size(); i++) {
