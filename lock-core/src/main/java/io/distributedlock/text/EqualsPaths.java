@@ -29,6 +29,9 @@ final class EqualsPaths {
 	private static final Set<String> COMPARISONS = Set.of("equals", "equal", "areEqual", "deepEquals",
 			"nullSafeEquals");
 
+	private static final Set<String> TYPE_QUERIES = Set.of("getClass", "getHibernateLazyInitializer",
+			"getPersistentClass");
+
 	private static final Pattern WRAPPER = Pattern
 		.compile("java\\.lang\\.(Boolean|Byte|Character|Short|Integer|Long|Float|Double)");
 
@@ -103,6 +106,8 @@ final class EqualsPaths {
 		}
 		boolean lossless = wrapper
 				&& LOSSLESS.matcher(method.owner() + "." + method.name() + method.descriptor()).matches();
+		// Any other method may compare state that is not in the fields.
+		require(lossless || TYPE_QUERIES.contains(method.name()));
 		return Set.of(new Outcome(lossless ? operands.get(0) : Symbol.UNKNOWN, facts));
 	}
 
