@@ -135,6 +135,9 @@ final class EqualsPaths {
 	}
 
 	private Set<Outcome> compare(Object left, Object right, Set<Object> facts, int equal, int... different) {
+		if (left == Symbol.NULL && right == Symbol.NULL) {
+			return Set.of(new Outcome(equal, facts));
+		}
 		Set<Outcome> outcomes = new HashSet<>();
 		Arrays.stream(different).forEach((result) -> outcomes.add(new Outcome(result, facts)));
 		if (this.extendsObject && isObject(left) && isObject(right) && left != right) {
@@ -234,6 +237,7 @@ final class EqualsPaths {
 			case 0x36, 0x37, 0x38, 0x39, 0x3a -> state.store(2, code.get(state.at() + 1) & 0xff);
 			case 0x57 -> state.next(1, 1);
 			case 0x59 -> state.next(1, 0, state.peek(0));
+			case 0x5f -> state.next(1, 2, state.peek(0), state.peek(1));
 			case 0x7e, 0x82 ->
 				state.next(1, 2, (state.peek(0) instanceof Integer a && state.peek(1) instanceof Integer b)
 						? Integer.valueOf((opcode == 0x7e) ? a & b : a ^ b) : Symbol.UNKNOWN);

@@ -26,6 +26,7 @@ import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.key.LockUserResolver;
 import io.distributedlock.spring.method.LockOperation;
 import kotlin.Pair;
+import kotlin.Result;
 import kotlin.UInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -330,6 +331,8 @@ class KeyShapesTests {
 		assertThat(LockKey.of("n", new Pair<>("a", 1)).parts()).containsExactly("(a,1)");
 		Method box = ReflectionUtils.findMethod(UInt.class, "box-impl", int.class);
 		assertThat(LockKey.of("n", ReflectionUtils.invokeMethod(box, null, 7))).isEqualTo(LockKey.of("n", 7));
+		Method result = ReflectionUtils.findMethod(Result.class, "box-impl", Object.class);
+		assertThat(LockKey.of("n", ReflectionUtils.invokeMethod(result, null, "a"))).isEqualTo(LockKey.of("n", "a"));
 	}
 
 	@Test
