@@ -129,6 +129,17 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 	 * @throws IllegalArgumentException if the arguments give no usable key
 	 */
 	public LockRequest request(@Nullable Object target, @Nullable Object[] arguments) {
+		if (this.key.size() == 1) {
+			// With a constant length, the compiler can eliminate the array of parts.
+			LockExpression expression = this.key.get(0);
+			Object value = evaluate(expression, target, arguments);
+			try {
+				return request(LockKey.of(this.name, expression.toKeyPart(value)));
+			}
+			catch (IllegalArgumentException ex) {
+				throw noKey(ex);
+			}
+		}
 		@Nullable Object[] parts = new Object[this.key.size()];
 		for (int i = 0; i < parts.length; i++) {
 			parts[i] = evaluate(this.key.get(i), target, arguments);
@@ -140,10 +151,14 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 			return request(LockKey.of(this.name, parts));
 		}
 		catch (IllegalArgumentException ex) {
-			throw new IllegalArgumentException(
-					"No key for @DistributedLock on " + this.location + " (key = " + this.key + "): " + ex.getMessage(),
-					ex);
+			throw noKey(ex);
 		}
+	}
+
+	private IllegalArgumentException noKey(IllegalArgumentException cause) {
+		return new IllegalArgumentException(
+				"No key for @DistributedLock on " + this.location + " (key = " + this.key + "): " + cause.getMessage(),
+				cause);
 	}
 
 	private LockRequest request(LockKey key) {
