@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Runs the tests of the engine, the interceptor and the Redis store on JDK 25, which has virtual threads.
+# Runs the quick tests of the auto-configuration and of all modules that it uses on JDK 25, which has virtual threads.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
 use_jdk_25 || skip "JDK 25 is missing; set JAVA25_HOME"
 copy_sources build && cd "$work/build" || fail "the sources could not be copied"
-run_tests jdk-25 "${MVN[@]}" verify -pl lock-spring,lock-stores/lock-store-redis -am
+run_tests jdk-25 "${MVN[@]}" verify -pl lock-spring-boot-autoconfigure -am
