@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 import org.junit.jupiter.api.AfterEach;
@@ -23,6 +24,9 @@ import static org.awaitility.Awaitility.await;
 class WaitingOperationsTests {
 
 	private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+	/** The common pool may have only one thread, which a waiting task would occupy. */
+	private static final Executor NEW_THREAD = (task) -> new Thread(task).start();
 
 	private final WaitingOperations waiting = new WaitingOperations(4);
 
@@ -52,7 +56,7 @@ class WaitingOperationsTests {
 		this.waiting.add(Lane.ACQUIRE, List.of(first, second, operation("b")));
 		Batch batch = take();
 		assertThat(batch.operations()).contains(first).doesNotContain(second).hasSize(2);
-		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked);
+		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD);
 		await().pollDelay(Duration.ofMillis(50)).until(() -> !next.isDone());
 		this.waiting.ended(batch);
 		// The thread that ended a batch comes for the next one, and finds what is left.
@@ -76,7 +80,7 @@ class WaitingOperationsTests {
 			this.waiting.add(Lane.ACQUIRE, List.of(operation));
 			take();
 		}
-		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked);
+		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD);
 		many(10).subList(2, 10).forEach((operation) -> this.waiting.add(Lane.ACQUIRE, List.of(operation)));
 		await().pollDelay(Duration.ofMillis(50)).until(() -> !next.isDone());
 		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1)));
@@ -127,7 +131,7 @@ class WaitingOperationsTests {
 	}
 
 	private Batch take() throws Exception {
-		return CompletableFuture.supplyAsync(this::takeUnchecked).get(5, TimeUnit.SECONDS);
+		return CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD).get(5, TimeUnit.SECONDS);
 	}
 
 	private Batch takeUnchecked() {
