@@ -100,6 +100,10 @@ public final class LockKey {
 	}
 
 	private static String id(String name, List<String> parts) {
+		if (parts.size() == 1 && name.length() + parts.get(0).length() < MAX_ID_LENGTH
+				&& plainLength(name) == name.length() && plainLength(parts.get(0)) == parts.get(0).length()) {
+			return name + ':' + parts.get(0);
+		}
 		StringBuilder id = new StringBuilder(name.length() + 24);
 		encode(name, id);
 		for (String part : parts) {
@@ -122,10 +126,7 @@ public final class LockKey {
 	}
 
 	private static void encode(String text, StringBuilder to) {
-		int plain = 0;
-		while (plain < text.length() && isPlain(text.charAt(plain))) {
-			plain++;
-		}
+		int plain = plainLength(text);
 		to.append(text, 0, plain);
 		if (plain == text.length()) {
 			return;
@@ -151,6 +152,15 @@ public final class LockKey {
 				to.append(Character.toUpperCase(Character.forDigit(b & 0xF, 16)));
 			}
 		}
+	}
+
+	/** Returns the length of the prefix that needs no encoding. */
+	private static int plainLength(String text) {
+		int plain = 0;
+		while (plain < text.length() && isPlain(text.charAt(plain))) {
+			plain++;
+		}
+		return plain;
 	}
 
 	private static boolean isPlain(char c) {

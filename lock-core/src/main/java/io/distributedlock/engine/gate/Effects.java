@@ -19,6 +19,11 @@ final class Effects {
 
 	private @Nullable List<Waiter> more;
 
+	// Most transitions have at most two actions, which need no list.
+	private @Nullable Runnable firstAction;
+
+	private @Nullable Runnable secondAction;
+
 	private @Nullable List<Runnable> actions;
 
 	Effects(LockKey key) {
@@ -39,10 +44,18 @@ final class Effects {
 	}
 
 	void then(Runnable action) {
-		if (this.actions == null) {
-			this.actions = new ArrayList<>(2);
+		if (this.firstAction == null) {
+			this.firstAction = action;
 		}
-		this.actions.add(action);
+		else if (this.secondAction == null) {
+			this.secondAction = action;
+		}
+		else {
+			if (this.actions == null) {
+				this.actions = new ArrayList<>(2);
+			}
+			this.actions.add(action);
+		}
 	}
 
 	void run() {
@@ -51,6 +64,12 @@ final class Effects {
 		}
 		if (this.more != null) {
 			this.more.forEach(Waiter::deliver);
+		}
+		if (this.firstAction != null) {
+			run(this.firstAction);
+		}
+		if (this.secondAction != null) {
+			run(this.secondAction);
 		}
 		if (this.actions != null) {
 			this.actions.forEach(this::run);

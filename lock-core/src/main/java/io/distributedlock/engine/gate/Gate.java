@@ -4,8 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
@@ -444,9 +442,8 @@ public final class Gate extends LineGate {
 
 	// ---- What the store answers
 
-	private void acquired(Object token, AttemptId asked, long ttl, long sentAt, @Nullable AcquireReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
+	void acquired(Object token, AttemptId asked, long ttl, long sentAt, @Nullable AcquireReply reply,
+			@Nullable Throwable thrown, Effects effects) {
 			if (this.flight != token) {
 				// Nobody waits for this answer any more: what it brought is given back.
 				effects.then(() -> abandonLater(asked, 0, now() + ttl));
@@ -463,7 +460,6 @@ public final class Gate extends LineGate {
 					failed(calls().failure(thrown), sentAt + timeoutNanos(ttl), effects);
 				}
 			}
-		});
 	}
 
 	private void granted(Effects effects, AttemptId asked, long ttl, long sentAt, long firstToken, int tokens) {
@@ -506,10 +502,9 @@ public final class Gate extends LineGate {
 		return refused.pauseToPoll(this.pace.longest());
 	}
 
-	private void released(Object token, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
+	void released(Object token, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
 			@Nullable Successor successor, long sentAt, CompletableFuture<Boolean> outcome,
-			@Nullable ReleaseReply reply, @Nullable Throwable thrown) {
-		transition((effects) -> {
+			@Nullable ReleaseReply reply, @Nullable Throwable thrown, Effects effects) {
 			boolean lost = reply instanceof ReleaseReply.NotOwner;
 			if (closed != null) {
 				settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
@@ -548,7 +543,6 @@ public final class Gate extends LineGate {
 				}
 				stepBack(effects);
 			}
-		});
 	}
 
 	private void cooled(Object token, LeaseHandle closed, long until, CompletableFuture<Boolean> outcome,
@@ -803,20 +797,11 @@ public final class Gate extends LineGate {
 		current.mayHaveTraces |= queues;
 		// Not for who was told that others have the lock: that is contention.
 		boolean degrades = !current.refusedByStore && context().policies().degrades(this.key);
-		Object token = fly();
-		effects.then(() -> {
-			long sentAt = lane.begin();
-			AcquireCommand command = new AcquireCommand(this.key, asked, Duration.ofNanos(ttl), tokens, repeated,
-					timeout(ttl));
-			Supplier<CompletionStage<AcquireReply>> store = () -> queues ? calls().acquireOrEnqueue(command)
-					: StoreBatch.acquire(calls(), command);
-			CompletionStage<AcquireReply> stage = degrades ? this.gates.fallback().acquire(command, store)
-					: store.get();
-			stage.whenComplete((reply, thrown) -> {
-				lane.end(sentAt);
-				acquired(token, asked, ttl, sentAt, reply, thrown);
-			});
-		});
+		GateAcquisition acquisition = new GateAcquisition(this,
+				new AcquireCommand(this.key, asked, this.gates.duration(ttl), tokens, repeated, timeout(ttl)), lane, queues,
+				degrades, !repeated && first.blocksCurrentThread());
+		this.flight = acquisition;
+		effects.then(acquisition);
 	}
 
 	@Override
@@ -977,9 +962,6 @@ public final class Gate extends LineGate {
 	 */
 	private void release(Effects effects, @Nullable LeaseHandle closed, CompletableFuture<Boolean> outcome) {
 		Grant ended = grant();
-		if (closed != null) {
-			this.gates.cleanup().releasing(ended.attempt(), outcome);
-		}
 		unwatch(ended);
 		this.grant = null;
 		this.state = State.RELEASING;
@@ -988,26 +970,12 @@ public final class Gate extends LineGate {
 		boolean queues = this.line.hasPatient() && calls().hasQueue() && !ended.local;
 		Successor successor = (next != null && queues) ? new Successor(AttemptId.random(),
 				Duration.ofNanos(next.profile.storeTtl()), rules().blockSize(this.line.size())) : null;
-		Object token = fly();
-		AttemptId share = endDowngrade(true, effects);
-		effects.then(() -> {
-			long sentAt = now();
-			ReleaseCommand command = new ReleaseCommand(this.key, ended.attempt(), Duration.ZERO, timeout(ended.ttl));
-			CompletionStage<ReleaseReply> stage;
-			if (ended.local) {
-				stage = CompletableFuture.completedFuture(new ReleaseReply.Released(false));
-			}
-			else {
-				stage = (successor != null) ? calls().releaseAndEnqueue(command, successor)
-						: StoreBatch.release(calls(), command);
-				if (share != null) {
-					stage = calls().releaseEither(stage,
-							new ReleaseCommand(this.key, share, Duration.ZERO, timeout(ended.ttl)));
-				}
-			}
-			stage.whenComplete((reply, thrown) -> released(token, ended, share, closed, successor, sentAt, outcome,
-					reply, thrown));
-		});
+		GateRelease release = new GateRelease(this, ended, endDowngrade(true, effects), closed, successor, outcome);
+		if (closed != null) {
+			release.precedeCleanup();
+		}
+		this.flight = release;
+		effects.then(release);
 		endAttempt(effects, ended.ttl);
 	}
 

@@ -598,7 +598,7 @@ public abstract class KeyGate {
 	}
 
 	Duration timeout(long ttl) {
-		return Duration.ofNanos(timeoutNanos(ttl));
+		return this.gates.duration(timeoutNanos(ttl));
 	}
 
 	/** Renewal is cancelled before the release is sent (rule E12). */

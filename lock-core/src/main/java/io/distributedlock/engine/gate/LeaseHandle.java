@@ -18,10 +18,12 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.store.AnswerWait;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -324,7 +326,15 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public boolean release() {
-		return endRelease(beginRelease());
+		KeyGate.Closing closing;
+		AnswerWait.offerCurrentThread();
+		try {
+			closing = beginRelease();
+		}
+		finally {
+			BlockedCaller.claim();
+		}
+		return endRelease(closing);
 	}
 
 	/**

@@ -1,7 +1,9 @@
 package io.distributedlock.engine.gate;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +59,9 @@ public final class StoreGates implements SignalReceiver {
 	private final AnswerWait answerWait = new AnswerWait();
 
 	private final long recheck;
+
+	/** Recent ttls and timeouts. A race only loses an entry, since they are immutable. */
+	private final @Nullable Duration[] durations = new Duration[16];
 
 	private final ReentrantLock[] mutexes = new ReentrantLock[MUTEXES];
 
@@ -134,6 +139,17 @@ public final class StoreGates implements SignalReceiver {
 	/** Returns how often a waiting gate asks again: twice while a reservation lasts. */
 	long recheck() {
 		return this.recheck;
+	}
+
+	/** Returns a ttl or a timeout, without allocating if it was used recently. */
+	Duration duration(long nanos) {
+		int slot = (int) ((nanos * 0x9E3779B97F4A7C15L) >>> 60);
+		Duration known = this.durations[slot];
+		if (known == null || known.toNanos() != nanos) {
+			known = Duration.ofNanos(nanos);
+			this.durations[slot] = known;
+		}
+		return known;
 	}
 
 	public String name() {
@@ -275,7 +291,8 @@ public final class StoreGates implements SignalReceiver {
 		while (true) {
 			Gate gate = this.gates.get(key.id());
 			if (gate == null) {
-				gate = this.gates.computeIfAbsent(key.id(), (id) -> new Gate(this, key));
+				Gate created = new Gate(this, key);
+				gate = Objects.requireNonNullElse(this.gates.putIfAbsent(key.id(), created), created);
 			}
 			if (gate.enter(waiter)) {
 				return gate;

@@ -185,6 +185,11 @@ public final class Waiter {
 		return this.state == State.WAITING;
 	}
 
+	/** Returns whether this is the current thread's only lock request. */
+	boolean blocksCurrentThread() {
+		return this.thread == Thread.currentThread() && this.ahead == null;
+	}
+
 	boolean waits() {
 		return this.profile.waits() && !this.overLimit;
 	}

@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
+import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +86,16 @@ public final class AnswerWait {
 		}
 		for (int i = 0; i < MOST_YIELDS && !happened.getAsBoolean(); i++) {
 			Thread.yield();
+		}
+	}
+
+	/**
+	 * Lets the store run its next command on the current thread, which will wait for the
+	 * reply. {@link BlockedCaller#claim()} must follow.
+	 */
+	public static void offerCurrentThread() {
+		if (!isOnVirtualThread()) {
+			BlockedCaller.mark();
 		}
 	}
 

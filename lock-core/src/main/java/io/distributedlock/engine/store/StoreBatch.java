@@ -64,6 +64,11 @@ public final class StoreBatch {
 		}
 	}
 
+	/** Returns whether the current thread is collecting commands. */
+	public static boolean isOpen() {
+		return OPEN.get() != null;
+	}
+
 	public static CompletionStage<AcquireReply> acquire(StoreCalls store, AcquireCommand command) {
 		Commands open = open(store);
 		return (open != null) ? open.acquires.add(command) : store.acquire(command);

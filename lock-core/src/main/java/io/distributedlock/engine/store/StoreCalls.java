@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreCalls {
 
+	private static final String NO_STAGE = "The store returned no stage";
+
 	private final LockStore store;
 
 	private final StoreAnswers answers;
@@ -84,6 +86,30 @@ public final class StoreCalls {
 
 	public CompletionStage<AcquireReply> acquireOrEnqueue(AcquireCommand command) {
 		return counted(() -> queue().acquireOrEnqueue(command));
+	}
+
+	/**
+	 * Sends an acquisition whose outcome the caller passes to {@link #record}.
+	 * @param queues whether to join the store's queue if the lock is held
+	 */
+	public CompletionStage<AcquireReply> acquireUnrecorded(AcquireCommand command, boolean queues) {
+		try {
+			return Objects.requireNonNull(queues ? queue().acquireOrEnqueue(command) : this.store.acquire(command),
+					NO_STAGE);
+		}
+		catch (Throwable ex) {
+			return CompletableFuture.failedFuture(ex);
+		}
+	}
+
+	/** Sends a release whose outcome the caller passes to {@link #record}. */
+	public CompletionStage<ReleaseReply> releaseUnrecorded(ReleaseCommand command) {
+		try {
+			return Objects.requireNonNull(this.store.release(command), NO_STAGE);
+		}
+		catch (Throwable ex) {
+			return CompletableFuture.failedFuture(ex);
+		}
 	}
 
 	public CompletionStage<AcquireReply> acquireShared(SharedAcquireCommand command) {
@@ -137,15 +163,18 @@ public final class StoreCalls {
 	<T> CompletionStage<T> counted(Supplier<CompletionStage<T>> command) {
 		long sentAt = this.answers.now();
 		CompletionStage<T> stage = call(command);
-		stage.whenComplete((reply, thrown) -> {
-			if (reply != null) {
-				this.answers.replied(reply, sentAt);
-			}
-			else {
-				this.answers.failed(failure(thrown), sentAt);
-			}
-		});
+		stage.whenComplete((reply, thrown) -> record(reply, thrown, sentAt));
 		return stage;
+	}
+
+	/** Records the outcome of a command, which shows whether the store is available. */
+	public void record(@Nullable Object reply, @Nullable Throwable thrown, long sentAt) {
+		if (reply != null) {
+			this.answers.replied(reply, sentAt);
+		}
+		else {
+			this.answers.failed(failure(thrown), sentAt);
+		}
 	}
 
 	/**
@@ -154,7 +183,7 @@ public final class StoreCalls {
 	 */
 	public <T> CompletionStage<T> call(Supplier<CompletionStage<T>> command) {
 		try {
-			return Objects.requireNonNull(command.get(), "The store returned no stage");
+			return Objects.requireNonNull(command.get(), NO_STAGE);
 		}
 		catch (Throwable ex) {
 			// Also an Error: a key whose command is never answered would be stuck.

@@ -63,8 +63,20 @@ public final class StoreCleanup {
 	 * @param answer completes when the store has answered or failed
 	 */
 	public void releasing(AttemptId attempt, CompletableFuture<Boolean> answer) {
+		releaseSent(attempt, answer);
+		answer.whenComplete((held, thrown) -> releaseAnswered(attempt, answer));
+	}
+
+	/**
+	 * The same as {@link #releasing}, for a caller that calls {@link #releaseAnswered}
+	 * itself.
+	 */
+	public void releaseSent(AttemptId attempt, CompletableFuture<Boolean> answer) {
 		this.releases.put(attempt, answer);
-		answer.whenComplete((held, thrown) -> this.releases.remove(attempt, answer));
+	}
+
+	public void releaseAnswered(AttemptId attempt, CompletableFuture<Boolean> answer) {
+		this.releases.remove(attempt, answer);
 	}
 
 	/**

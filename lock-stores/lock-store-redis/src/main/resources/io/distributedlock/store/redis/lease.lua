@@ -112,4 +112,4 @@ end
 for i = acquires + 1, #answers do
   if answers[i] ~= 'F' then answers[i] = release(stride * (i - 1) + 2, ARGV[i + 3]) end
 end
-return { now_text .. '\n' .. table.concat(answers, '\n') }
+return now_text .. '\n' .. table.concat(answers, '\n')

@@ -9,7 +9,7 @@
 --   is new and wants one token. Or long: not after, n, s or p, 1 if the attempt was sent before, else 0, tokens (4), record
 --   of a holder up to the attempt (24), ttl
 --   for each release: record of its holder up to the attempt (24), and how long the lock stays taken if it does
--- Returns lines: server time, or 0 if nothing was asked for; then one for each.
+-- Returns one string with lines: server time, or 0 if nothing was asked for; then one for each.
 --
 -- Acquires go first: at maxmemory they are refused, but after a release Redis would permit them. Their refusal is an answer
 -- and no error of the script, which would keep the releases behind them from being answered.
@@ -18,18 +18,39 @@
 -- one costs Redis more than a command does. What it cannot do is left to the rest of the script.
 local call, pcall, sub = redis.call, redis.pcall, string.sub
 local common = ARGV[3]
-local acquires = tonumber(sub(common, 1, 4))
-local stride = (#KEYS - 1) / (#ARGV - 3)
-local answers, left, written = {}, false, false
-local now_text, mark = '0', nil
-if acquires > 0 then
+local now_text, mark, in_order, in_time = '0', nil, false, false
+if common ~= '0' then
   local time = call('TIME')
   now_text = time[1] .. sub('000000', #time[2] + 1) .. time[2]
   mark = pcall('GET', KEYS[1])
   -- Texts of 16 digits compare like numbers.
-  local in_order = not mark
-    or (type(mark) == 'string' and #mark == 16 and mark < now_text and not string.find(mark, '%D'))
-  local in_time = now_text <= sub(common, 9, 24)
+  in_order = not mark or (type(mark) == 'string' and #mark == 16 and mark < now_text and not string.find(mark, '%D'))
+  in_time = now_text <= sub(common, 9, 24)
+end
+-- The ordinary call has one operation in the short form, and needs no loops or tables. If it does not succeed, 'single'
+-- is its state for the rest of the script.
+local single
+if #ARGV == 4 and #ARGV[4] == 24 then
+  single = ''
+  if common == '0' then
+    local record = pcall('GET', KEYS[2])
+    if type(record) == 'string' and sub(record, 1, 24) == ARGV[4] then
+      call('DEL', KEYS[2])
+      return '0\nF'
+    end
+  elseif in_order and in_time then
+    local set = pcall('SET', KEYS[2], ARGV[4] .. now_text .. now_text .. ARGV[1], 'PX', sub(common, 26), 'NX')
+    if set and set.ok then
+      call('SET', KEYS[1], now_text)
+      return now_text .. '\nG'
+    end
+    single = 'T' .. (set and set.err or '')
+  end
+end
+local acquires = tonumber(sub(common, 1, 4))
+local stride = (#KEYS - 1) / (#ARGV - 3)
+local answers, left, written = { single }, single ~= nil, false
+if acquires > 0 and not single then
   local most, one_token, ttl = sub(common, 5, 8), now_text .. now_text .. ARGV[1], sub(common, 26)
   for i = 1, acquires do
     local asked, record_key, set = ARGV[i + 3], KEYS[stride * (i - 1) + 2], nil
@@ -54,7 +75,7 @@ if acquires > 0 then
     end
   end
 end
-if #ARGV - 3 > acquires then
+if #ARGV - 3 > acquires and not single then
   local keys, first, all = KEYS, acquires + 2, true
   if stride > 1 then
     keys, first = {}, 1
@@ -79,4 +100,4 @@ if #ARGV - 3 > acquires then
     end
   end
 end
-if not left then return { now_text .. '\n' .. table.concat(answers, '\n') } end
+if not left then return now_text .. '\n' .. table.concat(answers, '\n') end

@@ -2,6 +2,9 @@ package io.distributedlock.store.redis.client;
 
 import java.net.InetAddress;
 import java.util.Set;
+import java.util.concurrent.Executor;
+
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -34,6 +37,15 @@ interface BlockingClient extends AutoCloseable {
 	 * Returns how many commands may be under way at once.
 	 */
 	int parallelism();
+
+	/**
+	 * Returns the connections on which calling threads can do their own I/O, or null if
+	 * the client does not support that.
+	 * @param background runs tasks that may block
+	 */
+	default @Nullable CallerConnections callerConnections(Executor background) {
+		return null;
+	}
 
 	/**
 	 * Implements {@link RedisTransport#resolve()}.

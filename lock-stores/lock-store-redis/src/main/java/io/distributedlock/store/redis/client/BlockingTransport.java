@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,8 @@ public final class BlockingTransport implements RedisTransport {
 
 	private final CommandThreads threads;
 
+	private final @Nullable CallerConnections callerConnections;
+
 	private volatile @Nullable BlockingSubscription subscription;
 
 	public BlockingTransport(BlockingClient client, Duration timeout, @Nullable ReplicaCalls replicaCalls) {
@@ -43,6 +46,7 @@ public final class BlockingTransport implements RedisTransport {
 		this.timeout = timeout;
 		this.replicaCalls = replicaCalls;
 		this.threads = new CommandThreads(client);
+		this.callerConnections = client.callerConnections((task) -> this.threads.execute(null, task));
 		try (RedisConnection connection = client.connections().getConnection()) {
 			connection.ping();
 			if (connection instanceof RedisClusterConnection) {
@@ -94,16 +98,26 @@ public final class BlockingTransport implements RedisTransport {
 
 	private void runNow(ScriptText script, boolean withSource, int keys, byte[][] parameters,
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
-		List<byte[]> said;
+		ReturnType type = script.script().returnsString() ? ReturnType.VALUE : ReturnType.MULTI;
+		Object said;
 		try (RedisConnection connection = this.client.connections().getConnection()) {
-			said = withSource ? connection.scriptingCommands().eval(script.source(), ReturnType.MULTI, keys, parameters)
-					: connection.scriptingCommands().evalSha(script.digest(), ReturnType.MULTI, keys, parameters);
+			said = withSource ? connection.scriptingCommands().eval(script.source(), type, keys, parameters)
+					: connection.scriptingCommands().evalSha(script.digest(), type, keys, parameters);
 		}
 		catch (RuntimeException ex) {
 			answer.accept(null, ex);
 			return;
 		}
-		answer.accept((said != null) ? said : List.of(), null);
+		answer.accept(Answer.strings(said), null);
+	}
+
+	@Override
+	public void runForBlockedCaller(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+			BooleanSupplier wanted, long deadline, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		CallerConnections connections = this.callerConnections;
+		if (connections == null || !connections.run(script, withSource, keys, arguments, deadline, answer)) {
+			run(script, withSource, keys, arguments, wanted, answer);
+		}
 	}
 
 	@Override
@@ -151,6 +165,9 @@ public final class BlockingTransport implements RedisTransport {
 
 	@Override
 	public void ping() {
+		if (this.callerConnections != null) {
+			this.callerConnections.returnIdle();
+		}
 		this.threads.ping();
 	}
 
@@ -177,6 +194,9 @@ public final class BlockingTransport implements RedisTransport {
 	@Override
 	public void close() {
 		this.threads.close();
+		if (this.callerConnections != null) {
+			this.callerConnections.close();
+		}
 		if (this.replicaCalls != null) {
 			this.replicaCalls.close();
 		}

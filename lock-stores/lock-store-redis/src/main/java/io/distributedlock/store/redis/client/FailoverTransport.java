@@ -147,6 +147,19 @@ public final class FailoverTransport implements RedisTransport {
 	}
 
 	@Override
+	public void runForBlockedCaller(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+			BooleanSupplier wanted, long deadline, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		PrimaryRoute current = this.route;
+		if (current.isUsable()) {
+			current.transport()
+				.runForBlockedCaller(script, withSource, keys, arguments, wanted, deadline, current.guard(answer));
+		}
+		else {
+			run(script, withSource, keys, arguments, wanted, answer);
+		}
+	}
+
+	@Override
 	public void runAndWait(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
 			ReplicatedAnswer answer) {
 		Consumer<PrimaryRoute> command = (to) -> to.transport()

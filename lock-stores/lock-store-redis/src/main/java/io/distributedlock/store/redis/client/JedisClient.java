@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 import io.distributedlock.store.redis.protocol.RedisErrors;
@@ -15,6 +16,8 @@ import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import redis.clients.jedis.RedisProtocol;
+
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
@@ -23,7 +26,6 @@ import org.springframework.data.redis.connection.jedis.JedisClientConfigBuilderC
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.util.ReflectionUtils;
-import redis.clients.jedis.RedisProtocol;
 
 /**
  * A second Jedis connection factory with the application's settings and a small pool of
@@ -151,8 +153,8 @@ public final class JedisClient implements BlockingClient {
 
 	private static GenericObjectPoolConfig<?> pool(Duration timeout) {
 		GenericObjectPoolConfig<Object> pool = new GenericObjectPoolConfig<>();
-		pool.setMaxTotal(PARALLELISM);
-		pool.setMaxIdle(PARALLELISM);
+		pool.setMaxTotal(PARALLELISM + JedisCallerConnections.LIMIT);
+		pool.setMaxIdle(PARALLELISM + JedisCallerConnections.LIMIT);
 		pool.setMaxWait(timeout);
 		pool.setMinEvictableIdleDuration(LONGEST_IDLE);
 		pool.setTimeBetweenEvictionRuns(LOOK_FOR_IDLE);
@@ -188,6 +190,15 @@ public final class JedisClient implements BlockingClient {
 	@Override
 	public int parallelism() {
 		return PARALLELISM;
+	}
+
+	/**
+	 * A Cluster client has to follow redirections. A login with tokens is renewed only
+	 * for connections that are in the pool.
+	 */
+	@Override
+	public @Nullable CallerConnections callerConnections(Executor background) {
+		return (this.cluster || this.sharesLogin) ? null : new JedisCallerConnections(this.connections, background);
 	}
 
 	@Override

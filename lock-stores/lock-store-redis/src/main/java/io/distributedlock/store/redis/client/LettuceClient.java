@@ -25,6 +25,7 @@ import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
 import io.lettuce.core.codec.ByteArrayCodec;
+import io.lettuce.core.metrics.CommandLatencyRecorder;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.protocol.ProtocolKeyword;
 import io.lettuce.core.protocol.RedisCommand;
@@ -208,6 +209,8 @@ public final class LettuceClient implements AutoCloseable {
 		DefaultClientResources.Builder builder = DefaultClientResources.builder()
 			.eventLoopGroupProvider(loops)
 			.computationThreadPoolSize(2)
+			// Nothing reads the latencies, which Lettuce records if Micrometer is present.
+			.commandLatencyRecorder(CommandLatencyRecorder.disabled())
 			.reconnectDelay(Delay.exponential(FIRST_RECONNECT, SLOWEST_RECONNECT, 2, TimeUnit.MILLISECONDS))
 			.nettyCustomizer(customizer);
 		if (theirs != null) {
@@ -268,6 +271,8 @@ public final class LettuceClient implements AutoCloseable {
 			.replayFilter(new NoReplay())
 			.suspendReconnectOnProtocolFailure(false)
 			.requestQueueSize(Integer.MAX_VALUE)
+			// The index costs each command, and helps only if very many are pending.
+			.useHashIndexQueue(false)
 			.timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build());
 		return builder;
 	}

@@ -20,7 +20,6 @@ import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.IntegerOutput;
 import io.lettuce.core.output.StatusOutput;
-import io.lettuce.core.output.ValueListOutput;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
@@ -125,9 +124,7 @@ public final class LettuceTransport implements RedisTransport {
 
 	private static void send(StatefulConnection<byte[], byte[]> connection, ScriptText script, boolean withSource,
 			List<byte[]> keys, List<byte[]> arguments, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
-		AsyncCommand<byte[], byte[], List<byte[]>> command = command(script, withSource, keys, arguments);
-		command.whenComplete(answer);
-		connection.dispatch(command);
+		connection.dispatch(new LettuceScriptCommand(script, withSource, keys, arguments, answer));
 	}
 
 	/**
@@ -164,13 +161,7 @@ public final class LettuceTransport implements RedisTransport {
 
 	public static AsyncCommand<byte[], byte[], List<byte[]>> command(ScriptText script, boolean withSource,
 			List<byte[]> keys, List<byte[]> arguments) {
-		CommandArgs<byte[], byte[]> args = new CommandArgs<>(ByteArrayCodec.INSTANCE)
-			.add(withSource ? script.source() : script.digest())
-			.add(keys.size())
-			.addKeys(keys)
-			.addValues(arguments);
-		return new AsyncCommand<>(new Command<>(withSource ? CommandType.EVAL : CommandType.EVALSHA,
-				new ValueListOutput<>(ByteArrayCodec.INSTANCE), args));
+		return new AsyncCommand<>(new LettuceScriptCommand(script, withSource, keys, arguments, null));
 	}
 
 	@Override

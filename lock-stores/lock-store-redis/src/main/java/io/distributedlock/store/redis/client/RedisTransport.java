@@ -52,6 +52,16 @@ public interface RedisTransport extends AutoCloseable {
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer);
 
 	/**
+	 * Runs a script like {@link #run}, for a calling thread that only waits for the
+	 * reply. A blocking client may use that thread for the I/O.
+	 * @param deadline the {@link System#nanoTime()} by which this method returns
+	 */
+	default void runForBlockedCaller(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+			BooleanSupplier wanted, long deadline, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		run(script, withSource, keys, arguments, wanted, answer);
+	}
+
+	/**
 	 * Runs a script outside of any lock, for somebody who will {@link #await} it.
 	 */
 	default CompletableFuture<List<byte[]>> run(ScriptText script, boolean withSource, List<byte[]> keys,

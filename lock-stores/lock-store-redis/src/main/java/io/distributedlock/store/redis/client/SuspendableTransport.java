@@ -249,6 +249,18 @@ public final class SuspendableTransport implements RedisTransport {
 	}
 
 	@Override
+	public void runForBlockedCaller(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+			BooleanSupplier wanted, long deadline, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		RedisTransport transport = this.active;
+		if (transport != null) {
+			transport.runForBlockedCaller(script, withSource, keys, arguments, wanted, deadline, answer);
+		}
+		else {
+			run(script, withSource, keys, arguments, wanted, answer);
+		}
+	}
+
+	@Override
 	public void runAndWait(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
 			ReplicatedAnswer answer) {
 		RedisTransport transport = this.active;

@@ -1,20 +1,22 @@
 package io.distributedlock.store.redis.dispatch;
 
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import io.distributedlock.store.redis.protocol.LockScript;
 
 /**
  * One script call on its way, for one or several operations.
  */
-final class Call {
+class Call {
+
+	private static final AtomicIntegerFieldUpdater<Call> ENDED = AtomicIntegerFieldUpdater.newUpdater(Call.class, "ended");
 
 	private final List<? extends Operation<?>> operations;
 
 	private final Runnable whenEnded;
 
-	private final AtomicBoolean ended = new AtomicBoolean();
+	private volatile int ended;
 
 	private final long lastDeadline;
 
@@ -25,9 +27,9 @@ final class Call {
 		this.whenEnded = whenEnded;
 		this.sentAt = now;
 		long last = operations.get(0).deadline();
-		for (Operation<?> operation : operations) {
-			if (operation.deadline() - last > 0) {
-				last = operation.deadline();
+		for (int i = 1; i < operations.size(); i++) {
+			if (operations.get(i).deadline() - last > 0) {
+				last = operations.get(i).deadline();
 			}
 		}
 		this.lastDeadline = last;
@@ -68,7 +70,7 @@ final class Call {
 	 * Tells whether somebody still waits for the answer.
 	 */
 	boolean isOpen() {
-		return !this.ended.get();
+		return this.ended == 0;
 	}
 
 	/**
@@ -76,7 +78,7 @@ final class Call {
 	 * @return whether it had not ended before
 	 */
 	boolean end() {
-		if (this.ended.get() || !this.ended.compareAndSet(false, true)) {
+		if (!ENDED.compareAndSet(this, 0, 1)) {
 			return false;
 		}
 		this.whenEnded.run();

@@ -11,13 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Answer;
@@ -26,6 +24,10 @@ import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Sends operations, coalesced where many meet, and sees to it that each of them ends by
@@ -46,6 +48,9 @@ public final class Dispatcher implements AutoCloseable {
 	private static final int RENEW_WINDOW = 16;
 
 	private static final int LEASE_WINDOW = 2;
+
+	/** Without pipelining, each call has a separate connection and thread. */
+	private static final int BLOCKING_LEASE_WINDOW = 4;
 
 	/** A call of that many acquires and releases goes alone. */
 	private static final int LARGE = 4;
@@ -105,7 +110,9 @@ public final class Dispatcher implements AutoCloseable {
 			sendAlone(operation);
 		}
 		else {
+			operation.blockedCaller(BlockedCaller.claim() ? Thread.currentThread() : null);
 			lane(operation, byBucket).submit(operation);
+			operation.blockedCaller(null);
 			wakeUp();
 		}
 	}
@@ -166,7 +173,7 @@ public final class Dispatcher implements AutoCloseable {
 		Lane lane = byBucket.get(operation.bucket());
 		if (lane == null) {
 			Lane created = operation.script().renews() ? new Lane(RENEW_WINDOW, Integer.MAX_VALUE, this::send)
-					: new Lane(LEASE_WINDOW, LARGE, this::send);
+					: new Lane(this.transport.pipelines() ? LEASE_WINDOW : BLOCKING_LEASE_WINDOW, LARGE, this::send);
 			if (byBucket.compareAndSet(operation.bucket(), null, created)) {
 				this.allLanes.add(created);
 				return created;
@@ -178,49 +185,35 @@ public final class Dispatcher implements AutoCloseable {
 
 	private void send(List<? extends Operation<?>> unordered, Runnable whenEnded) {
 		List<? extends Operation<?>> operations = unordered.get(0).inOrder(unordered);
-		List<byte[]> keys = new ArrayList<>(1 + 3 * operations.size());
-		List<byte[]> arguments = new ArrayList<>(5 + 6 * operations.size());
-		operations.get(0).header(operations, keys, arguments);
-		for (Operation<?> operation : operations) {
-			operation.body(keys, arguments);
-		}
-		this.dialect.complete(operations.get(0).script(), operations.get(0).bucket(), keys);
-		Call call = new Call(operations, System.nanoTime(), whenEnded);
+		Transmission call = new Transmission(operations, whenEnded);
 		this.underWay.add(call);
 		wakeUp();
 		if (this.closed) {
 			failAll(call, new StoreException("The lock store is closed.", false, false, null));
 			return;
 		}
-		operations.forEach(Operation::markSent);
-		transmit(call, false, keys, arguments);
+		for (int i = 0; i < operations.size(); i++) {
+			operations.get(i).markSent();
+		}
+		transmit(call);
 	}
 
-	private void transmit(Call call, boolean withSource, List<byte[]> keys, List<byte[]> arguments) {
+	private void transmit(Transmission call) {
 		ScriptText script = this.dialect.text(call.script());
 		try {
 			if (this.replicas.isOn() && call.mayGrant()) {
-				this.transport.runAndWait(script, withSource, keys, arguments,
+				this.transport.runAndWait(script, call.withSource, call.keys, call.arguments,
 						new GrantsAwaitingReplicas(call, this.replicas, this.transport.address(),
-								this.dialect.layout().replicas(call.bucket()), (answer, error, grants) -> {
-									if (answer != null) {
-										received(call, answer, grants);
-									}
-									else {
-										refused(call, withSource, keys, arguments,
-												(error != null) ? error : new IllegalStateException());
-									}
-								}, () -> end(call)));
-				return;
+								this.dialect.layout().replicas(call.bucket()), call::completed, () -> end(call)));
 			}
-			this.transport.run(script, withSource, keys, arguments, call::isOpen, (answer, error) -> {
-				if (answer != null) {
-					received(call, answer, null);
-				}
-				else {
-					refused(call, withSource, keys, arguments, (error != null) ? error : new IllegalStateException());
-				}
-			});
+			else if (call.operations().size() == 1 && call.operations().get(0).mayBlockCurrentThread()) {
+				// The watch fails the operation first, as it does for other calls.
+				this.transport.runForBlockedCaller(script, call.withSource, call.keys, call.arguments, call,
+						call.lastDeadline() + 2 * TICK, call);
+			}
+			else {
+				this.transport.run(script, call.withSource, call.keys, call.arguments, call, call);
+			}
 		}
 		catch (RuntimeException ex) {
 			failAll(call, RedisErrors.translate(ex, this.transport.address()));
@@ -236,8 +229,8 @@ public final class Dispatcher implements AutoCloseable {
 		this.lastAnswer = now;
 		try {
 			Answer.Reader reader = new Answer.Reader(call.script(), answer);
-			for (Operation<?> operation : call.operations()) {
-				deliver(operation, reader, call.sentAt(), now, grants);
+			for (int i = 0; i < call.operations().size(); i++) {
+				deliver(call.operations().get(i), reader, call.sentAt(), now, grants);
 			}
 		}
 		catch (RuntimeException ex) {
@@ -293,7 +286,7 @@ public final class Dispatcher implements AutoCloseable {
 				cause));
 	}
 
-	private void refused(Call call, boolean withSource, List<byte[]> keys, List<byte[]> arguments, Throwable error) {
+	private void refused(Transmission call, Throwable error) {
 		long now = System.nanoTime();
 		RedisErrors kind = RedisErrors.of(error);
 		if (kind.isAnswer()) {
@@ -302,11 +295,12 @@ public final class Dispatcher implements AutoCloseable {
 		if (kind == RedisErrors.READONLY) {
 			this.transport.demoted();
 		}
-		if (kind == RedisErrors.NOSCRIPT && !withSource) {
-			transmit(call, true, keys, arguments);
+		if (kind == RedisErrors.NOSCRIPT && !call.withSource) {
+			call.withSource = true;
+			transmit(call);
 		}
 		else if (kind == RedisErrors.TRYAGAIN && call.lastDeadline() - now > RETRY_DELAY) {
-			this.retries.add(new Retry(now + RETRY_DELAY, () -> transmit(call, withSource, keys, arguments)));
+			this.retries.add(new Retry(now + RETRY_DELAY, () -> transmit(call)));
 			wakeUp();
 		}
 		else if (kind.isAnswer() && call.operations().size() > 1) {
@@ -442,6 +436,52 @@ public final class Dispatcher implements AutoCloseable {
 		for (Lane lane : this.allLanes) {
 			lane.waiting().forEach((operation) -> operation.fail(failure));
 		}
+	}
+
+	/**
+	 * A call with its parameters. It is also the callback of the transport, so that a
+	 * call allocates few objects.
+	 */
+	private final class Transmission extends Call
+			implements BooleanSupplier, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> {
+
+		private final List<byte[]> keys;
+
+		private final List<byte[]> arguments;
+
+		private volatile boolean withSource;
+
+		Transmission(List<? extends Operation<?>> operations, Runnable whenEnded) {
+			super(operations, System.nanoTime(), whenEnded);
+			this.keys = new ArrayList<>(1 + operations.size());
+			this.arguments = new ArrayList<>(3 + operations.size());
+			operations.get(0).header(operations, this.keys, this.arguments);
+			for (int i = 0; i < operations.size(); i++) {
+				operations.get(i).body(this.keys, this.arguments);
+			}
+			Dispatcher.this.dialect.complete(script(), bucket(), this.keys);
+		}
+
+		@Override
+		public boolean getAsBoolean() {
+			return isOpen();
+		}
+
+		@Override
+		public void accept(@Nullable List<byte[]> answer, @Nullable Throwable error) {
+			completed(answer, error, null);
+		}
+
+		void completed(@Nullable List<byte[]> answer, @Nullable Throwable error,
+				GrantsAwaitingReplicas.@Nullable Deferral grants) {
+			if (answer != null) {
+				received(this, answer, grants);
+			}
+			else {
+				refused(this, (error != null) ? error : new IllegalStateException());
+			}
+		}
+
 	}
 
 	private record Retry(long due, Runnable action) {

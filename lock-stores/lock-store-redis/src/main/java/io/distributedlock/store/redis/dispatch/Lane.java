@@ -36,6 +36,8 @@ final class Lane {
 
 	private final AtomicInteger requests = new AtomicInteger();
 
+	private final Runnable ended = this::ended;
+
 	/**
 	 * Makes a lane.
 	 * @param window how many calls may be under way
@@ -50,7 +52,7 @@ final class Lane {
 
 	void submit(Operation<?> operation) {
 		if (this.waiting.isEmpty() && enter()) {
-			this.sender.accept(List.of(operation), this::ended);
+			this.sender.accept(List.of(operation), this.ended);
 			return;
 		}
 		this.waiting.add(operation);
@@ -93,7 +95,7 @@ final class Lane {
 					this.sender.accept(batch, this::largeEnded);
 				}
 				else {
-					this.sender.accept(batch, this::ended);
+					this.sender.accept(batch, this.ended);
 				}
 			}
 			seen = this.requests.addAndGet(-seen);

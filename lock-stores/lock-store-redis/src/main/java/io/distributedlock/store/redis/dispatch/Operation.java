@@ -7,6 +7,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One command for one lock. It is its own result, and ends by its deadline.
@@ -25,6 +26,12 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	/** Whether a server may have seen it. */
 	private volatile boolean sent;
+
+	/**
+	 * The thread that is submitting this operation and may be blocked by it. Only that
+	 * thread writes the field, and other threads never find themselves in it.
+	 */
+	private @Nullable Thread blockedCaller;
 
 	protected Operation(LockScript script, LockKey key, int bucket, long deadline) {
 		this.script = script;
@@ -51,6 +58,14 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	final void markSent() {
 		this.sent = true;
+	}
+
+	final void blockedCaller(@Nullable Thread thread) {
+		this.blockedCaller = thread;
+	}
+
+	final boolean mayBlockCurrentThread() {
+		return this.blockedCaller == Thread.currentThread();
 	}
 
 	final boolean wasSent() {

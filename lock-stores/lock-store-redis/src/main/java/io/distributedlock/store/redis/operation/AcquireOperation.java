@@ -53,18 +53,19 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		context().addLeaseKeys(id(), keys);
-		String holder = HEAD + this.command.attempt();
 		if (this.shortened) {
-			arguments.add(Ascii.bytes(holder));
+			byte[] holder = new byte[HOLDER_LENGTH];
+			putHolder(holder, 0, this.command.attempt());
+			arguments.add(holder);
 			return;
 		}
-		byte[] rest = Ascii.bytes(holder + ttl().toMillis());
-		byte[] asked = new byte[FIXED + rest.length];
+		long millis = ttl().toMillis();
+		byte[] asked = new byte[FIXED + HOLDER_LENGTH + Ascii.digits(millis)];
 		Ascii.pad(asked, 0, notAfter(), TIME_DIGITS);
 		asked[TIME_DIGITS] = (byte) kind();
 		asked[TIME_DIGITS + 1] = (byte) (this.command.repeated() ? '1' : '0');
 		Ascii.pad(asked, TIME_DIGITS + 2, tokens(), TOKEN_DIGITS);
-		System.arraycopy(rest, 0, asked, FIXED, rest.length);
+		Ascii.put(asked, putHolder(asked, FIXED, this.command.attempt()), millis);
 		arguments.add(asked);
 	}
 

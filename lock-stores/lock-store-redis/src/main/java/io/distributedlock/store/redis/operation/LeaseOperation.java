@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -19,6 +20,9 @@ abstract sealed class LeaseOperation<R> extends StoreOperation<R> permits Acquir
 
 	/** How the record of a holder that nobody waits for begins. */
 	static final String HEAD = "1h";
+
+	/** The length of a record up to and including the attempt. */
+	static final int HOLDER_LENGTH = HEAD.length() + AttemptId.TEXT_LENGTH;
 
 	static final int TIME_DIGITS = 16;
 
@@ -35,6 +39,14 @@ abstract sealed class LeaseOperation<R> extends StoreOperation<R> permits Acquir
 
 	LeaseOperation(StoreContext context, LockKey key, long deadline) {
 		super(context, LockScript.LEASE, key, deadline);
+	}
+
+	/**
+	 * Writes a holder's record up to and including the attempt.
+	 * @return the index after it
+	 */
+	static int putHolder(byte[] to, int at, AttemptId attempt) {
+		return Ascii.put(to, Ascii.put(to, at, HEAD), attempt);
 	}
 
 	/**
@@ -78,8 +90,8 @@ abstract sealed class LeaseOperation<R> extends StoreOperation<R> permits Acquir
 		long soon = System.nanoTime() + SOON;
 		Duration ttl = first.ttl();
 		char kind = first.kind();
-		for (Operation<?> any : all) {
-			if (any instanceof AcquireOperation operation) {
+		for (int i = 0; i < all.size(); i++) {
+			if (all.get(i) instanceof AcquireOperation operation) {
 				acquires++;
 				most = Math.max(most, operation.tokens());
 				if (operation.shorten(kind, ttl, soon)) {
@@ -87,13 +99,13 @@ abstract sealed class LeaseOperation<R> extends StoreOperation<R> permits Acquir
 				}
 			}
 		}
-		byte[] millis = Ascii.bytes(ttl.toMillis());
-		byte[] common = new byte[KIND_AT + 1 + millis.length];
+		long millis = ttl.toMillis();
+		byte[] common = new byte[KIND_AT + 1 + Ascii.digits(millis)];
 		Ascii.pad(common, 0, acquires, COUNT_DIGITS);
 		Ascii.pad(common, COUNT_DIGITS, most, COUNT_DIGITS);
 		Ascii.pad(common, LIMIT_AT, limit, TIME_DIGITS);
 		common[KIND_AT] = (byte) kind;
-		System.arraycopy(millis, 0, common, KIND_AT + 1, millis.length);
+		Ascii.put(common, KIND_AT + 1, millis);
 		return common;
 	}
 

@@ -13,6 +13,8 @@ import io.distributedlock.store.redis.protocol.Ascii;
  */
 public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 
+	private static final ReleaseReply FREED = new ReleaseReply.Released(false);
+
 	private final ReleaseCommand command;
 
 	public ReleaseOperation(StoreContext context, ReleaseCommand command, long deadline) {
@@ -24,8 +26,13 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		context().addLeaseKeys(id(), keys);
 		Duration keepFor = this.command.keepFor();
-		String holder = HEAD + this.command.attempt();
-		arguments.add(Ascii.bytes((keepFor.isZero() || keepFor.isNegative()) ? holder : holder + millis(keepFor)));
+		long millis = (keepFor.isZero() || keepFor.isNegative()) ? 0 : millis(keepFor);
+		byte[] argument = new byte[HOLDER_LENGTH + ((millis > 0) ? Ascii.digits(millis) : 0)];
+		putHolder(argument, 0, this.command.attempt());
+		if (millis > 0) {
+			Ascii.put(argument, HOLDER_LENGTH, millis);
+		}
+		arguments.add(argument);
 	}
 
 	/**
@@ -38,7 +45,7 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'F' -> complete(new ReleaseReply.Released(false));
+			case 'F' -> complete(FREED);
 			case 'R' -> complete(new ReleaseReply.Released(true));
 			case 'N' -> complete(new ReleaseReply.NotOwner());
 			default -> fail(context().failure(answer));

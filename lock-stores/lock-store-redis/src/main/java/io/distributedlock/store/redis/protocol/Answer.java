@@ -2,6 +2,8 @@ package io.distributedlock.store.redis.protocol;
 
 import java.util.List;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a script said of one operation: a letter, then fields with commas between. Reads
  * the bytes in place, since almost all answers are a single letter.
@@ -24,6 +26,18 @@ public final class Answer {
 		this.from = from;
 		this.to = to;
 		this.time = time;
+	}
+
+	/**
+	 * Converts the reply of a blocking client to the strings that the script returned.
+	 * @param reply a string, a list of strings, or null
+	 */
+	@SuppressWarnings("unchecked")
+	public static List<byte[]> strings(@Nullable Object reply) {
+		if (reply instanceof byte[] string) {
+			return List.of(string);
+		}
+		return (reply instanceof List<?> list) ? (List<byte[]>) list : List.of();
 	}
 
 	/**

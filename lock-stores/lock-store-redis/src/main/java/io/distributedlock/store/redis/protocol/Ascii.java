@@ -2,6 +2,8 @@ package io.distributedlock.store.redis.protocol;
 
 import java.nio.charset.StandardCharsets;
 
+import io.distributedlock.spi.AttemptId;
+
 /**
  * Turns the ASCII texts of the protocol into bytes and back.
  */
@@ -12,6 +14,8 @@ public final class Ascii {
 
 	/** {@code 1}. */
 	public static final byte[] ONE = bytes("1");
+
+	private static final String BASE64_URL = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 	private Ascii() {
 	}
@@ -51,6 +55,53 @@ public final class Ascii {
 			number = 10 * number + digit;
 		}
 		return negative ? -number : number;
+	}
+
+	/**
+	 * Returns the number of decimal digits of a number that is not negative.
+	 */
+	public static int digits(long number) {
+		int digits = 1;
+		for (long rest = number; rest >= 10; rest /= 10) {
+			digits++;
+		}
+		return digits;
+	}
+
+	/**
+	 * Writes a number that is not negative.
+	 * @return the index after it
+	 */
+	public static int put(byte[] to, int at, long number) {
+		int digits = digits(number);
+		pad(to, at, number, digits);
+		return at + digits;
+	}
+
+	/**
+	 * Writes ASCII text.
+	 * @return the index after it
+	 */
+	public static int put(byte[] to, int at, String text) {
+		for (int i = 0; i < text.length(); i++) {
+			to[at + i] = (byte) text.charAt(i);
+		}
+		return at + text.length();
+	}
+
+	/**
+	 * Writes {@link AttemptId#toString()} without creating the string.
+	 * @return the index after it
+	 */
+	public static int put(byte[] to, int at, AttemptId attempt) {
+		long high = attempt.high();
+		long low = attempt.low();
+		for (int i = 0; i < AttemptId.TEXT_LENGTH; i++) {
+			to[at + i] = (byte) BASE64_URL.charAt((int) (high >>> 58));
+			high = (high << 6) | (low >>> 58);
+			low <<= 6;
+		}
+		return at + AttemptId.TEXT_LENGTH;
 	}
 
 	/**

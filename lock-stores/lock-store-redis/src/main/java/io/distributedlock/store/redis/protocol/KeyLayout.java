@@ -1,6 +1,6 @@
 package io.distributedlock.store.redis.protocol;
 
-import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * How locks are named in Redis. The type of a key comes before the user's part, so that
@@ -19,6 +19,9 @@ public final class KeyLayout {
 
 	private final boolean cluster;
 
+	/** The mark of each bucket. Every acquisition sends it. */
+	private final byte[][] marks;
+
 	/**
 	 * Makes the layout.
 	 * @param prefix what all keys and channels begin with
@@ -31,6 +34,8 @@ public final class KeyLayout {
 		}
 		this.prefix = prefix;
 		this.cluster = cluster;
+		this.marks = new byte[buckets()][];
+		Arrays.setAll(this.marks, (bucket) -> key(bucket, "mark", ""));
 	}
 
 	public boolean isCluster() {
@@ -95,8 +100,11 @@ public final class KeyLayout {
 		return key(bucket(id), "o:", id);
 	}
 
+	/**
+	 * Returns the key of the highest fencing token. The array must not be modified.
+	 */
 	public byte[] mark(int bucket) {
-		return key(bucket, "mark", "");
+		return this.marks[bucket];
 	}
 
 	/**
@@ -139,8 +147,14 @@ public final class KeyLayout {
 	}
 
 	private byte[] key(int bucket, String type, String id) {
-		String tag = this.cluster ? "{b" + bucket + "}:" : "";
-		return (this.prefix + tag + type + id).getBytes(StandardCharsets.ISO_8859_1);
+		int tag = this.cluster ? "{b}:".length() + Ascii.digits(bucket) : 0;
+		byte[] key = new byte[this.prefix.length() + tag + type.length() + id.length()];
+		int at = Ascii.put(key, 0, this.prefix);
+		if (this.cluster) {
+			at = Ascii.put(key, Ascii.put(key, Ascii.put(key, at, "{b"), bucket), "}:");
+		}
+		Ascii.put(key, Ascii.put(key, at, type), id);
+		return key;
 	}
 
 }

@@ -115,6 +115,14 @@ public enum LockScript {
 	}
 
 	/**
+	 * Returns whether the reply is one string instead of an array. Redis allocates a
+	 * separate reply buffer for each array that a script returns.
+	 */
+	public boolean returnsString() {
+		return this == LEASE;
+	}
+
+	/**
 	 * Tells whether it only keeps alive what is there.
 	 */
 	public boolean renews() {

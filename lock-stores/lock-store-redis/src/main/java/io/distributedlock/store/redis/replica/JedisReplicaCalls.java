@@ -10,10 +10,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.client.JedisClient;
+import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.ReplicaCalls;
+import io.distributedlock.store.redis.protocol.Answer;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.data.redis.connection.RedisConnection;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol.Command;
@@ -26,15 +35,7 @@ import redis.clients.jedis.exceptions.JedisRedirectionException;
 import redis.clients.jedis.util.JedisClusterCRC16;
 import redis.clients.jedis.util.Pool;
 
-import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.redis.client.JedisClient;
-import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.client.ReplicaCalls;
-import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.protocol.LockScript;
-import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.protocol.ScriptClock;
-import io.distributedlock.store.redis.protocol.ScriptText;
+import org.springframework.data.redis.connection.RedisConnection;
 
 /**
  * Calls that wait for replicas, with Jedis: on a few threads and connections of their
@@ -257,13 +258,12 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 	 * Whatever the script says, the answers behind it have to be read before the
 	 * connection can serve the next call.
 	 */
-	@SuppressWarnings("unchecked")
 	private List<byte[]> scriptAnswer(Connection connection, ReplicaCall call) {
 		try {
 			if (call.asking()) {
 				connection.getOne();
 			}
-			return (List<byte[]>) connection.getOne();
+			return Answer.strings(connection.getOne());
 		}
 		catch (RuntimeException ex) {
 			if (!connection.isBroken()) {

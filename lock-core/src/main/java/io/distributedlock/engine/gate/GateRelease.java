@@ -1,0 +1,94 @@
+package io.distributedlock.engine.gate;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+import io.distributedlock.engine.store.StoreBatch;
+import io.distributedlock.engine.store.StoreCalls;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.QueueingLockStore.Successor;
+import io.distributedlock.spi.ReleaseCommand;
+import io.distributedlock.spi.ReleaseReply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The command with which a {@link Gate} releases the lock in the store.
+ */
+final class GateRelease extends GateCommand<ReleaseReply> {
+
+	private final Grant ended;
+
+	private final AttemptId attempt;
+
+	private final @Nullable AttemptId share;
+
+	private final @Nullable LeaseHandle closed;
+
+	private final @Nullable Successor successor;
+
+	private final CompletableFuture<Boolean> outcome;
+
+	/**
+	 * Creates the command.
+	 * @param gate the gate
+	 * @param ended what to release
+	 * @param share the read lock that an unconfirmed downgrade may have created
+	 * @param closed the lease whose end depends on the reply
+	 * @param successor the next attempt of this instance, which joins the store's queue
+	 * @param outcome completed with whether the lease was held until the release
+	 */
+	GateRelease(Gate gate, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
+			@Nullable Successor successor, CompletableFuture<Boolean> outcome) {
+		super(gate);
+		this.ended = ended;
+		this.attempt = ended.attempt();
+		this.share = share;
+		this.closed = closed;
+		this.successor = successor;
+		this.outcome = outcome;
+	}
+
+	/** Delays the cleanup of the attempt until this release has been answered. */
+	void precedeCleanup() {
+		this.gate.gates.cleanup().releaseSent(this.attempt, this.outcome);
+	}
+
+	@Override
+	public void accept(@Nullable ReleaseReply reply, @Nullable Throwable thrown) {
+		super.accept(reply, thrown);
+		this.gate.gates.cleanup().releaseAnswered(this.attempt, this.outcome);
+	}
+
+	@Override
+	public void run() {
+		this.sentAt = this.gate.now();
+		send().whenComplete(this);
+	}
+
+	private CompletionStage<ReleaseReply> send() {
+		if (this.ended.local) {
+			return CompletableFuture.completedFuture(new ReleaseReply.Released(false));
+		}
+		StoreCalls calls = this.gate.calls();
+		ReleaseCommand command = command(this.attempt);
+		if (this.successor == null && this.share == null && !StoreBatch.isOpen()) {
+			this.records = true;
+			return calls.releaseUnrecorded(command);
+		}
+		CompletionStage<ReleaseReply> stage = (this.successor != null)
+				? calls.releaseAndEnqueue(command, this.successor) : StoreBatch.release(calls, command);
+		return (this.share != null) ? calls.releaseEither(stage, command(this.share)) : stage;
+	}
+
+	private ReleaseCommand command(AttemptId attempt) {
+		return new ReleaseCommand(this.gate.key, attempt, Duration.ZERO, this.gate.timeout(this.ended.ttl));
+	}
+
+	@Override
+	public void accept(Effects effects) {
+		this.gate.released(this, this.ended, this.share, this.closed, this.successor, this.sentAt, this.outcome,
+				this.reply, this.thrown, effects);
+	}
+
+}

@@ -1,0 +1,43 @@
+package io.distributedlock.spi.support;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Marks a thread that passes an acquisition or a release to a store and will then do
+ * nothing but wait for the reply. A store with a blocking client can run that command on
+ * this thread, which saves two thread switches.
+ * <p>
+ * This is the only exception to the rule that store methods do not block. The store must
+ * return within the timeout of the command, and must not treat an interrupt as a failure
+ * of the command. The engine marks only platform threads, because an interrupt closes the
+ * socket that a virtual thread reads from.
+ */
+public final class BlockedCaller {
+
+	private static final ThreadLocal<@Nullable Boolean> MARKED = new ThreadLocal<>();
+
+	private BlockedCaller() {
+	}
+
+	/**
+	 * Marks the current thread until {@link #claim()} is called. The engine calls this
+	 * method before a store method, and {@code claim()} after it.
+	 */
+	public static void mark() {
+		MARKED.set(Boolean.TRUE);
+	}
+
+	/**
+	 * Removes the mark from the current thread.
+	 * @return whether the thread was marked, so that one command may block it
+	 */
+	public static boolean claim() {
+		if (MARKED.get() == null) {
+			return false;
+		}
+		// Keeps the entry, which remove() would make the next call allocate again.
+		MARKED.set(null);
+		return true;
+	}
+
+}

@@ -1,0 +1,247 @@
+package io.distributedlock.store.redis.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BiConsumer;
+
+import io.distributedlock.store.redis.protocol.Answer;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.ScriptText;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import redis.clients.jedis.CommandArguments;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Protocol.Command;
+import redis.clients.jedis.RedisClient;
+import redis.clients.jedis.args.Rawable;
+import redis.clients.jedis.exceptions.JedisDataException;
+
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/**
+ * A few connections that are borrowed from the Jedis pool in advance. Borrowing can
+ * resolve a host name and connect, which has no reliable time limit. So a caller that
+ * finds no idle connection has one borrowed in the background for later calls.
+ * <p>
+ * A connection has one user at a time, because it is taken out of its slot atomically.
+ * {@code count} includes every connection from before it is borrowed until it is
+ * returned, so each one finds a free slot. A thread that fills a slot reads
+ * {@code closed} afterwards, and {@link #close} empties the slots after writing it, so no
+ * connection is left behind.
+ */
+final class JedisCallerConnections implements CallerConnections {
+
+	/** The maximum number of connections. */
+	static final int LIMIT = 4;
+
+	private static final Logger logger = LoggerFactory.getLogger(JedisCallerConnections.class);
+
+	private final RedisConnectionFactory factory;
+
+	private final Executor background;
+
+	private final AtomicReferenceArray<@Nullable Borrowed> idle = new AtomicReferenceArray<>(LIMIT);
+
+	private final AtomicInteger count = new AtomicInteger();
+
+	private volatile boolean closed;
+
+	JedisCallerConnections(RedisConnectionFactory factory, Executor background) {
+		this.factory = factory;
+		this.background = background;
+	}
+
+	@Override
+	public boolean run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments, long deadline,
+			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		Borrowed borrowed = take();
+		if (borrowed == null) {
+			borrowInBackground();
+			return false;
+		}
+		Connection connection = borrowed.connection();
+		Object reply;
+		try {
+			long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+			connection.setSoTimeout((int) Math.max(1, Math.min(millis, Integer.MAX_VALUE)));
+			connection.sendCommand(command(script, withSource, keys, arguments));
+			reply = connection.getOne();
+		}
+		catch (Throwable ex) {
+			failed(borrowed, ex);
+			answer.accept(null, ex);
+			return true;
+		}
+		put(borrowed);
+		answer.accept(Answer.strings(reply), null);
+		return true;
+	}
+
+	private static CommandArguments command(ScriptText script, boolean withSource, List<byte[]> keys,
+			List<byte[]> arguments) {
+		CommandArguments command = new CommandArguments(withSource ? Command.EVAL : Command.EVALSHA)
+			.add(new Bytes(withSource ? script.source() : script.digest()))
+			.add(new Bytes(Ascii.bytes(keys.size())));
+		for (int i = 0; i < keys.size(); i++) {
+			command.add(new Bytes(keys.get(i)));
+		}
+		for (int i = 0; i < arguments.size(); i++) {
+			command.add(new Bytes(arguments.get(i)));
+		}
+		return command;
+	}
+
+	private void failed(Borrowed borrowed, Throwable failure) {
+		if (failure instanceof JedisDataException && !borrowed.connection().isBroken()) {
+			// The server has replied with an error.
+			put(borrowed);
+			return;
+		}
+		// The reply may still arrive, and the next command must not read it.
+		borrowed.connection().setBroken();
+		returnInBackground(List.of(borrowed));
+		returnIdle();
+	}
+
+	private @Nullable Borrowed take() {
+		for (int i = 0; i < LIMIT; i++) {
+			Borrowed borrowed = this.idle.get(i);
+			if (borrowed != null && this.idle.compareAndSet(i, borrowed, null)) {
+				return borrowed;
+			}
+		}
+		return null;
+	}
+
+	private void put(Borrowed borrowed) {
+		int slot = 0;
+		while (!this.idle.compareAndSet(slot, null, borrowed)) {
+			slot = (slot + 1) % LIMIT;
+		}
+		if (this.closed) {
+			close();
+		}
+	}
+
+	private List<Borrowed> takeAll() {
+		List<Borrowed> all = new ArrayList<>();
+		for (int i = 0; i < LIMIT; i++) {
+			Borrowed borrowed = this.idle.getAndSet(i, null);
+			if (borrowed != null) {
+				all.add(borrowed);
+			}
+		}
+		return all;
+	}
+
+	private void borrowInBackground() {
+		int current = this.count.get();
+		if (current < LIMIT && this.count.compareAndSet(current, current + 1)) {
+			try {
+				this.background.execute(this::borrow);
+			}
+			catch (RejectedExecutionException ex) {
+				this.count.decrementAndGet();
+			}
+		}
+	}
+
+	private void borrow() {
+		try {
+			RedisConnection spring = this.factory.getConnection();
+			if (spring.getNativeConnection() instanceof Jedis jedis) {
+				put(new Borrowed(jedis.getConnection(), jedis.getConnection().getSoTimeout(), spring));
+				return;
+			}
+			try (spring) {
+				Connection connection = SharedClient.borrow(spring.getNativeConnection());
+				put(new Borrowed(connection, connection.getSoTimeout(), connection));
+			}
+		}
+		catch (RuntimeException ex) {
+			// Commands use the command threads meanwhile, and report the cause.
+			this.count.decrementAndGet();
+			logger.debug("Could not borrow a Redis connection for calling threads", ex);
+		}
+	}
+
+	@Override
+	public void returnIdle() {
+		returnInBackground(takeAll());
+	}
+
+	/** The pool may connect or authenticate when it gets a connection back. */
+	private void returnInBackground(List<Borrowed> connections) {
+		if (connections.isEmpty()) {
+			return;
+		}
+		try {
+			this.background.execute(() -> connections.forEach(this::returnToPool));
+		}
+		catch (RejectedExecutionException ex) {
+			connections.forEach(this::returnToPool);
+		}
+	}
+
+	private void returnToPool(Borrowed borrowed) {
+		try (AutoCloseable handle = borrowed.handle()) {
+			if (handle != null && !borrowed.connection().isBroken()) {
+				borrowed.connection().setSoTimeout(borrowed.timeout());
+			}
+		}
+		catch (Exception ex) {
+			logger.debug("Could not return a Redis connection to its pool", ex);
+		}
+		finally {
+			this.count.decrementAndGet();
+		}
+	}
+
+	@Override
+	public void close() {
+		this.closed = true;
+		takeAll().forEach(this::returnToPool);
+	}
+
+	/**
+	 * A connection that is out of the pool.
+	 *
+	 * @param connection the connection
+	 * @param timeout its original socket timeout, in milliseconds
+	 * @param handle returns the connection to the pool when it is closed
+	 */
+	private record Borrowed(Connection connection, int timeout, AutoCloseable handle) {
+	}
+
+	/**
+	 * An argument that Jedis does not copy.
+	 *
+	 * @param getRaw the bytes
+	 */
+	private record Bytes(byte[] getRaw) implements Rawable {
+	}
+
+	/**
+	 * Spring Data Redis 4.1 and later share one client between connections. Older
+	 * versions of Jedis do not have its class, so it is loaded only when it is used.
+	 */
+	private static final class SharedClient {
+
+		private SharedClient() {
+		}
+
+		static Connection borrow(Object client) {
+			return ((RedisClient) client).getPool().getResource();
+		}
+
+	}
+
+}
