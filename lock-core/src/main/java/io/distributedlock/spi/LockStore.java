@@ -10,7 +10,8 @@ import java.util.concurrent.CompletionStage;
  * Rules for all commands:
  * <ul>
  * <li>They may be called by many threads at once, and must return soon: the calling
- * thread may be one that serves others.</li>
+ * thread may be one that serves others. The exception is a
+ * {@link io.distributedlock.spi.support.BlockedCaller}.</li>
  * <li>The returned stage completes within the command's timeout (a batch: within the
  * longest of its commands), exceptionally with {@link StoreException} and nothing else if
  * there is no usable answer. It may complete before the method returns.</li>

@@ -331,7 +331,7 @@ class RedisLockProtocolTests {
 		one.acquire(this.key, this.a);
 		redis.command("CONFIG", "RESETSTAT");
 		one.release(this.key, this.a);
-		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_mget:calls=1,", "cmdstat_del:calls=1,")
+		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,", "cmdstat_del:calls=1,")
 			.doesNotContain("zpopmin", "cmdstat_get:", "cmdstat_time:");
 	}
 
