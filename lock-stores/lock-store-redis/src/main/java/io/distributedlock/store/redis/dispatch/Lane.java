@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.dispatch;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -15,12 +16,14 @@ import java.util.function.BiConsumer;
  * With few callers several small calls at a time give the shortest waits. With many,
  * fewer and larger calls give more, since each has a price of its own on both sides. So a
  * call of many operations has the lane to itself: what gathers until it ends is again a
- * large call.
+ * large call. For the same reason, at most two small calls run between large ones.
  */
 final class Lane {
 
 	/** Most operations in one script call, so that Redis serves others in between. */
 	static final int MOST_PER_CALL = 64;
+
+	private static final int CROWDED_WINDOW = Integer.getInteger("cw", 2);
 
 	private final int window;
 
@@ -36,7 +39,10 @@ final class Lane {
 
 	private final AtomicInteger requests = new AtomicInteger();
 
-	private final Runnable ended = this::ended;
+	private final Runnable ended = this::smallEnded;
+
+	/** Whether large calls are being sent. It affects only speed, so races are harmless. */
+	private volatile boolean crowded;
 
 	/**
 	 * Makes a lane.
@@ -66,7 +72,8 @@ final class Lane {
 
 	private boolean enter() {
 		int now = this.underWay.get();
-		while (now < this.window && this.largeUnderWay.get() == 0) {
+		int limit = this.crowded ? Math.min(this.window, CROWDED_WINDOW) : this.window;
+		while (now < limit && this.largeUnderWay.get() == 0) {
 			if (this.underWay.compareAndSet(now, now + 1)) {
 				return true;
 			}
@@ -91,6 +98,7 @@ final class Lane {
 					this.underWay.decrementAndGet();
 				}
 				else if (batch.size() >= this.large) {
+					this.crowded = true;
 					this.largeUnderWay.incrementAndGet();
 					this.sender.accept(batch, this::largeEnded);
 				}
@@ -115,6 +123,23 @@ final class Lane {
 			}
 		}
 		return batch;
+	}
+
+	private void smallEnded() {
+		if (this.crowded && !hasLargeBacklog()) {
+			this.crowded = false;
+		}
+		ended();
+	}
+
+	private boolean hasLargeBacklog() {
+		Iterator<Operation<?>> operations = this.waiting.iterator();
+		int count = 0;
+		while (count < this.large && operations.hasNext()) {
+			operations.next();
+			count++;
+		}
+		return count == this.large;
 	}
 
 	private void largeEnded() {

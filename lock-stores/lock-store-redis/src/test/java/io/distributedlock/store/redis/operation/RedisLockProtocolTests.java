@@ -332,7 +332,7 @@ class RedisLockProtocolTests {
 		redis.command("CONFIG", "RESETSTAT");
 		one.release(this.key, this.a);
 		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,", "cmdstat_del:calls=1,")
-			.doesNotContain("zpopmin", "cmdstat_get:", "cmdstat_time:");
+			.doesNotContain("zpopmin", "cmdstat_mget:", "cmdstat_time:");
 	}
 
 	@Test
