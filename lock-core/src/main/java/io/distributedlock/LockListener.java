@@ -5,7 +5,8 @@ import java.time.Duration;
 /**
  * Hears what happens to locks: the one seam for meters, events, logs and health.
  * Callbacks run outside all locks of the engine. Those about a caller's own acquire and
- * release run on that caller's thread; the others on a thread of the engine. They should
+ * release run on that caller's thread; the others on a thread of the engine, as do those
+ * about a {@linkplain LockSettings#backgroundRelease() background release}. They should
  * return soon; what they throw is logged and ignored.
  * <p>
  * Every lease that was {@linkplain #onAcquired acquired} is reported once more, as

@@ -30,10 +30,14 @@ import org.jspecify.annotations.Nullable;
  * @param shed whether callers are refused at once who, as it looks, cannot be served
  * within their wait time; not for readers, who do not wait for each other
  * @param store name of the store to use
+ * @param backgroundRelease whether a release returns without waiting for the store's
+ * reply. A loss that only the reply reveals is then logged and reported to listeners, but
+ * not thrown
  */
 public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
 		@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
-		@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store) {
+		@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store,
+		@Nullable Boolean backgroundRelease) {
 
 	/**
 	 * Shortest ttl: below it, pauses of the JVM and of the network decide who holds a
@@ -53,11 +57,11 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 
 	/**
 	 * What holds where nobody said anything: ttl 30 s, wait time 3 s, renewal on, no
-	 * min-hold, max-hold 1 h, not kept, not fair, one permit, no shedding. The store is
-	 * open.
+	 * min-hold, max-hold 1 h, not kept, not fair, one permit, no shedding, no
+	 * background release. The store is open.
 	 */
 	public static final LockSettings DEFAULTS = new LockSettings(Duration.ofSeconds(30), Duration.ofSeconds(3), true,
-			Duration.ZERO, Duration.ofHours(1), false, null, false, 1, false, null);
+			Duration.ZERO, Duration.ofHours(1), false, null, false, 1, false, null, false);
 
 	/**
 	 * Checks the settings that are given.
@@ -113,6 +117,27 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	}
 
 	/**
+	 * Creates settings that do not specify {@code backgroundRelease}.
+	 * @param ttl how long the store keeps a lock without renewal
+	 * @param waitTime how long a caller is willing to wait
+	 * @param renew whether the watchdog renews the lease
+	 * @param minHold how long the key stays taken at least
+	 * @param maxHold after this time the watchdog stops renewing
+	 * @param keep whether the key stays taken after work that ended normally
+	 * @param keepFor how long the key then stays taken
+	 * @param fair whether callers get the lock strictly in order
+	 * @param permits how many callers may hold the key at once
+	 * @param shed whether callers that cannot be served in time are rejected
+	 * @param store name of the store to use
+	 * @throws IllegalArgumentException if a setting is out of range
+	 */
+	public LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
+			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
+			@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store) {
+		this(ttl, waitTime, renew, minHold, maxHold, keep, keepFor, fair, permits, shed, store, null);
+	}
+
+	/**
 	 * Makes settings that leave {@code keepFor} open.
 	 * @param ttl how long the store keeps a grant without renewal
 	 * @param waitTime how long a caller is willing to wait
@@ -154,7 +179,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 				(this.maxHold != null) ? this.maxHold : lower.maxHold, (this.keep != null) ? this.keep : lower.keep,
 				(this.keepFor != null) ? this.keepFor : lower.keepFor, (this.fair != null) ? this.fair : lower.fair,
 				(this.permits != null) ? this.permits : lower.permits, (this.shed != null) ? this.shed : lower.shed,
-				(this.store != null) ? this.store : lower.store);
+				(this.store != null) ? this.store : lower.store,
+				(this.backgroundRelease != null) ? this.backgroundRelease : lower.backgroundRelease);
 	}
 
 	/**
@@ -271,6 +297,15 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 		return with((settings) -> settings.store = store);
 	}
 
+	/**
+	 * Returns settings that differ in {@code backgroundRelease}.
+	 * @param backgroundRelease the value, or null to leave it open
+	 * @return the new settings
+	 */
+	public LockSettings withBackgroundRelease(@Nullable Boolean backgroundRelease) {
+		return with((settings) -> settings.backgroundRelease = backgroundRelease);
+	}
+
 	private LockSettings with(Consumer<Changed> change) {
 		Changed settings = new Changed(this);
 		change.accept(settings);
@@ -304,6 +339,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 
 		private @Nullable String store;
 
+		private @Nullable Boolean backgroundRelease;
+
 		Changed(LockSettings from) {
 			this.ttl = from.ttl;
 			this.waitTime = from.waitTime;
@@ -316,11 +353,12 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 			this.permits = from.permits;
 			this.shed = from.shed;
 			this.store = from.store;
+			this.backgroundRelease = from.backgroundRelease;
 		}
 
 		LockSettings check() {
 			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keep,
-					this.keepFor, this.fair, this.permits, this.shed, this.store);
+					this.keepFor, this.fair, this.permits, this.shed, this.store, this.backgroundRelease);
 		}
 
 	}

@@ -22,7 +22,7 @@ class LockSettingsTests {
 			.withStore("jdbc");
 		LockSettings merged = code.orElse(name).orElse(LockSettings.DEFAULTS);
 		assertThat(merged).isEqualTo(new LockSettings(Duration.ofSeconds(1), Duration.ofSeconds(4), false,
-				Duration.ZERO, Duration.ofHours(1), false, false, 3, false, "jdbc"));
+				Duration.ZERO, Duration.ofHours(1), false, null, false, 3, false, "jdbc", false));
 	}
 
 	@Test

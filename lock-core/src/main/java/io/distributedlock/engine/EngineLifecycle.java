@@ -93,6 +93,7 @@ final class EngineLifecycle {
 		this.context.watchdog().renewing(true);
 		this.ending = null;
 		this.draining = null;
+		this.stores.forEach((gates) -> gates.backgroundReleases().setEnabled(true));
 		this.callers.running(true);
 	}
 
@@ -159,8 +160,13 @@ final class EngineLifecycle {
 	private boolean rejectCallersAndAwait(Duration timeout, LongPredicate over) {
 		this.callers.running(false);
 		for (StoreGates gates : this.stores) {
+			gates.backgroundReleases().setEnabled(false);
 			gates.all().forEach(KeyGate::shutDown);
 		}
+		// Regardless of the timeout, because their callers rely on these releases.
+		await(this.commandTimeout.multipliedBy(2),
+				(now) -> this.stores.stream().allMatch((gates) -> gates.backgroundReleases().isIdle()),
+				() -> !isRunning());
 		return await(timeout, over, () -> !isRunning());
 	}
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockListener;
@@ -47,12 +48,17 @@ public abstract class ManualClockFixture extends EngineFixture {
 
 	@BeforeEach
 	void createEngines() {
-		this.local = engineOn(this.store.store());
-		this.remote = engineOn(this.records.connect("remote"));
+		this.local = engineOn(this.store.store(), this::customizeLocal);
+		this.remote = engineOn(this.records.connect("remote"), UnaryOperator.identity());
 	}
 
-	private LockEngine engineOn(LockStore store) {
-		return engine((builder) -> builder.store(store)
+	protected LockEngine.Builder customizeLocal(LockEngine.Builder builder) {
+		return builder;
+	}
+
+	private LockEngine engineOn(LockStore store, UnaryOperator<LockEngine.Builder> customizer) {
+		return engine((builder) -> customizer.apply(builder)
+			.store(store)
 			.ticker(this.engineClock)
 			.commandTimeout(Duration.ofSeconds(30))
 			.deadlockDetection(false)

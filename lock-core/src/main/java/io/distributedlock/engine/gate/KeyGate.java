@@ -98,7 +98,7 @@ public abstract class KeyGate {
 		finally {
 			mutex().unlock();
 		}
-		effects.run();
+		this.gates.backgroundReleases().runAfterReleases(this.key, effects);
 		return taken;
 	}
 

@@ -349,6 +349,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		CompletableFuture<Boolean> reply = closing.reply();
 		if (reply != null) {
 			StoreBatch.flush();
+			if (continuesInBackground(closing, reply)) {
+				return true;
+			}
 			long start = now();
 			gate().gates().answerWait().yieldUntil(reply::isDone);
 			held = Waits.get(reply);
@@ -367,14 +370,31 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		if (closing == KeyGate.Closing.AGAIN) {
 			return CompletableFuture.completedFuture(false);
 		}
-		if (closing.reply() == null) {
+		CompletableFuture<Boolean> reply = closing.reply();
+		if (reply == null) {
 			finished(closing.held(), closing.last());
 			return CompletableFuture.completedFuture(closing.held());
 		}
-		return closing.reply().thenApplyAsync((held) -> {
+		if (continuesInBackground(closing, reply)) {
+			return CompletableFuture.completedFuture(true);
+		}
+		return reply.thenApplyAsync((held) -> {
 			finished(held, closing.last());
 			return held;
 		}, context().callbacks());
+	}
+
+	/**
+	 * Lets the caller continue without the reply, if it has requested that (rule E21). A
+	 * key that stays taken needs the reply: the release is what makes the store keep it.
+	 */
+	private boolean continuesInBackground(KeyGate.Closing closing, CompletableFuture<Boolean> reply) {
+		if (!this.asked.backgroundRelease() || !closing.last() || this.hold.terms().minHold() > 0 || reply.isDone()
+				|| !gate().gates().backgroundReleases().add(this, reply)) {
+			return false;
+		}
+		owner().closed(this);
+		return true;
 	}
 
 	/**
@@ -394,17 +414,22 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	}
 
 	private void finished(boolean held, boolean last) {
-		this.stage = held ? Stage.RELEASED : Stage.LOST;
 		owner().closed(this);
+		report(held, last, now());
+	}
+
+	/** Records how the lease has ended, and notifies the listeners. */
+	void report(boolean held, boolean last, long endedAt) {
+		this.stage = held ? Stage.RELEASED : Stage.LOST;
 		StoreException silence = this.hold.silence;
 		if (last && silence != null) {
 			context().listeners().notify((listener) -> listener.onReleaseUnconfirmed(this, silence));
 		}
 		if (!held && !isNested()) {
-			context().policies().endedLate(key(), this.hold.lossReason(), now() - this.hold.startedAt);
+			context().policies().endedLate(key(), this.hold.lossReason(), endedAt - this.hold.startedAt);
 		}
 		if (held && last) {
-			Duration duration = Duration.ofNanos(now() - this.hold.startedAt);
+			Duration duration = Duration.ofNanos(endedAt - this.hold.startedAt);
 			context().listeners().notify((listener) -> listener.onReleased(this, duration));
 		}
 	}

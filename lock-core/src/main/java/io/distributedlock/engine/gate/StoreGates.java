@@ -45,6 +45,8 @@ public final class StoreGates implements SignalReceiver {
 
 	private final StoreCleanup cleanup;
 
+	private final BackgroundReleases backgroundReleases;
+
 	private final KeptKeys keptKeys = new KeptKeys();
 
 	/** Callers that have entered a gate and have no result yet. */
@@ -80,6 +82,7 @@ public final class StoreGates implements SignalReceiver {
 		this.budget = new CommandBudget(context.clock(), context.timers());
 		this.cleanup = new StoreCleanup(this.calls, this.budget, context.clock(), context.timers(),
 				context.options().commandTimeout());
+		this.backgroundReleases = new BackgroundReleases(context);
 		this.fallback = new LocalFallback(this.calls, this.cleanup, context.clock());
 		this.paces = new AtomicReferenceArray<>(this.calls.hasQueue() ? 0 : MUTEXES);
 		for (int i = 0; i < MUTEXES; i++) {
@@ -119,6 +122,10 @@ public final class StoreGates implements SignalReceiver {
 
 	StoreCleanup cleanup() {
 		return this.cleanup;
+	}
+
+	public BackgroundReleases backgroundReleases() {
+		return this.backgroundReleases;
 	}
 
 	/** For names that go on within this JVM while the store is out. */

@@ -16,11 +16,12 @@ import io.distributedlock.engine.time.Clock;
  * @param floor renewals never set an end earlier than this
  * @param keepFor how long the key stays taken if it is kept, zero for the ttl
  * @param work whether the holder is some work that ends by itself, on whatever thread
+ * @param backgroundRelease whether the caller does not wait for the reply to its release
  */
-public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor, long keepFor, boolean work) {
+public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor, long keepFor, boolean work, boolean backgroundRelease) {
 
 	public HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor) {
-		this(ttl, renew, minHold, maxHold, floor, 0, false);
+		this(ttl, renew, minHold, maxHold, floor, 0, false, false);
 	}
 
 	/**
@@ -32,7 +33,7 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	public HoldTerms with(HoldTerms nested, long after) {
 		return new HoldTerms(Math.max(this.ttl, nested.ttl), this.renew || nested.renew,
 				Math.max(this.minHold, after + nested.minHold), this.maxHold, this.floor, this.keepFor,
-				this.work || nested.work);
+				this.work || nested.work, this.backgroundRelease);
 	}
 
 	/**
@@ -41,7 +42,7 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	 */
 	public HoldTerms after(long start) {
 		return (this.keepFor == 0) ? this : new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, this.floor,
-				Clock.plus(start, this.keepFor), this.work);
+				Clock.plus(start, this.keepFor), this.work, this.backgroundRelease);
 	}
 
 	/**
@@ -52,12 +53,12 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	public HoldTerms kept(long asked) {
 		long least = (asked > 0) ? asked : this.ttl;
 		return (this.minHold >= least) ? this : new HoldTerms(this.ttl, this.renew, least,
-				Math.max(this.maxHold, least), this.floor, this.keepFor, this.work);
+				Math.max(this.maxHold, least), this.floor, this.keepFor, this.work, this.backgroundRelease);
 	}
 
 	public HoldTerms withFloor(long raised) {
 		return (raised <= this.floor) ? this
-				: new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, raised, this.keepFor, this.work);
+				: new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, raised, this.keepFor, this.work, this.backgroundRelease);
 	}
 
 	/**

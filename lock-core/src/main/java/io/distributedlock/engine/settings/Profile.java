@@ -29,7 +29,8 @@ public record Profile(HoldTerms terms, long waitTime, boolean reads, boolean fai
 
 	public static Profile of(LockRequest request, LockSettings settings, HoldTerms.Known known) {
 		HoldTerms terms = new HoldTerms(nanos(settings.ttl()), Objects.requireNonNull(settings.renew(), "renew"),
-				nanos(settings.minHold()), nanos(settings.maxHold()), 0, keepFor(settings), request.isWork());
+				nanos(settings.minHold()), nanos(settings.maxHold()), 0, keepFor(settings), request.isWork(),
+				Boolean.TRUE.equals(settings.backgroundRelease()));
 		return new Profile(known.share(terms), nanos(settings.waitTime()), request.mode() == LockMode.READ,
 				Objects.requireNonNull(settings.fair(), "fair"), Objects.requireNonNull(settings.permits(), "permits"),
 				Boolean.TRUE.equals(settings.shed()) && settings.waitTime() != null && !settings.waitTime().isZero());

@@ -60,6 +60,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * one store. Further callers are rejected instead of waiting.
  * @param defaultName Name of all annotated locks that have a key and no name, so that the
  * key alone identifies the lock. By default, such a lock is named after its method.
+ * @param backgroundRelease Whether a release returns without waiting for the reply of the
+ * store. A loss that only the reply reveals is then logged instead of thrown.
  */
 @ConfigurationProperties("distributed-lock")
 public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @Nullable String store,
@@ -70,7 +72,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		@DefaultValue("1s") Duration reservation, @DefaultValue("1s") Duration commandTimeout,
 		@Nullable String instanceId, @DefaultValue DeadlockDetection deadlockDetection, @DefaultValue Shutdown shutdown,
 		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory,
-		@DefaultValue("200000") int maxWaiters, @Nullable String defaultName) {
+		@DefaultValue("200000") int maxWaiters, @Nullable String defaultName, @DefaultValue("false") boolean backgroundRelease) {
 
 	/**
 	 * Checks the properties, each and together.
@@ -110,7 +112,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			Transaction transaction, Redis redis, Memory memory) {
 		this(enabled, store, ttl, waitTime, renew, minHold, maxHold, leakDetectionThreshold, locks, handoff, recheck,
 				reservation, commandTimeout, instanceId, deadlockDetection, shutdown, transaction, redis, memory,
-				200_000, null);
+				200_000, null, false);
 	}
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {
@@ -141,7 +143,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * @return the settings, all given but the store
 	 */
 	LockSettings toSettings() {
-		return settings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold);
+		return settings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold).withBackgroundRelease(this.backgroundRelease);
 	}
 
 	private static LockSettings settings(Duration ttl, Duration waitTime, boolean renew, Duration minHold,
@@ -223,12 +225,33 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * leak. Zero is off.
 	 * @param needs What the application needs of the lock. The advisor holds it against
 	 * what is there.
+	 * @param backgroundRelease Whether a release returns without waiting for the reply of
+	 * the store. A loss that only the reply reveals is then logged instead of thrown.
 	 */
 	public record Lock(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
 			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
 			@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store,
 			@Nullable AdaptiveTtlProperties adaptiveTtl, @DefaultValue("fail") OnOutage onOutage,
-			@Nullable Duration leakDetectionThreshold, @DefaultValue Needs needs) {
+			@Nullable Duration leakDetectionThreshold, @DefaultValue Needs needs, @Nullable Boolean backgroundRelease) {
+
+		/**
+		 * Creates the settings. This is the constructor that properties are bound to.
+		 */
+		@ConstructorBinding
+		public Lock {
+		}
+
+		/**
+		 * Creates settings that do not specify a background release.
+		 */
+		public Lock(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
+				@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep,
+				@Nullable Duration keepFor, @Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed,
+				@Nullable String store, @Nullable AdaptiveTtlProperties adaptiveTtl, OnOutage onOutage,
+				@Nullable Duration leakDetectionThreshold, Needs needs) {
+			this(ttl, waitTime, renew, minHold, maxHold, keep, keepFor, fair, permits, shed, store, adaptiveTtl,
+					onOutage, leakDetectionThreshold, needs, null);
+		}
 
 		LockSettings checked() {
 			if (toPolicy().adaptiveTtl() != null) {
@@ -259,7 +282,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 
 		LockSettings toSettings() {
 			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keep,
-					this.keepFor, this.fair, this.permits, this.shed, this.store);
+					this.keepFor, this.fair, this.permits, this.shed, this.store, this.backgroundRelease);
 		}
 
 	}
