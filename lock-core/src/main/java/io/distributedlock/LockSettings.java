@@ -173,6 +173,9 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * other
 	 */
 	public LockSettings orElse(LockSettings lower) {
+		if (takesNothingFrom(lower)) {
+			return this;
+		}
 		return new LockSettings((this.ttl != null) ? this.ttl : lower.ttl,
 				(this.waitTime != null) ? this.waitTime : lower.waitTime,
 				(this.renew != null) ? this.renew : lower.renew, (this.minHold != null) ? this.minHold : lower.minHold,
@@ -181,6 +184,14 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 				(this.permits != null) ? this.permits : lower.permits, (this.shed != null) ? this.shed : lower.shed,
 				(this.store != null) ? this.store : lower.store,
 				(this.backgroundRelease != null) ? this.backgroundRelease : lower.backgroundRelease);
+	}
+
+	/** True for the settings of an annotation, which were merged at startup. */
+	private boolean takesNothingFrom(LockSettings lower) {
+		return this.ttl != null && this.waitTime != null && this.renew != null && this.minHold != null
+				&& this.maxHold != null && this.keep != null && this.fair != null && this.permits != null
+				&& this.shed != null && this.backgroundRelease != null
+				&& (this.keepFor != null || lower.keepFor == null) && (this.store != null || lower.store == null);
 	}
 
 	/**

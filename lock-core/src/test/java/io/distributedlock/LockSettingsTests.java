@@ -1,5 +1,7 @@
 package io.distributedlock;
 
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,18 @@ class LockSettingsTests {
 		LockSettings merged = code.orElse(name).orElse(LockSettings.DEFAULTS);
 		assertThat(merged).isEqualTo(new LockSettings(Duration.ofSeconds(1), Duration.ofSeconds(4), false,
 				Duration.ZERO, Duration.ofHours(1), false, null, false, 3, false, "jdbc", false));
+	}
+
+	@Test
+	void completeSettingsAreReusedUnlessTheLowerLayerAddsSomething() throws Exception {
+		LockSettings all = LockSettings.DEFAULTS.withKeepFor(Duration.ofMinutes(1)).withStore("jdbc");
+		assertThat(LockSettings.DEFAULTS.orElse(LockSettings.DEFAULTS.withRenew(false))).isSameAs(LockSettings.DEFAULTS);
+		for (RecordComponent setting : LockSettings.class.getRecordComponents()) {
+			Method wither = LockSettings.class.getMethod("with" + Character.toUpperCase(setting.getName().charAt(0))
+					+ setting.getName().substring(1), setting.getType());
+			LockSettings withoutIt = (LockSettings) wither.invoke(all, (Object) null);
+			assertThat(withoutIt.orElse(all)).as(setting.getName()).isEqualTo(all);
+		}
 	}
 
 	@Test

@@ -218,8 +218,14 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		Profile profile = this.targets.profile(request, settings, gates);
 		this.beforeAcquire.run();
 		Lease lease = new BlockingAcquire(this.callers, gates, request, profile).run();
-		if (this.preparation != null) {
-			prepare(this.preparation, List.of(lease));
+		if (this.preparation != null && needsPreparation(lease)) {
+			try {
+				this.preparation.accept(lease);
+			}
+			catch (Throwable ex) {
+				lease.release();
+				throw ex;
+			}
 		}
 		return lease;
 	}
@@ -227,16 +233,17 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	/** Lets the thread do what it has to between a grant and its work. */
 	private static void prepare(Consumer<? super Lease> preparation, List<Lease> granted) {
 		try {
-			// The first lease of a nested owner follows the work of its siblings.
-			granted.stream()
-				.filter((lease) -> !((LeaseHandle) lease).isNested() || lease.owner().leases(lease.key()).size() == 1)
-				.findFirst()
-				.ifPresent(preparation);
+			granted.stream().filter(LockEngine::needsPreparation).findFirst().ifPresent(preparation);
 		}
 		catch (Throwable ex) {
 			LeaseGroup.releaseAll(granted);
 			throw ex;
 		}
+	}
+
+	private static boolean needsPreparation(Lease lease) {
+		// The first lease of a nested owner follows the work of its siblings.
+		return !((LeaseHandle) lease).isNested() || lease.owner().leases(lease.key()).size() == 1;
 	}
 
 	@Override

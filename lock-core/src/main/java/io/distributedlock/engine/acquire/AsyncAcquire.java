@@ -215,7 +215,7 @@ public final class AsyncAcquire {
 	private void granted(LeaseHandle lease, Duration waited) {
 		lease.open();
 		if (!lease.isNested()) {
-			this.context.listeners().notify((listener) -> listener.onAcquired(lease, waited));
+			this.context.listeners().acquired(lease, waited);
 			complete(lease);
 		}
 		else if (!lease.wantsLonger(this.profile)) {

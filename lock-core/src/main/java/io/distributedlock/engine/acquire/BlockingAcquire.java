@@ -115,8 +115,7 @@ public final class BlockingAcquire {
 			lengthen(lease);
 		}
 		else {
-			Duration waited = waited();
-			this.context.listeners().notify((listener) -> listener.onAcquired(lease, waited));
+			this.context.listeners().acquired(lease, waited());
 		}
 		return lease;
 	}

@@ -107,7 +107,7 @@ public final class EachAcquire {
 		else if (lease != null) {
 			lease.open();
 			if (!lease.isNested()) {
-				this.context.listeners().notify((listener) -> listener.onAcquired(lease, part.waited()));
+				this.context.listeners().acquired(lease, part.waited());
 			}
 			return new LockOutcome.Granted(lease);
 		}

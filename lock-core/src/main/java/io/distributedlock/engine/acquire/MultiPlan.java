@@ -184,7 +184,7 @@ final class MultiPlan {
 		lease.open();
 		this.held.add(lease);
 		if (!lease.isNested()) {
-			this.context.listeners().notify((listener) -> listener.onAcquired(lease, waited));
+			this.context.listeners().acquired(lease, waited);
 		}
 	}
 

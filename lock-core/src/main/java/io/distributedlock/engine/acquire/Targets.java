@@ -14,8 +14,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.gate.StoreGates;
-import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.settings.Profiles;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.SettingsInForce;
 import io.distributedlock.spi.FairLockStore;
@@ -48,7 +48,7 @@ public final class Targets {
 
 	private final StoreGates defaultGates;
 
-	private final HoldTerms.Known terms = new HoldTerms.Known();
+	private final Profiles profiles = new Profiles();
 
 	/**
 	 * Makes the targets of an context.
@@ -159,7 +159,7 @@ public final class Targets {
 	 */
 	public Profile profile(LockRequest request, LockSettings resolved, StoreGates gates) {
 		LockSettings settings = this.policies.apply(request, resolved);
-		Profile profile = Profile.of(request, settings, this.terms);
+		Profile profile = this.profiles.of(request, settings);
 		if (!profile.isAlone()) {
 			String missing = missing(gates.calls().store(), request.mode(), settings);
 			if (missing != null) {

@@ -168,7 +168,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public Duration remaining() {
-		return isHeld() ? Duration.ofNanos(this.hold.grant.remaining(now())) : Duration.ZERO;
+		long now = now();
+		boolean held = this.stage == Stage.OPEN && this.hold.isHeld(now);
+		return Duration.ofNanos(held ? this.hold.grant.remaining(now) : 0);
 	}
 
 	@Override
@@ -345,19 +347,21 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		if (closing == KeyGate.Closing.AGAIN) {
 			return false;
 		}
-		boolean held = closing.held();
 		CompletableFuture<Boolean> reply = closing.reply();
-		if (reply != null) {
-			StoreBatch.flush();
-			if (continuesInBackground(closing, reply)) {
-				return true;
-			}
-			long start = now();
-			gate().gates().answerWait().yieldUntil(reply::isDone);
-			held = Waits.get(reply);
-			gate().gates().answerWait().ended(now() - start);
+		if (reply == null) {
+			finished(closing.held(), closing.last(), now());
+			return closing.held();
 		}
-		finished(held, closing.last());
+		StoreBatch.flush();
+		if (continuesInBackground(closing, reply)) {
+			return true;
+		}
+		long start = now();
+		gate().gates().answerWait().yieldUntil(reply::isDone);
+		boolean held = Waits.get(reply);
+		long end = now();
+		gate().gates().answerWait().ended(end - start);
+		finished(held, closing.last(), end);
 		return held;
 	}
 
@@ -372,24 +376,28 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		}
 		CompletableFuture<Boolean> reply = closing.reply();
 		if (reply == null) {
-			finished(closing.held(), closing.last());
+			finished(closing.held(), closing.last(), now());
 			return CompletableFuture.completedFuture(closing.held());
 		}
 		if (continuesInBackground(closing, reply)) {
 			return CompletableFuture.completedFuture(true);
 		}
 		return reply.thenApplyAsync((held) -> {
-			finished(held, closing.last());
+			finished(held, closing.last(), now());
 			return held;
 		}, context().callbacks());
 	}
 
 	/**
-	 * Lets the caller continue without the reply, if it has requested that (rule E21). A
+	 * Returns whether the caller need not wait for the reply to its release (rule E21). A
 	 * key that stays taken needs the reply: the release is what makes the store keep it.
 	 */
+	private boolean releasesInBackground() {
+		return this.asked.backgroundRelease() && this.hold.terms().minHold() == 0;
+	}
+
 	private boolean continuesInBackground(KeyGate.Closing closing, CompletableFuture<Boolean> reply) {
-		if (!this.asked.backgroundRelease() || !closing.last() || this.hold.terms().minHold() > 0 || reply.isDone()
+		if (!releasesInBackground() || !closing.last() || reply.isDone()
 				|| !gate().gates().backgroundReleases().add(this, reply)) {
 			return false;
 		}
@@ -413,9 +421,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		});
 	}
 
-	private void finished(boolean held, boolean last) {
+	private void finished(boolean held, boolean last, long now) {
 		owner().closed(this);
-		report(held, last, now());
+		report(held, last, now);
 	}
 
 	/** Records how the lease has ended, and notifies the listeners. */
@@ -429,8 +437,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 			context().policies().endedLate(key(), this.hold.lossReason(), endedAt - this.hold.startedAt);
 		}
 		if (held && last) {
-			Duration duration = Duration.ofNanos(endedAt - this.hold.startedAt);
-			context().listeners().notify((listener) -> listener.onReleased(this, duration));
+			context().listeners().released(this, Duration.ofNanos(endedAt - this.hold.startedAt));
 		}
 	}
 

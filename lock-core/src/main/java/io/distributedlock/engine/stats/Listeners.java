@@ -1,8 +1,10 @@
 package io.distributedlock.engine.stats;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockListener;
 import io.distributedlock.engine.time.EngineLog;
 
@@ -23,13 +25,41 @@ public final class Listeners {
 				event.accept(listener);
 			}
 			catch (Throwable ex) {
-				// Also an Error: what follows here releases locks and wakes callers.
-				EngineLog.logger.atWarn()
-					.setCause(ex)
-					.addKeyValue("listener", listener.getClass().getName())
-					.log("A lock listener failed; the lock is not affected");
+				warn(listener, ex);
 			}
 		}
+	}
+
+	/** Reports an acquisition. Every call comes here, so it creates no event object. */
+	public void acquired(Lease lease, Duration waited) {
+		for (LockListener listener : this.listeners) {
+			try {
+				listener.onAcquired(lease, waited);
+			}
+			catch (Throwable ex) {
+				warn(listener, ex);
+			}
+		}
+	}
+
+	/** Reports a release, also without an event object. */
+	public void released(Lease lease, Duration held) {
+		for (LockListener listener : this.listeners) {
+			try {
+				listener.onReleased(lease, held);
+			}
+			catch (Throwable ex) {
+				warn(listener, ex);
+			}
+		}
+	}
+
+	// Also for an Error: what follows a notification releases locks and wakes callers.
+	private static void warn(LockListener listener, Throwable failure) {
+		EngineLog.logger.atWarn()
+			.setCause(failure)
+			.addKeyValue("listener", listener.getClass().getName())
+			.log("A lock listener failed; the lock is not affected");
 	}
 
 }
