@@ -151,8 +151,9 @@ public interface Lease extends AutoCloseable {
 	 * repeated in the background until the deadline.
 	 * <p>
 	 * With {@link LockSettings#backgroundRelease()}, this method does not wait for the
-	 * reply, and its result reflects only losses that are already known. {@link #isHeld()}
-	 * is false immediately, and {@link #state()} changes when the reply arrives.
+	 * reply, and its result reflects only losses that are already known.
+	 * {@link #isHeld()} is false immediately, and {@link #state()} changes when the reply
+	 * arrives.
 	 * @return true if the lock was held until this call; false if it was lost before, or
 	 * released already
 	 */

@@ -57,8 +57,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 
 	/**
 	 * What holds where nobody said anything: ttl 30 s, wait time 3 s, renewal on, no
-	 * min-hold, max-hold 1 h, not kept, not fair, one permit, no shedding, no
-	 * background release. The store is open.
+	 * min-hold, max-hold 1 h, not kept, not fair, one permit, no shedding, no background
+	 * release. The store is open.
 	 */
 	public static final LockSettings DEFAULTS = new LockSettings(Duration.ofSeconds(30), Duration.ofSeconds(3), true,
 			Duration.ZERO, Duration.ofHours(1), false, null, false, 1, false, null, false);

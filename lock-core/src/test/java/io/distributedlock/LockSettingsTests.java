@@ -30,10 +30,12 @@ class LockSettingsTests {
 	@Test
 	void completeSettingsAreReusedUnlessTheLowerLayerAddsSomething() throws Exception {
 		LockSettings all = LockSettings.DEFAULTS.withKeepFor(Duration.ofMinutes(1)).withStore("jdbc");
-		assertThat(LockSettings.DEFAULTS.orElse(LockSettings.DEFAULTS.withRenew(false))).isSameAs(LockSettings.DEFAULTS);
+		assertThat(LockSettings.DEFAULTS.orElse(LockSettings.DEFAULTS.withRenew(false)))
+			.isSameAs(LockSettings.DEFAULTS);
 		for (RecordComponent setting : LockSettings.class.getRecordComponents()) {
-			Method wither = LockSettings.class.getMethod("with" + Character.toUpperCase(setting.getName().charAt(0))
-					+ setting.getName().substring(1), setting.getType());
+			Method wither = LockSettings.class.getMethod(
+					"with" + Character.toUpperCase(setting.getName().charAt(0)) + setting.getName().substring(1),
+					setting.getType());
 			LockSettings withoutIt = (LockSettings) wither.invoke(all, (Object) null);
 			assertThat(withoutIt.orElse(all)).as(setting.getName()).isEqualTo(all);
 		}

@@ -18,7 +18,8 @@ import io.distributedlock.engine.time.Clock;
  * @param work whether the holder is some work that ends by itself, on whatever thread
  * @param backgroundRelease whether the caller does not wait for the reply to its release
  */
-public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor, long keepFor, boolean work, boolean backgroundRelease) {
+public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor, long keepFor, boolean work,
+		boolean backgroundRelease) {
 
 	public HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor) {
 		this(ttl, renew, minHold, maxHold, floor, 0, false, false);
@@ -57,8 +58,8 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	}
 
 	public HoldTerms withFloor(long raised) {
-		return (raised <= this.floor) ? this
-				: new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, raised, this.keepFor, this.work, this.backgroundRelease);
+		return (raised <= this.floor) ? this : new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, raised,
+				this.keepFor, this.work, this.backgroundRelease);
 	}
 
 	/**

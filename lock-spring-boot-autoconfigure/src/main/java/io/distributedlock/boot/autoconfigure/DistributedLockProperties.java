@@ -72,7 +72,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		@DefaultValue("1s") Duration reservation, @DefaultValue("1s") Duration commandTimeout,
 		@Nullable String instanceId, @DefaultValue DeadlockDetection deadlockDetection, @DefaultValue Shutdown shutdown,
 		@DefaultValue Transaction transaction, @DefaultValue Redis redis, @DefaultValue Memory memory,
-		@DefaultValue("200000") int maxWaiters, @Nullable String defaultName, @DefaultValue("false") boolean backgroundRelease) {
+		@DefaultValue("200000") int maxWaiters, @Nullable String defaultName,
+		@DefaultValue("false") boolean backgroundRelease) {
 
 	/**
 	 * Checks the properties, each and together.
@@ -143,7 +144,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * @return the settings, all given but the store
 	 */
 	LockSettings toSettings() {
-		return settings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold).withBackgroundRelease(this.backgroundRelease);
+		return settings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold)
+			.withBackgroundRelease(this.backgroundRelease);
 	}
 
 	private static LockSettings settings(Duration ttl, Duration waitTime, boolean renew, Duration minHold,

@@ -91,7 +91,7 @@ class LockPropertiesCheckTests {
 	void whatResemblesNothingBelowALockIsAnErrorWithAllThatThereIs() {
 		this.memory.withPropertyValues("distributed-lock.locks.stock.colour=red")
 			.run((context) -> assertThat(context.getStartupFailure()).hasMessageContaining(
-					"Below 'distributed-lock.locks.stock' there are adaptive-ttl, fair, keep, keep-for,"));
+					"Below 'distributed-lock.locks.stock' there are adaptive-ttl, background-release, fair, keep,"));
 		this.memory.withPropertyValues("distributed-lock.locks.stock.ttl.min=1s")
 			.run((context) -> assertThat(context.getStartupFailure())
 				.hasMessageContaining("'distributed-lock.locks.stock.ttl' is a single value."));
