@@ -170,7 +170,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public Duration remaining() {
-		return isHeld() ? Duration.ofNanos(this.hold.grant.remaining(now())) : Duration.ZERO;
+		long now = now();
+		boolean held = this.stage == Stage.OPEN && this.hold.isHeld(now);
+		return Duration.ofNanos(held ? this.hold.grant.remaining(now) : 0);
 	}
 
 	@Override
@@ -355,16 +357,21 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		if (closing == KeyGate.Closing.AGAIN) {
 			return false;
 		}
-		boolean held = closing.held();
 		CompletableFuture<Boolean> reply = closing.reply();
-		if (reply != null) {
-			StoreBatch.flush();
-			long start = now();
-			gate().gates().answerWait().yieldUntil(reply::isDone);
-			held = Waits.get(reply);
-			gate().gates().answerWait().ended(now() - start);
+		if (reply == null) {
+			finished(closing.held(), closing.last(), now());
+			return closing.held();
 		}
-		finished(held, closing.last());
+		StoreBatch.flush();
+		if (continuesInBackground(closing, reply)) {
+			return true;
+		}
+		long start = now();
+		gate().gates().answerWait().yieldUntil(reply::isDone);
+		boolean held = Waits.get(reply);
+		long end = now();
+		gate().gates().answerWait().ended(end - start);
+		finished(held, closing.last(), end);
 		return held;
 	}
 
@@ -377,14 +384,35 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		if (closing == KeyGate.Closing.AGAIN) {
 			return CompletableFuture.completedFuture(false);
 		}
-		if (closing.reply() == null) {
-			finished(closing.held(), closing.last());
+		CompletableFuture<Boolean> reply = closing.reply();
+		if (reply == null) {
+			finished(closing.held(), closing.last(), now());
 			return CompletableFuture.completedFuture(closing.held());
 		}
-		return closing.reply().thenApplyAsync((held) -> {
-			finished(held, closing.last());
+		if (continuesInBackground(closing, reply)) {
+			return CompletableFuture.completedFuture(true);
+		}
+		return reply.thenApplyAsync((held) -> {
+			finished(held, closing.last(), now());
 			return held;
 		}, context().callbacks());
+	}
+
+	/**
+	 * Returns whether the caller need not wait for the reply to its release (rule E21). A
+	 * key that stays taken needs the reply: the release is what makes the store keep it.
+	 */
+	private boolean releasesInBackground() {
+		return this.asked.backgroundRelease() && this.hold.terms().minHold() == 0;
+	}
+
+	private boolean continuesInBackground(KeyGate.Closing closing, CompletableFuture<Boolean> reply) {
+		if (!releasesInBackground() || !closing.last() || reply.isDone()
+				|| !gate().gates().backgroundReleases().add(this, reply)) {
+			return false;
+		}
+		owner().closed(this);
+		return true;
 	}
 
 	/**
@@ -403,19 +431,23 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		});
 	}
 
-	private void finished(boolean held, boolean last) {
-		this.stage = held ? Stage.RELEASED : Stage.LOST;
+	private void finished(boolean held, boolean last, long now) {
 		owner().closed(this);
+		report(held, last, now);
+	}
+
+	/** Records how the lease has ended, and notifies the listeners. */
+	void report(boolean held, boolean last, long endedAt) {
+		this.stage = held ? Stage.RELEASED : Stage.LOST;
 		StoreException silence = this.hold.silence;
 		if (last && silence != null) {
 			context().listeners().notify((listener) -> listener.onReleaseUnconfirmed(this, silence));
 		}
 		if (!held && !isNested()) {
-			context().policies().endedLate(key(), this.hold.lossReason(), now() - this.hold.startedAt);
+			context().policies().endedLate(key(), this.hold.lossReason(), endedAt - this.hold.startedAt);
 		}
 		if (held && last) {
-			Duration duration = Duration.ofNanos(now() - this.hold.startedAt);
-			context().listeners().notify((listener) -> listener.onReleased(this, duration));
+			context().listeners().released(this, Duration.ofNanos(endedAt - this.hold.startedAt));
 		}
 	}
 
