@@ -2,13 +2,8 @@ package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-import io.distributedlock.Lease;
-import io.distributedlock.LockException;
-import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
@@ -16,7 +11,6 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.TenantKeys;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.LossInterrupter;
-import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
@@ -51,9 +45,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 
 	private final Supplier<TransactionRule> transactions;
 
-	/** The operation of each method, for the class of the first bean that was called. */
-	private final Map<Method, Resolved> resolved = new ConcurrentHashMap<>();
-
 	DistributedLockInterceptor(LockOperationSource source, Supplier<LockTemplate> locks,
 			Supplier<AspectSettings> settings, AsynchronousCalls asynchronous, Supplier<TransactionRule> transactions) {
 		this.transactions = transactions;
@@ -68,7 +59,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		Object target = invocation.getThis();
 		Method method = invocation.getMethod();
 		Class<?> targetClass = (target != null) ? AopUtils.getTargetClass(target) : method.getDeclaringClass();
-		LockOperation operation = find(method, targetClass, (target != null) ? target.getClass() : targetClass);
+		LockOperation operation = this.source.find(method, targetClass,
+				(target != null) ? target.getClass() : targetClass);
 		AspectSettings aspect = this.settings.get();
 		if (operation == null || !aspect.enabled() || isForSpy(target, operation, invocation)) {
 			return invocation.proceed();
@@ -80,65 +72,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		if (!operation.applies(invocation.getThis(), invocation.getArguments())) {
 			return invocation.proceed();
 		}
-		boolean needsScope = operation.locksSeveral() || operation.keeps() || operation.interruptsLost()
-				|| this.transactions.get().isInTransaction();
-		return needsScope ? invokeInScope(operation, invocation, targetClass) : invokeUnderLease(operation, invocation);
-	}
-
-	private @Nullable LockOperation find(Method method, Class<?> targetClass, Class<?> objectClass) {
-		Resolved known = this.resolved.get(method);
-		if (known != null && known.targetClass() == targetClass && known.objectClass() == objectClass) {
-			return known.operation();
-		}
-		LockOperation operation = this.source.find(method, targetClass, objectClass);
-		if (known == null) {
-			this.resolved.putIfAbsent(method, new Resolved(targetClass, objectClass, operation));
-		}
-		return operation;
-	}
-
-	/**
-	 * Runs the most common call like {@link #invokeInScope}, but allocates nothing except
-	 * for the request.
-	 */
-	private @Nullable Object invokeUnderLease(LockOperation operation, MethodInvocation invocation) throws Throwable {
-		LockRequest request = operation.request(invocation.getThis(), invocation.getArguments());
-		LockTemplate locks = this.locks.get();
-		request = TenantKeys.scope(locks.tenantResolver(), request);
-		Lease lease;
-		try {
-			lease = locks.acquire(request);
-		}
-		catch (LockNotAcquiredException | LockStoreException ex) {
-			return notAcquired(operation, invocation, ex);
-		}
-		Object result;
-		try {
-			result = ended(operation, invocation.proceed());
-		}
-		catch (Throwable ex) {
-			try {
-				lease.close();
-			}
-			catch (LockLostException loss) {
-				Losses.suppress(loss, ex);
-			}
-			SkippedCalls.failed(operation, invocation, ex);
-			throw ex;
-		}
-		try {
-			lease.close();
-			return result;
-		}
-		catch (LockLostException ex) {
-			LockLostException loss = Losses.noticedAtTheEnd(ex);
-			SkippedCalls.failed(operation, invocation, loss);
-			throw loss;
-		}
-	}
-
-	private @Nullable Object invokeInScope(LockOperation operation, MethodInvocation invocation, Class<?> targetClass)
-			throws Throwable {
 		List<LockRequest> requests = operation.requests(invocation.getThis(), invocation.getArguments());
 		LockTemplate locks = this.locks.get();
 		requests = TenantKeys.scope(locks.tenantResolver(), requests);
@@ -151,8 +84,14 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			held = operation.locksSeveral() ? new HeldLocks.Several(locks.acquireAll(requests), requests)
 					: new HeldLocks.One(locks.acquire(requests.get(0)));
 		}
-		catch (LockNotAcquiredException | LockStoreException ex) {
-			return notAcquired(operation, invocation, ex);
+		catch (LockNotAcquiredException ex) {
+			return refused(operation, invocation, (LockNotAcquiredException) operation.forCaller(ex));
+		}
+		catch (LockStoreException ex) {
+			if (!operation.fallback().answers(ex)) {
+				throw ex;
+			}
+			return operation.fallback().answer(target, invocation.getArguments(), ex);
 		}
 		try {
 			return scope.run(held, () -> run(held, operation, invocation));
@@ -171,14 +110,13 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		return TestDoubles.isMock(target) && !operation.hasKey(target, call.getArguments());
 	}
 
-	private static @Nullable Object notAcquired(LockOperation operation, MethodInvocation invocation,
-			LockException failure) throws Throwable {
-		LockException ex = (LockException) operation.forCaller(failure);
+	private @Nullable Object refused(LockOperation operation, MethodInvocation invocation, LockNotAcquiredException ex)
+			throws Throwable {
 		if (operation.fallback().answers(ex)) {
 			return operation.fallback().answer(invocation.getThis(), invocation.getArguments(), ex);
 		}
-		if (ex instanceof LockNotAcquiredException rejection && operation.skips(rejection)) {
-			return SkippedCalls.skip(operation, invocation, rejection);
+		if (operation.skips(ex)) {
+			return SkippedCalls.skip(operation, invocation, ex);
 		}
 		throw ex;
 	}
@@ -207,9 +145,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 					+ " a CompletionStage, a Mono, a Flux or a plain value.");
 		}
 		return returned;
-	}
-
-	private record Resolved(Class<?> targetClass, Class<?> objectClass, @Nullable LockOperation operation) {
 	}
 
 }

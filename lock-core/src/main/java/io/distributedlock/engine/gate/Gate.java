@@ -799,7 +799,7 @@ public final class Gate extends LineGate {
 		boolean degrades = !current.refusedByStore && context().policies().degrades(this.key);
 		GateAcquisition acquisition = new GateAcquisition(this,
 				new AcquireCommand(this.key, asked, this.gates.duration(ttl), tokens, repeated, timeout(ttl)), lane, queues,
-				degrades, !repeated && first.blocksCurrentThread());
+				degrades, repeated ? null : first.blockedThread());
 		this.flight = acquisition;
 		effects.then(acquisition);
 	}

@@ -24,7 +24,7 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 
 	private final boolean degrades;
 
-	private final boolean awaited;
+	private final @Nullable Thread caller;
 
 	/**
 	 * Creates the command.
@@ -33,15 +33,15 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 	 * @param lane the part of the command budget that it uses
 	 * @param queues whether to join the store's queue if the lock is held
 	 * @param degrades whether a local lock may be used if the store is unavailable
-	 * @param awaited whether the sending thread will only wait for the reply
+	 * @param caller the thread that will only wait for the reply, if there is one
 	 */
-	GateAcquisition(Gate gate, AcquireCommand command, Lane lane, boolean queues, boolean degrades, boolean awaited) {
+	GateAcquisition(Gate gate, AcquireCommand command, Lane lane, boolean queues, boolean degrades, @Nullable Thread caller) {
 		super(gate);
 		this.command = command;
 		this.lane = lane;
 		this.queues = queues;
 		this.degrades = degrades;
-		this.awaited = awaited;
+		this.caller = caller;
 	}
 
 	@Override
@@ -56,7 +56,7 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 			return this.queues ? calls.acquireOrEnqueue(this.command) : StoreBatch.acquire(calls, this.command);
 		}
 		this.records = true;
-		if (this.awaited) {
+		if (this.caller == Thread.currentThread()) {
 			AnswerWait.offerCurrentThread();
 		}
 		try {

@@ -329,7 +329,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public boolean release() {
 		KeyGate.Closing closing;
-		AnswerWait.offerCurrentThread();
+		if (!releasesInBackground()) {
+			AnswerWait.offerCurrentThread();
+		}
 		try {
 			closing = beginRelease();
 		}

@@ -185,9 +185,9 @@ public final class Waiter {
 		return this.state == State.WAITING;
 	}
 
-	/** Returns whether this is the current thread's only lock request. */
-	boolean blocksCurrentThread() {
-		return this.thread == Thread.currentThread() && this.ahead == null;
+	/** Returns the thread that waits for this lock and requests no further one. */
+	@Nullable Thread blockedThread() {
+		return (this.ahead == null) ? this.thread : null;
 	}
 
 	boolean waits() {

@@ -54,11 +54,6 @@ final class SpringTransactionRule implements TransactionRule {
 		return new TransactionalCallScope(call, declared, this.warnings);
 	}
 
-	@Override
-	public boolean isInTransaction() {
-		return ThreadTransactions.current() != null;
-	}
-
 	// The thread still holds the lock for the earlier call, so the engine would see a
 	// re-entry.
 	private static void rejectRepetition(BlockingCall call, ThreadTransactions thread) {

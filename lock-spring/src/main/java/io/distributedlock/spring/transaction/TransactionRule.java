@@ -29,14 +29,6 @@ public interface TransactionRule extends LockListener {
 	}
 
 	/**
-	 * Returns whether the calling thread has a transaction. If it has none, a call that
-	 * keeps no key does not need to {@link #enter}.
-	 */
-	default boolean isInTransaction() {
-		return false;
-	}
-
-	/**
 	 * Checks a call whose critical section runs on other threads, and so outside the
 	 * transactions of the calling thread.
 	 */

@@ -16,8 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LeaseState;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AcquireCommand;
@@ -110,6 +112,17 @@ class JedisCallerThreadTests {
 		this.proxy.letGo();
 		assertThat(released).succeedsWithin(LONG).isEqualTo(true);
 		assertThat(acquired.join().release()).isTrue();
+	}
+
+	@Test
+	void backgroundReleaseDoesNotBlock() {
+		Lease lease = this.engine.acquire(LockRequest.of(LockKey.of("order", 1),
+				LockSettings.NONE.withTtl(Duration.ofMinutes(2)).withBackgroundRelease(true)));
+		this.proxy.hold();
+		lease.close();
+		assertThat(lease.state()).isEqualTo(LeaseState.HELD);
+		this.proxy.letGo();
+		await().pollInterval(Duration.ofMillis(5)).until(() -> lease.state() == LeaseState.RELEASED);
 	}
 
 	@Test

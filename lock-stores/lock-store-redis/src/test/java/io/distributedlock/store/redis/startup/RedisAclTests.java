@@ -28,6 +28,7 @@ import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendReply;
+import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
@@ -215,7 +216,12 @@ class RedisAclTests {
 		permit(List.of("-mget"));
 		try (StoreFixture fixture = StoreFixture.of(user("lettuce", "secret"))) {
 			fixture.acquire(KEY, this.a);
-			assertThat(fixture.release(KEY, this.a)).isEqualTo(new ReleaseReply.Released(false));
+			// A single release does not use MGET.
+			List<ReleaseCommand> releases = List.of(
+					new ReleaseCommand(KEY, this.a, Duration.ZERO, StoreFixture.TIMEOUT),
+					new ReleaseCommand(LockKey.of("other"), this.b, Duration.ZERO, StoreFixture.TIMEOUT));
+			assertThat(fixture.store().releaseEach(releases).stream().map(StoreFixture::get))
+				.containsExactly(new ReleaseReply.Released(false), new ReleaseReply.NotOwner());
 			assertThat(fixture.acquire(KEY, this.b)).isInstanceOf(Granted.class);
 		}
 	}
