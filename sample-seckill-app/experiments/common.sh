@@ -9,6 +9,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$here/target/experiments
 jar=$here/target/sample-seckill-app-exec.jar
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
+java_options=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 pids=()
 mkdir -p "$work"
 
@@ -33,7 +34,8 @@ trap stop_all EXIT
 start() {
   local name=$1 log=$work/$1.log port
   shift
-  "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -jar "$jar" --server.port=0 --seckill.servers.directory="$work/servers" --seckill.servers.redis-port=0 \
+  : >"$log" # Otherwise the loop below can read the port of an earlier run.
+  "$java" "${java_options[@]}" -jar "$jar" --server.port=0 --seckill.servers.directory="$work/servers" --seckill.servers.redis-port=0 \
     --seckill.servers.postgres-port=0 --seckill.servers.etcd-port=0 --seckill.servers.zookeeper-port=0 --seckill.servers.redlock-port=0 \
     "${@/#/--}" >"$log" 2>&1 &
   pids+=($!)

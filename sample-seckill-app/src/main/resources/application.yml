@@ -72,6 +72,9 @@ server:
   # The shop has no login, and its load runner is meant for your own machine.
   address: 127.0.0.1
   port: 8080
+  tomcat:
+    # The default closes a connection after 100 requests, which a load balancer then has to open again.
+    max-keep-alive-requests: 10000
 
 management:
   endpoints:
@@ -90,3 +93,14 @@ spring:
   docker:
     compose:
       enabled: true
+
+---
+# For experiments/stages.sh: PUT /api/database-latency delays every request to the database.
+spring:
+  config:
+    activate:
+      on-profile: latency
+  datasource:
+    hikari:
+      data-source-properties:
+        socketFactory: io.distributedlock.sample.proof.DelayingSocketFactory

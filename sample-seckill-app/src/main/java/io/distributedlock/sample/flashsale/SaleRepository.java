@@ -58,25 +58,30 @@ class SaleRepository {
 			.update();
 	}
 
-	void createOrder(String sale, String buyer) {
-		int rows = this.jdbc.sql("INSERT INTO sale_order (sale, buyer) VALUES (?, ?) ON CONFLICT DO NOTHING")
-			.params(sale, buyer)
-			.update();
+	/** One statement, because each round trip adds to the time that the lock is held. */
+	void createOrderAndSetStock(String sale, String buyer, int shard, int stock) {
+		int rows = this.jdbc.sql("""
+				WITH created AS (INSERT INTO sale_order (sale, buyer) VALUES (?, ?) ON CONFLICT DO NOTHING RETURNING 1)
+				UPDATE sale_shard SET stock = ? WHERE sale = ? AND number = ? AND EXISTS (SELECT FROM created)
+				""").params(sale, buyer, stock, sale, shard).update();
 		if (rows == 0) {
 			throw new ShopException.BoughtAlready(sale, buyer);
 		}
 	}
 
 	/**
-	 * Returns false if the allotment has ended, or the buyer has an order. Orders do not
-	 * wait for each other at {@code FOR KEY SHARE}, but a {@code DELETE} waits for them.
+	 * Returns the buyers whose order was created: none if the allotment has ended, and
+	 * none who already had an order. Orders do not wait for each other at
+	 * {@code FOR KEY SHARE}, but a {@code DELETE} waits for them. Two batches cannot
+	 * deadlock, because each locks one allotment and then its buyers in sorted order.
 	 */
-	boolean createOrderFrom(long allotment, String buyer) {
+	List<String> createOrdersFrom(long allotment, List<String> buyers) {
 		return this.jdbc.sql("""
+				WITH allotment AS (SELECT sale, id FROM sale_allotment WHERE id = ? FOR KEY SHARE)
 				INSERT INTO sale_order (sale, buyer, allotment)
-				SELECT sale, ?, id FROM sale_allotment WHERE id = ? FOR KEY SHARE
-				ON CONFLICT DO NOTHING
-				""").params(buyer, allotment).update() == 1;
+				SELECT sale, buyer, id FROM allotment, unnest(?) AS buyer ORDER BY buyer
+				ON CONFLICT DO NOTHING RETURNING buyer
+				""").params(allotment, buyers.toArray(String[]::new)).query((row, index) -> row.getString(1)).list();
 	}
 
 	boolean hasBought(String sale, String buyer) {

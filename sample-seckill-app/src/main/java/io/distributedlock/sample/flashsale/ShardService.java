@@ -22,7 +22,7 @@ class ShardService {
 
 	private static final int SHARDS = 8;
 
-	private static final int MAX_ALLOTMENT = 100;
+	private static final int MAX_ALLOTMENT = 250;
 
 	private final SaleRepository sales;
 
@@ -45,10 +45,9 @@ class ShardService {
 		if (stock == 0) {
 			return Optional.empty();
 		}
-		this.sales.createOrder(sale, buyer);
 		// Less towards the end, so that other instances find something, too.
 		int items = takeInAdvance ? Math.min(MAX_ALLOTMENT, stock / 2) : 0;
-		this.sales.setStock(sale, shard, stock - 1 - items);
+		this.sales.createOrderAndSetStock(sale, buyer, shard, stock - 1 - items);
 		return Optional
 			.of((items > 0) ? Collections.nCopies(items, this.sales.createAllotment(sale, shard, items)) : List.of());
 	}

@@ -23,7 +23,7 @@ import org.springframework.stereotype.Service;
 /**
  * Stage 4. When buyers queue for a product, its stock is split into shards. A buyer who
  * gets the lock of a shard takes further items along, an <em>allotment</em>, which this
- * instance sells without any lock.
+ * instance sells without any lock. {@link OrderWriter} commits these orders in batches.
  * <p>
  * Why it is safe: in the database an item is in a shard, in an allotment, or sold. Each
  * item of an allotment is in the memory of one instance, and is taken from there once. An
@@ -50,11 +50,14 @@ class ShardedSale {
 
 	private final SaleRepository sales;
 
+	private final OrderWriter orders;
+
 	private final LockInspector locks;
 
-	ShardedSale(ShardService shards, SaleRepository sales, LockInspector locks) {
+	ShardedSale(ShardService shards, SaleRepository sales, OrderWriter orders, LockInspector locks) {
 		this.shards = shards;
 		this.sales = sales;
+		this.orders = orders;
 		this.locks = locks;
 	}
 
@@ -68,7 +71,7 @@ class ShardedSale {
 	private boolean sellItemInHand(String sale, String buyer) {
 		Queue<Long> items = itemsInHand(sale);
 		for (Long allotment = items.poll(); allotment != null; allotment = items.poll()) {
-			if (this.sales.createOrderFrom(allotment, buyer)) {
+			if (this.orders.createOrderFrom(allotment, buyer)) {
 				return true;
 			}
 			if (this.sales.hasBought(sale, buyer)) {

@@ -67,8 +67,7 @@ class SingleLockSale {
 			throw this.sales.hasBought(sale, buyer) ? new ShopException.BoughtAlready(sale, buyer)
 					: new ShopException.SoldOut(sale);
 		}
-		this.sales.createOrder(sale, buyer);
-		this.sales.setStock(sale, Shard.FIRST, stock - 1);
+		this.sales.createOrderAndSetStock(sale, buyer, Shard.FIRST, stock - 1);
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.distributedlock.sample.flashsale;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,9 @@ class ShardedSaleTests {
 
 	@Autowired
 	private SaleRepository sales;
+
+	@Autowired
+	private OrderWriter orders;
 
 	@Autowired
 	private LockInspector locks;
@@ -82,7 +86,7 @@ class ShardedSaleTests {
 		openSplit(800);
 		long allotment = allot("1 hour");
 		this.transaction.execute((status) -> {
-			assertThat(this.sales.createOrderFrom(allotment, "bob")).isTrue();
+			assertThat(this.sales.createOrdersFrom(allotment, List.of("bob"))).containsExactly("bob");
 			CompletableFuture<Void> givingBack = CompletableFuture
 				.runAsync(() -> this.shards.giveBack(this.sale, 0, Duration.ZERO));
 			Awaitility.await()
@@ -92,7 +96,7 @@ class ShardedSaleTests {
 			return givingBack;
 		}).join();
 		assertThat(stock()).isEqualTo(798);
-		assertThat(this.sales.createOrderFrom(allotment, "cid")).isFalse();
+		assertThat(this.sales.createOrdersFrom(allotment, List.of("cid"))).isEmpty();
 	}
 
 	/** Sells an item, and dates its allotment before the application's job sees it. */
@@ -116,7 +120,7 @@ class ShardedSaleTests {
 	}
 
 	private ShardedSale instance() {
-		return new ShardedSale(this.shards, this.sales, this.locks);
+		return new ShardedSale(this.shards, this.sales, this.orders, this.locks);
 	}
 
 }
