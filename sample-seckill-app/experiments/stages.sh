@@ -17,7 +17,7 @@ END
 }
 
 rounds=5 turn_seconds=3 warm_up_seconds=30 latencies=0,1000 optimize=false
-while getopts r:t:w:l:o option; do
+while getopts r:t:w:l:oh option; do
   case $option in
     r) rounds=$OPTARG ;;
     t) turn_seconds=$OPTARG ;;
