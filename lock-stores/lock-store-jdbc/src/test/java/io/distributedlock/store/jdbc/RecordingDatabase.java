@@ -130,7 +130,7 @@ final class RecordingDatabase implements AutoCloseable {
 		if (has(Trait.NO_TABLES)) {
 			throw new SQLException("no table", "42S02");
 		}
-		if (sql.startsWith("WITH")) {
+		if (sql.contains(" RETURNING ")) {
 			// The fast path changes no row, so that the full transaction follows.
 			return new Result(List.of(), 0);
 		}

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,10 @@ import io.distributedlock.store.jdbc.operation.Operation.Lane;
  * gathers. Callers come back one after the other, so that with a single one many
  * transactions would be for one caller; a short wait for those that come back was tried
  * and was no better.
+ * <p>
+ * The thread that became idle last is woken first. A pool gives a thread its previous
+ * connection, so a light load stays on one thread, one connection and one server process,
+ * whose caches are warm.
  */
 final class WaitingOperations {
 
@@ -37,7 +42,8 @@ final class WaitingOperations {
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
-	private final Condition work = this.mutex.newCondition();
+	/** One condition for each idle thread that has not been woken, the latest first. */
+	private final Deque<Condition> idle = new ArrayDeque<>();
 
 	private final Map<Lane, Track> tracks = new EnumMap<>(Lane.class);
 
@@ -82,7 +88,7 @@ final class WaitingOperations {
 			Track track = this.tracks.get(lane);
 			track.waiting.addAll(operations);
 			if (track.hasRoom()) {
-				this.work.signal();
+				wakeOne();
 			}
 			return true;
 		}
@@ -114,7 +120,7 @@ final class WaitingOperations {
 				if (left <= 0) {
 					return NOTHING;
 				}
-				left = this.work.awaitNanos(left);
+				left = awaitWork(left);
 			}
 			return null;
 		}
@@ -123,11 +129,33 @@ final class WaitingOperations {
 		}
 	}
 
+	/**
+	 * A signal that coincides with the timeout is not lost, because {@link #take} checks
+	 * the lanes again before it returns.
+	 */
+	private long awaitWork(long nanos) throws InterruptedException {
+		Condition work = this.mutex.newCondition();
+		this.idle.push(work);
+		try {
+			return work.awaitNanos(nanos);
+		}
+		finally {
+			this.idle.remove(work);
+		}
+	}
+
+	private void wakeOne() {
+		Condition work = this.idle.poll();
+		if (work != null) {
+			work.signal();
+		}
+	}
+
 	/** One wakes the next, so that no more wake up than there is work for. */
 	private void wakeAnother() {
 		for (Track track : this.tracks.values()) {
 			if (!track.waiting.isEmpty() && track.hasRoom()) {
-				this.work.signal();
+				wakeOne();
 				return;
 			}
 		}
@@ -135,7 +163,7 @@ final class WaitingOperations {
 
 	private @Nullable Batch poll(Lane lane) {
 		Track track = this.tracks.get(lane);
-		if (!track.hasRoom()) {
+		if (track.waiting.isEmpty() || !track.hasRoom()) {
 			return null;
 		}
 		Queue<Operation<?>> queue = track.waiting;
@@ -198,7 +226,7 @@ final class WaitingOperations {
 				left.addAll(track.waiting);
 				track.waiting.clear();
 			});
-			this.work.signalAll();
+			this.idle.forEach(Condition::signal);
 			return left;
 		}
 		finally {

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -21,6 +22,8 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * statement and the limits that go before it together, and all of it is one transaction
  * of the database's own making. No row stays locked while a client thinks, or is paused.
  * <ul>
+ * <li><b>One lock.</b> A single request has statements with the same conditions, but
+ * without arrays, sorting or joins. They need less than half of the database's time.
  * <li><b>Order.</b> Every statement locks its rows in the order of their keys, so that
  * those of two JVMs cannot wait for each other.
  * <li><b>Conditions</b> are looked at once more when a row is locked, on its newest
@@ -36,10 +39,11 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * database crashes right after, the lock is taken again until the end of its ttl, by
  * nobody; and whoever gets the lock next waits for the disk, which then has the release
  * too.
- * <li><b>Types.</b> Every parameter says its type, so no string is one (an array of
- * strings is). Otherwise, where the driver is told to leave types open
- * ({@code stringtype=unspecified}), it asks the database for them, and then no longer
- * sends the limits in one transaction with the statement.
+ * <li><b>Types.</b> Every parameter has an explicit type, so a string is bound as
+ * {@code CHAR} or in an array. With {@code stringtype=unspecified} the driver would
+ * otherwise query the types from the database, and then no longer send the limits in one
+ * transaction with the statement. The cast from {@code CHAR} removes trailing spaces, but
+ * keys, attempts and instance names contain no spaces.
  * <li><b>Plans.</b> Each connection plans a statement once, since planning takes a
  * quarter of the database's time. Neither a table that was tiny then nor one that is full
  * of dead rows makes the database read all of it.
@@ -60,34 +64,47 @@ public final class PostgresLockStatements {
 
 	private static final String SOON = LIMITS + "'off', true); ";
 
-	private static final String INPUT = "unnest(?::VARCHAR[], ?::VARCHAR[], ?::BIGINT[], ?::BIGINT[])"
+	private static final String ONE = "(SELECT ?::VARCHAR AS k, ?::VARCHAR AS a, ?::BIGINT AS c, ?::BIGINT AS ttl) i";
+
+	private static final String MANY = "unnest(?::VARCHAR[], ?::VARCHAR[], ?::BIGINT[], ?::BIGINT[])"
 			+ " AS i (k, a, c, ttl)";
 
 	private final ServerClock clock;
 
 	private final String instance;
 
-	private final Map<Kind, String> statements = new EnumMap<>(Kind.class);
+	private final Map<Kind, String> forOne;
+
+	private final Map<Kind, String> forMany;
 
 	public PostgresLockStatements(TableNames names, ServerClock clock, String instance) {
 		this.clock = clock;
 		this.instance = instance;
-		String expiry = "expires_at = " + NOW + " + g.ttl";
-		this.statements.put(Kind.ACQUIRE, DURABLE + acquire(names.locks()));
-		this.statements.put(Kind.RELEASE, SOON + update(names.locks(), " AND l.waited = 0",
-				"lock_state = 'F', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW));
-		this.statements.put(Kind.RENEW, DURABLE + update(names.locks(), "", expiry));
-		this.statements.put(Kind.EXTEND, DURABLE + update(names.locks(), " AND l.waited = 0",
-				"last_token = GREATEST(l.last_token + 1, " + NOW + ") + g.c - 1, " + expiry));
+		this.forOne = statements(names.locks(), false);
+		this.forMany = statements(names.locks(), true);
 	}
 
-	private static String acquire(String table) {
+	private static Map<Kind, String> statements(String table, boolean many) {
+		String expiry = "expires_at = " + NOW + " + i.ttl";
+		Map<Kind, String> statements = new EnumMap<>(Kind.class);
+		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many));
+		statements.put(Kind.RELEASE, SOON + update(table, many, " AND l.waited = 0",
+				"lock_state = 'F', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW));
+		statements.put(Kind.RENEW, DURABLE + update(table, many, "", expiry));
+		statements.put(Kind.EXTEND, DURABLE + update(table, many, " AND l.waited = 0",
+				"last_token = GREATEST(l.last_token + 1, " + NOW + ") + i.c - 1, " + expiry));
+		return statements;
+	}
+
+	private static String acquire(String table, boolean many) {
 		String base = "GREATEST(l.last_token + 1, excluded.first_token)";
-		return "WITH i AS MATERIALIZED (SELECT i.*, " + NOW + " AS t FROM " + INPUT + ")" + " INSERT INTO " + table
+		// The planner does not inline a subquery with a volatile function, so all columns
+		// of a row are computed from the same reading of the clock.
+		return "INSERT INTO " + table
 				+ " AS l (lock_key, lock_state, first_token, last_token, expires_at, waited, attempt, instance)"
-				+ " SELECT i.k, 'H', i.t, i.t + i.c - 1, i.t + i.ttl, 0, i.a, x.instance"
-				+ " FROM i, (SELECT ?::BIGINT AS until, (?::VARCHAR[])[1] AS instance) x WHERE i.t <= x.until"
-				+ " ORDER BY i.k COLLATE \"C\""
+				+ " SELECT i.k, 'H', x.t, x.t + i.c - 1, x.t + i.ttl, 0, i.a, x.instance FROM " + (many ? MANY : ONE)
+				+ ", (SELECT " + NOW + " AS t, ?::VARCHAR AS instance) x WHERE x.t <= ?"
+				+ (many ? " ORDER BY i.k COLLATE \"C\"" : "")
 				+ " ON CONFLICT (lock_key) DO UPDATE SET lock_state = 'H', attempt = excluded.attempt,"
 				+ " instance = excluded.instance, first_token = " + base + ", last_token = " + base
 				+ " + excluded.last_token - excluded.first_token, expires_at = excluded.expires_at"
@@ -95,11 +112,17 @@ public final class PostgresLockStatements {
 				+ " RETURNING l.lock_key, l.first_token, " + NOW;
 	}
 
-	private static String update(String table, String condition, String set) {
-		return "WITH g AS MATERIALIZED (SELECT l.lock_key, i.c, i.ttl FROM " + INPUT + " JOIN " + table
-				+ " l ON l.lock_key = i.k WHERE l.attempt = i.a AND l.lock_state = 'H' AND l.expires_at > " + NOW
-				+ condition + " ORDER BY l.lock_key FOR UPDATE OF l) UPDATE " + table + " l SET " + set
-				+ " FROM g WHERE l.lock_key = g.lock_key RETURNING l.lock_key, l.last_token - g.c + 1, " + NOW;
+	private static String update(String table, boolean many, String condition, String set) {
+		String held = "l.lock_key = i.k AND l.attempt = i.a AND l.lock_state = 'H' AND l.expires_at > " + NOW
+				+ condition;
+		String update = "UPDATE " + table + " l SET " + set + " FROM ";
+		String returning = " RETURNING l.lock_key, l.last_token - i.c + 1, " + NOW;
+		if (!many) {
+			return update + ONE + " WHERE " + held + returning;
+		}
+		// An update cannot lock rows in a given order, so a query locks them first.
+		return "WITH g AS MATERIALIZED (SELECT l.lock_key, i.c, i.ttl FROM " + MANY + ", " + table + " l WHERE " + held
+				+ " ORDER BY l.lock_key FOR UPDATE OF l) " + update + "g i WHERE l.lock_key = i.lock_key" + returning;
 	}
 
 	/**
@@ -112,7 +135,8 @@ public final class PostgresLockStatements {
 	 */
 	public List<Done> run(Session session, Kind kind, List<Request> requests, long deadline) throws SQLException {
 		List<Done> all = new ArrayList<>(requests.size());
-		try (PreparedStatement statement = session.connection().prepareStatement(this.statements.get(kind))) {
+		String sql = ((requests.size() == 1) ? this.forOne : this.forMany).get(kind);
+		try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
 			bind(statement, session.connection(), kind, requests, deadline);
 			long sent = System.nanoTime();
 			// The statement is its own commit.
@@ -134,19 +158,39 @@ public final class PostgresLockStatements {
 			long deadline) throws SQLException {
 		statement.setLong(1, Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
 		statement.setLong(2, PostgresDialect.lockTimeout(requests.size()));
+		if (requests.size() == 1) {
+			bindOne(statement, requests.get(0));
+		}
+		else {
+			bindMany(statement, connection, requests);
+		}
+		if (kind == Kind.ACQUIRE) {
+			// The earliest limit holds for all. Whom it refuses too early is looked at
+			// once more.
+			long limit = Long.MAX_VALUE;
+			for (Request request : requests) {
+				limit = Math.min(limit, this.clock.at(request.deadline()));
+			}
+			statement.setObject(7, this.instance, Types.CHAR);
+			statement.setLong(8, limit);
+			statement.setLong(9, limit);
+		}
+	}
+
+	private static void bindOne(PreparedStatement statement, Request request) throws SQLException {
+		statement.setObject(3, request.key(), Types.CHAR);
+		statement.setObject(4, request.attempt(), Types.CHAR);
+		statement.setLong(5, request.tokens());
+		statement.setLong(6, request.ttlMicros());
+	}
+
+	private static void bindMany(PreparedStatement statement, Connection connection, List<Request> requests)
+			throws SQLException {
 		statement.setArray(3, connection.createArrayOf("varchar", requests.stream().map(Request::key).toArray()));
 		statement.setArray(4, connection.createArrayOf("varchar", requests.stream().map(Request::attempt).toArray()));
 		statement.setArray(5, connection.createArrayOf("int8",
 				requests.stream().map((request) -> (long) request.tokens()).toArray()));
 		statement.setArray(6, connection.createArrayOf("int8", requests.stream().map(Request::ttlMicros).toArray()));
-		if (kind == Kind.ACQUIRE) {
-			// The earliest limit holds for all. Whom it refuses too early is looked at
-			// once more.
-			long limit = requests.stream().mapToLong((request) -> this.clock.at(request.deadline())).min().orElse(0);
-			statement.setLong(7, limit);
-			statement.setArray(8, connection.createArrayOf("varchar", new Object[] { this.instance }));
-			statement.setLong(9, limit);
-		}
 	}
 
 	/**

@@ -122,6 +122,27 @@ class WaitingOperationsTests {
 	}
 
 	@Test
+	void theThreadThatBecameIdleLastIsWokenFirst() throws Exception {
+		CompletableFuture<Batch> first = idleThread();
+		CompletableFuture<Batch> second = idleThread();
+		CompletableFuture<Batch> last = idleThread();
+		this.waiting.add(Lane.ACQUIRE, List.of(operation("a")));
+		assertThat(last.get(5, TimeUnit.SECONDS).operations()).hasSize(1);
+		this.waiting.add(Lane.RELEASE, List.of(operation("b")));
+		assertThat(second.get(5, TimeUnit.SECONDS).operations()).hasSize(1);
+		this.waiting.close();
+		assertThat(first.get(5, TimeUnit.SECONDS)).isNull();
+	}
+
+	@Test
+	void aThreadThatTimedOutDoesNotReceiveTheSignalOfAnIdleThread() throws Exception {
+		CompletableFuture<Batch> idle = idleThread();
+		assertThat(this.waiting.take(Duration.ofMillis(1)).operations()).isEmpty();
+		this.waiting.add(Lane.ACQUIRE, List.of(operation("a")));
+		assertThat(idle.get(5, TimeUnit.SECONDS).operations()).hasSize(1);
+	}
+
+	@Test
 	void aClosedLaneTakesNothingAndGivesBackWhatItHas() throws Exception {
 		Operation<?> operation = operation("a");
 		this.waiting.add(Lane.ACQUIRE, List.of(operation));
@@ -134,9 +155,21 @@ class WaitingOperationsTests {
 		return CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD).get(5, TimeUnit.SECONDS);
 	}
 
+	private CompletableFuture<Batch> idleThread() {
+		CompletableFuture<Batch> batch = new CompletableFuture<>();
+		Thread thread = new Thread(() -> batch.complete(takeUnchecked(Duration.ofMinutes(1))));
+		thread.start();
+		await().pollInterval(Duration.ofMillis(1)).until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+		return batch;
+	}
+
 	private Batch takeUnchecked() {
+		return takeUnchecked(PATIENCE);
+	}
+
+	private Batch takeUnchecked(Duration timeout) {
 		try {
-			return this.waiting.take(PATIENCE);
+			return this.waiting.take(timeout);
 		}
 		catch (InterruptedException ex) {
 			throw new IllegalStateException(ex);
