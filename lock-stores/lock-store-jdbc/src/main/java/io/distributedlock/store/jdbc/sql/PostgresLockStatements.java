@@ -23,7 +23,7 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * of the database's own making. No row stays locked while a client thinks, or is paused.
  * <ul>
  * <li><b>One lock.</b> A single request has statements with the same conditions, but
- * without arrays, sorting or joins. They need less than half of the database's time.
+ * without arrays, sorting or joins. The database executes them faster.
  * <li><b>Order.</b> Every statement locks its rows in the order of their keys, so that
  * those of two JVMs cannot wait for each other.
  * <li><b>Conditions</b> are looked at once more when a row is locked, on its newest
