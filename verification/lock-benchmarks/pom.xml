@@ -18,12 +18,12 @@
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 
-		<batik.version>1.19</batik.version>
 		<dropwizard-metrics.version>4.1.12.1</dropwizard-metrics.version>
 		<hdrhistogram.version>2.2.2</hdrhistogram.version>
-		<jfreechart.version>1.5.6</jfreechart.version>
 		<jmh.version>1.37</jmh.version>
 		<lock4j.version>2.2.7</lock4j.version>
+		<!-- Peers run in their newest version, also if Spring Boot manages an older one. -->
+		<spring-integration-peer.version>7.2.1</spring-integration-peer.version>
 	</properties>
 
 	<dependencies>
@@ -74,6 +74,10 @@
 			<artifactId>lettuce-core</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>redis.clients</groupId>
+			<artifactId>jedis</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>org.hdrhistogram</groupId>
 			<artifactId>HdrHistogram</artifactId>
 			<version>${hdrhistogram.version}</version>
@@ -87,7 +91,7 @@
 			<artifactId>logback-classic</artifactId>
 		</dependency>
 
-		<!-- For the costs within one JVM: an application with the starter and the in-memory store. -->
+		<!-- The applications with annotations, and the JMH benchmarks on the in-memory store. -->
 		<dependency>
 			<groupId>io.distributedlock</groupId>
 			<artifactId>lock-spring-boot-starter</artifactId>
@@ -105,33 +109,13 @@
 			<artifactId>micrometer-registry-prometheus</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>org.aspectj</groupId>
+			<artifactId>aspectjweaver</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>org.openjdk.jmh</groupId>
 			<artifactId>jmh-core</artifactId>
 			<version>${jmh.version}</version>
-		</dependency>
-
-		<!-- For the charts of docs/benchmarks.md. -->
-		<dependency>
-			<groupId>org.jfree</groupId>
-			<artifactId>jfreechart</artifactId>
-			<version>${jfreechart.version}</version>
-		</dependency>
-		<dependency>
-			<groupId>org.apache.xmlgraphics</groupId>
-			<artifactId>batik-svggen</artifactId>
-			<version>${batik.version}</version>
-			<exclusions>
-				<!-- Part of the JDK. -->
-				<exclusion>
-					<groupId>xml-apis</groupId>
-					<artifactId>xml-apis</artifactId>
-				</exclusion>
-				<!-- Spring brings its own. -->
-				<exclusion>
-					<groupId>commons-logging</groupId>
-					<artifactId>commons-logging</artifactId>
-				</exclusion>
-			</exclusions>
 		</dependency>
 
 		<!-- Peers -->
@@ -143,14 +127,17 @@
 		<dependency>
 			<groupId>org.springframework.integration</groupId>
 			<artifactId>spring-integration-core</artifactId>
+			<version>${spring-integration-peer.version}</version>
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.integration</groupId>
 			<artifactId>spring-integration-redis</artifactId>
+			<version>${spring-integration-peer.version}</version>
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.integration</groupId>
 			<artifactId>spring-integration-jdbc</artifactId>
+			<version>${spring-integration-peer.version}</version>
 		</dependency>
 		<dependency>
 			<groupId>com.baomidou</groupId>

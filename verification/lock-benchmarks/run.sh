@@ -1,55 +1,45 @@
 #!/usr/bin/env bash
-# Builds the benchmarks and runs them; see docs/benchmarks.md. Results go to verification/lock-benchmarks/target/benchmarks.
+# Builds the benchmarks and runs them; see docs/benchmarks.md. BENCH_SKIP_BUILD=1 skips the build.
 #
-#   verification/lock-benchmarks/run.sh smoke [options]        about 40 s; fails on a violation, an error, or if nothing was done
-#   verification/lock-benchmarks/run.sh quick [options]        below 5 minutes: where things stand
-#   verification/lock-benchmarks/run.sh goals [options]        about an hour: what the goals need, five rounds
-#   verification/lock-benchmarks/run.sh stores [options]       half an hour: all stores, and peers on the same servers
-#   verification/lock-benchmarks/run.sh full [options]         more than two hours: all peers and scenarios on Redis
-#   verification/lock-benchmarks/run.sh jmh short | full [PATTERN...]      measure the costs within one JVM
-#   verification/lock-benchmarks/run.sh batch                              1,000 locks at once over a round trip of 5 ms
-#   verification/lock-benchmarks/run.sh transfers [ROUNDS [WARMUP [SECONDS]]]   two locks a transfer, against Redisson's MultiLock
-#   verification/lock-benchmarks/run.sh readers [ROUNDS [WARMUP [SECONDS]]]     readers and writers, against Redisson's RReadWriteLock
-#   verification/lock-benchmarks/run.sh deadlock [RUNS]                         time to find a deadlock over three JVMs
-#   verification/lock-benchmarks/run.sh report FILE...                     print tables and goals of earlier runs
-#   verification/lock-benchmarks/run.sh docs [FILE...]                     write tables and charts of docs/benchmarks.md
+#   run.sh all [OPTION...]     measures all scenarios, or those that the options select
+#   run.sh smoke               runs a selection briefly; like "all", it fails on a violation, an error or no work
+#   run.sh report [FILE]       prints the results of a run again
+#   run.sh docs [FILE]         writes the results of a run into docs/benchmarks.md
+#   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH
 #
-# Without arguments it tells all options. BENCH_SKIP_BUILD=1 takes what was built before.
+#   --only NAME,...            scenarios or groups, such as new-1,annotation; an unknown name lists all names
+#   --contenders NAME,...      contenders, such as ours-jedis,si-jedis; an unknown name lists all names
+#   --release DIR              adds the library of a compiled checkout, such as one from .ci/compile-release.sh
+#   --twin NAME,...            runs a second copy of these contenders; the ratio of the copies shows the noise
+#   --rounds N                 the measured rounds (default: 15 or 9, depending on the scenario)
+#   --turn MILLISECONDS        the length of a turn (default: 300)
+#   --warm-up SECONDS          the longest warm-up of a new JVM (default: 10); each scenario adds at most a quarter of it
+#   --jvm 'OPTION...'          additional options of the worker JVMs, such as a profiler
+#   --out FILE                 the result file (default: target/benchmarks/results.json in this module)
 set -eu
-cd "$(dirname "${BASH_SOURCE[0]}")"
+module=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+root=${module%/*/*}
+if [[ ! ${1:-} =~ ^(all|smoke|report|docs|jmh)$ ]]; then
+  sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  exit 2
+fi
 if [[ ${BENCH_SKIP_BUILD:-} != 1 ]]; then
-  (cd ../.. && mvn -B -q -pl verification/lock-benchmarks -am -DskipTests -Dmaven.javadoc.skip=true package)
+  # Maven does not remove the previous version of a dependency.
+  rm -rf "$module/target/lib"
+  (cd "$root" && mvn -B -q -pl verification/lock-benchmarks -am -DskipTests -Dmaven.javadoc.skip=true package)
 fi
-java=java
-[[ -z ${JAVA_HOME:-} ]] || java=$JAVA_HOME/bin/java
-if [[ ${1:-} == jmh ]]; then
-  shift
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.jmh.JmhMain "$@"
-fi
-if [[ ${1:-} == docs ]]; then
-  shift
-  if (($# == 0)); then
-    runs=target/benchmarks/full.json
-    [[ -e $runs ]] || runs=target/benchmarks/goals.json
-    for file in "$runs" target/benchmarks/{virtual,jmh-full,stores}.json; do
-      [[ ! -e $file ]] || set -- "$@" "$file"
-    done
-  fi
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.docs.DocsMain ../../docs/benchmarks.md "$@"
-fi
-if [[ ${1:-} == batch ]]; then
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.several.BatchMain
-fi
-if [[ ${1:-} == transfers ]]; then
-  shift
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.several.TransfersMain "$@"
-fi
-if [[ ${1:-} == readers ]]; then
-  shift
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.several.ReadersMain "$@"
-fi
-if [[ ${1:-} == deadlock ]]; then
-  shift
-  exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.several.DeadlockMain "$@"
-fi
-exec "$java" -cp "target/classes:target/lib/*" io.distributedlock.benchmarks.Benchmarks "$@"
+java=("${JAVA_HOME:+$JAVA_HOME/bin/}java" -Dfile.encoding=UTF-8 -cp "$module/target/classes:$module/target/lib/*")
+case $1 in
+  jmh)
+    exec "${java[@]}" org.openjdk.jmh.Main -foe true "${@:2}"
+    ;;
+  smoke)
+    # Each library, client and kind of load occurs at least once.
+    set -- all --only new-4,fair-3x8,wake-up,transfers,annotation-1,postgres-1,etcd-1,zookeeper-1 \
+      --contenders ours-lettuce,background-jedis,si-jedis,shedlock-lettuce,lock4j-jedis,redisson,raw-socket,ours,si,jetcd,curator \
+      --rounds 3 --turn 150 --warm-up 0 --jvm '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-AlwaysPreTouch' \
+      --out "$module/target/benchmarks/smoke/results.json" "${@:2}"
+    ;;
+esac
+# The driver's own compiler must not take a processor from the contenders.
+exec "${java[@]}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC io.distributedlock.benchmarks.Benchmarks "$root" "$@"

@@ -1,156 +1,104 @@
 package io.distributedlock.benchmarks;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 
-import io.distributedlock.benchmarks.peer.Peer;
+import io.distributedlock.benchmarks.client.BackgroundRelease;
+import io.distributedlock.benchmarks.driver.Driver;
+import io.distributedlock.benchmarks.driver.Options;
+import io.distributedlock.benchmarks.plan.Contender;
+import io.distributedlock.benchmarks.plan.Group;
+import io.distributedlock.benchmarks.plan.Library;
+import io.distributedlock.benchmarks.plan.Scenario;
+import io.distributedlock.benchmarks.report.DocsPage;
 import io.distributedlock.benchmarks.report.Environment;
-import io.distributedlock.benchmarks.report.Goals;
 import io.distributedlock.benchmarks.report.Report;
-import io.distributedlock.benchmarks.report.ResultFile;
-import io.distributedlock.benchmarks.report.RunResult;
-import io.distributedlock.benchmarks.report.Spread;
-import io.distributedlock.benchmarks.scenario.Run;
-import io.distributedlock.benchmarks.scenario.Scenario;
+import io.distributedlock.benchmarks.report.Results;
+import io.distributedlock.store.etcd.server.EtcdServer;
 
 /**
- * The driver: runs peers in alternation, and prints what came of it.
+ * The commands of {@code run.sh}, which also describes them.
  */
 public final class Benchmarks {
 
-	private final Options options;
-
-	private final Servers servers;
-
-	private final ResultFile file;
-
-	private final List<RunResult> results = new ArrayList<>();
-
-	private Benchmarks(Options options, Servers servers) {
-		this.options = options;
-		this.servers = servers;
-		this.file = new ResultFile(options.out());
+	private Benchmarks() {
 	}
 
 	/**
-	 * Measures.
-	 * @param args a command and options; see {@link Options#USAGE}
-	 * @throws Exception if measuring is not possible
+	 * Runs a command. The exit code is 1 if a contender failed, and 2 for invalid
+	 * arguments.
+	 * @param args the root of the checkout, the command, and its arguments
 	 */
-	public static void main(String[] args) throws Exception {
-		if (args.length == 0) {
-			System.err.print(Options.usage());
+	public static void main(String[] args) throws IOException, InterruptedException {
+		try {
+			List<String> failures = run(Path.of(args[0]), args[1], List.of(args).subList(2, args.length)).failures();
+			failures.forEach((failure) -> System.err.println("FAILED: " + failure));
+			System.exit(failures.isEmpty() ? 0 : 1);
+		}
+		catch (IllegalArgumentException ex) {
+			System.err.println(ex.getMessage());
 			System.exit(2);
 		}
-		List<String> rest = List.of(args).subList(1, args.length);
-		List<RunResult> results;
-		if (args[0].equals("report")) {
-			results = read(rest);
-		}
-		else {
-			Options options = options(args[0], rest);
-			try (Servers servers = new Servers(options.server())) {
-				// Somebody who loses patience should not leave servers behind.
-				Runtime.getRuntime().addShutdownHook(new Thread(servers::close));
-				results = new Benchmarks(options, servers).measure(List.of(args));
-			}
-		}
-		Report report = new Report(results);
-		System.out.print(report.tables());
-		System.out.print(Goals.table(results));
-		report.problems().forEach((problem) -> System.out.println("PROBLEM: " + problem));
-		System.exit((report.problems().isEmpty() && !results.isEmpty()) ? 0 : 1);
 	}
 
-	private static List<RunResult> read(List<String> files) throws IOException {
-		List<RunResult> results = new ArrayList<>();
-		for (String file : files) {
-			results.addAll(new ResultFile(Path.of(file)).runs());
+	private static Results run(Path root, String command, List<String> arguments)
+			throws IOException, InterruptedException {
+		Path file = root.resolve("verification/lock-benchmarks/target/benchmarks/results.json");
+		if (command.equals("all")) {
+			return measure(root, Options.parse(arguments, file));
+		}
+		file = arguments.isEmpty() ? file : Path.of(arguments.get(0));
+		if (!Files.isRegularFile(file)) {
+			throw new IllegalArgumentException("There is no result file " + file + ". Create it with 'run.sh all'.");
+		}
+		Results results = Results.read(file);
+		if (command.equals("docs")) {
+			DocsPage.write(results, root.resolve("docs/benchmarks.md"));
+		}
+		else {
+			results.comparisons().forEach((comparison) -> System.out.print(Report.scenario(comparison)));
+			System.out.print(Report.conclusion(results));
 		}
 		return results;
 	}
 
-	private static Options options(String command, List<String> arguments) {
-		try {
-			return Options.parse(command, arguments);
-		}
-		catch (IllegalArgumentException ex) {
-			System.err.println(ex.getMessage());
-			System.err.print(Options.usage());
-			System.exit(2);
-			throw ex;
-		}
-	}
-
-	private List<RunResult> measure(List<String> arguments) throws Exception {
-		this.options.plans()
-			.stream()
-			.flatMap((plan) -> plan.peers().stream())
-			.map(Peer::backend)
-			.distinct()
-			.forEach((backend) -> Servers.missing(backend)
-				.ifPresentOrElse(
-						(reason) -> System.out.println("NOTE: " + backend.title() + " is not measured: " + reason),
-						() -> this.servers.get(backend)));
-		this.file.add(Environment.here(arguments, this.servers.versions()));
-		for (Plan plan : this.options.plans()) {
-			for (Scenario scenario : plan.scenarios()) {
-				for (Duration section : plan.sections()) {
-					measure(plan, scenario, section);
+	private static Results measure(Path root, Options options) throws IOException, InterruptedException {
+		Results results = new Results(Environment.of(root, options.release(), options.turn(), options.warmUp()),
+				new ArrayList<>());
+		Files.createDirectories(options.out().resolveSibling("logs"));
+		for (Group group : Group.values()) {
+			List<Scenario> scenarios = options.scenarios()
+				.stream()
+				.filter((scenario) -> scenario.group() == group)
+				.map(Benchmarks::withAvailableContenders)
+				.toList();
+			if (!scenarios.isEmpty() && group == Group.ETCD && !EtcdServer.isInstalled()) {
+				System.out.println("\nSKIPPED: the scenarios on etcd; " + EtcdServer.INSTALL);
+			}
+			else if (!scenarios.isEmpty()) {
+				try (Driver driver = new Driver(group, options)) {
+					driver.run(scenarios, (comparison) -> {
+						System.out.print(Report.scenario(comparison));
+						results.comparisons().add(comparison);
+						results.write(options.out());
+					});
 				}
 			}
 		}
-		System.out.println("Results are in " + this.options.out());
-		return this.results;
+		System.out.println(Report.conclusion(results) + "- Results, with the workers' logs beside them: " + options.out());
+		return results;
 	}
 
-	private void measure(Plan plan, Scenario scenario, Duration section) throws Exception {
-		List<Peer> peers = new ArrayList<>(plan.peers()
-			.stream()
-			.filter((peer) -> Servers.missing(peer.backend()).isEmpty() && scenario.suits(peer, section))
-			.toList());
-		for (int round = 1; round <= plan.rounds(); round++) {
-			for (Peer peer : peers) {
-				Run run = new Run(runId(), peer, round, this.servers.get(peer.backend()), section, plan.warmUp(),
-						plan.measured(), this.options.jvmArguments(), this.options.out().resolveSibling("workers.log"));
-				RunResult result = result(scenario, run);
-				this.results.add(result);
-				this.file.add(result);
-				print(result);
-			}
-			// Nobody should always run after the same one.
-			Collections.rotate(peers, -1);
+	private static Scenario withAvailableContenders(Scenario scenario) {
+		List<Contender> contenders = new ArrayList<>(scenario.contenders());
+		if (!BackgroundRelease.isAvailable()
+				&& contenders.removeIf((contender) -> contender.library() == Library.BACKGROUND)) {
+			System.out.println("SKIPPED: background release in " + scenario.id() + "; the library has no such setting");
 		}
-	}
-
-	// A peer that fails should not cost the results of the others.
-	private static RunResult result(Scenario scenario, Run run) throws InterruptedException {
-		try {
-			return scenario.run(run);
-		}
-		catch (InterruptedException ex) {
-			throw ex;
-		}
-		catch (Exception ex) {
-			return RunResult.failed(scenario.name(), run.section().toNanos() / 1e3, run.peer().name(), run.round(),
-					String.valueOf(ex));
-		}
-	}
-
-	private String runId() {
-		return Long.toString(System.currentTimeMillis(), 36) + "-" + this.results.size();
-	}
-
-	private static void print(RunResult result) {
-		System.out.printf(Locale.ROOT, "%-10s cs %-6s round %d  %-16s %12s cycles/s  p99 %10s us%s%n",
-				result.scenario(), Math.round(result.sectionMicros()) + "us", result.round(), result.peer(),
-				Spread.format(result.cyclesPerSecond()), Spread.format(result.p99Micros()),
-				result.sound() ? "" : "  PROBLEM " + result.violations() + " violations " + result.errors());
+		return scenario.with(contenders, scenario.rounds());
 	}
 
 }

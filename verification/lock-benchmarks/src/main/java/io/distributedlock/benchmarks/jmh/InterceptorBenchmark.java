@@ -100,20 +100,4 @@ public class InterceptorBenchmark {
 		return this.locks.<Long, RuntimeException>execute(own, (lease) -> this.target.buy(this.productId));
 	}
 
-	/**
-	 * A method without a lock, through Spring's proxy.
-	 */
-	@Benchmark
-	public long proxy() {
-		return this.bean.buyProxied(this.productId);
-	}
-
-	/**
-	 * A method without a lock.
-	 */
-	@Benchmark
-	public long direct() {
-		return this.target.buy(this.productId);
-	}
-
 }

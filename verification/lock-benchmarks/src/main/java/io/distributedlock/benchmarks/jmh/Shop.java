@@ -14,11 +14,6 @@ class Shop {
 		return sell(productId);
 	}
 
-	@DoNothing
-	long buyProxied(String productId) {
-		return sell(productId);
-	}
-
 	long buy(String productId) {
 		return sell(productId);
 	}

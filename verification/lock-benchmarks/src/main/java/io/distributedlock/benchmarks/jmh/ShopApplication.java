@@ -2,20 +2,12 @@ package io.distributedlock.benchmarks.jmh;
 
 import java.util.Map;
 
-import org.aopalliance.intercept.MethodInterceptor;
-import org.aopalliance.intercept.MethodInvocation;
-
-import org.springframework.aop.Advisor;
-import org.springframework.aop.support.DefaultPointcutAdvisor;
-import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Role;
 
 /**
  * An application as its author would write it: the starter, the in-memory store, and the
@@ -32,13 +24,6 @@ class ShopApplication {
 	@Bean
 	Shop shop() {
 		return new Shop();
-	}
-
-	@Bean
-	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static Advisor doNothingAdvisor() {
-		MethodInterceptor interceptor = MethodInvocation::proceed;
-		return new DefaultPointcutAdvisor(AnnotationMatchingPointcut.forMethodAnnotation(DoNothing.class), interceptor);
 	}
 
 	static ConfigurableApplicationContext start() {

@@ -1,72 +1,82 @@
 package io.distributedlock.benchmarks.report;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
 
 /**
- * Where and how results came about.
+ * Where and how a run took place.
  *
- * @param started when
- * @param arguments arguments of the driver
- * @param commit what was measured, or "unknown"
- * @param processors how many there are
- * @param processor what they are called
- * @param java version of Java
- * @param system the operating system
- * @param servers the servers
+ * @param date the day of the run
+ * @param commit the measured commit, with {@code -dirty} if the working tree differed
+ * @param release the commit of the release in the run, if any
+ * @param machine the processors, the operating system and the JVM
+ * @param libraries the versions of the peers and the clients
+ * @param turnMillis the length of a turn
+ * @param warmUpSeconds the longest warm-up of a new JVM
  */
-public record Environment(String started, List<String> arguments, String commit, int processors, String processor,
-		String java, String system, List<String> servers) {
+public record Environment(String date, String commit, @Nullable String release, String machine, List<String> libraries,
+		long turnMillis, long warmUpSeconds) {
+
+	private static final Pattern LIBRARY = Pattern.compile("(redisson|spring-integration|shedlock|lock4j|jetcd|lettuce"
+			+ "|jedis|curator|spring-boot)(?:-core|-recipes)?-(\\d[\\d.]*\\d)(?:\\.RELEASE)?\\.jar");
 
 	/**
-	 * Describes this machine.
-	 * @param arguments arguments of the driver
-	 * @param servers the servers
-	 * @return the environment
+	 * Describes a run on this machine.
 	 */
-	public static Environment here(List<String> arguments, List<String> servers) {
-		return new Environment(Instant.now().truncatedTo(ChronoUnit.SECONDS).toString(), arguments, describeCommit(),
-				Runtime.getRuntime().availableProcessors(), describeProcessor(), Runtime.version().toString(),
-				System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
-						+ System.getProperty("os.arch"),
-				servers);
+	public static Environment of(Path checkout, @Nullable Path release, Duration turn, Duration warmUp)
+			throws IOException {
+		String machine = "%d x %s, %s %s %s, Java %s".formatted(Runtime.getRuntime().availableProcessors(), processor(),
+				System.getProperty("os.name"), System.getProperty("os.version"), System.getProperty("os.arch"),
+				Runtime.version());
+		List<String> libraries = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+			.map((entry) -> LIBRARY.matcher(new File(entry).getName()))
+			.filter(Matcher::matches)
+			.map((jar) -> jar.group(1) + " " + jar.group(2))
+			.sorted()
+			.toList();
+		return new Environment(LocalDate.now().toString(), commit(checkout), (release != null) ? commit(release) : null,
+				machine, libraries, turn.toMillis(), warmUp.toSeconds());
 	}
 
-	private static String describeCommit() {
+	private static String commit(Path checkout) {
 		try {
-			Process git = new ProcessBuilder("git", "describe", "--always", "--dirty", "--abbrev=12")
-				.redirectErrorStream(true)
-				.start();
-			String answer = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-			return (git.waitFor(5, TimeUnit.SECONDS) && git.exitValue() == 0) ? answer : "unknown";
+			// Unlike "git describe --dirty", the status includes untracked files.
+			return git(checkout, "rev-parse", "--short=12", "HEAD")
+					+ (git(checkout, "status", "--porcelain").isEmpty() ? "" : "-dirty");
 		}
 		catch (IOException ex) {
 			return "unknown";
 		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			return "unknown";
-		}
 	}
 
-	private static String describeProcessor() {
-		try {
-			return Files.readAllLines(Path.of("/proc/cpuinfo"))
-				.stream()
-				.filter((line) -> line.startsWith("model name"))
-				.map((line) -> line.substring(line.indexOf(':') + 1).strip())
-				.findFirst()
-				.orElse("unknown");
+	private static String git(Path checkout, String... arguments) throws IOException {
+		List<String> command = new ArrayList<>(List.of("git", "-C", checkout.toString()));
+		command.addAll(List.of(arguments));
+		Process git = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+		String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+		if (git.onExit().join().exitValue() != 0) {
+			throw new IOException(String.join(" ", command) + " failed");
 		}
-		catch (IOException ex) {
-			return "unknown";
-		}
+		return output;
+	}
+
+	private static String processor() throws IOException {
+		Path info = Path.of("/proc/cpuinfo");
+		Matcher name = Pattern.compile("model name\\s*: (.*)")
+			.matcher(Files.isReadable(info) ? Files.readString(info) : "");
+		return name.find() ? name.group(1) : "unknown processor";
 	}
 
 }

@@ -1,129 +1,155 @@
 package io.distributedlock.benchmarks.report;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.ToDoubleFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-import io.distributedlock.benchmarks.peer.Peers;
-import io.distributedlock.benchmarks.scenario.Scenarios;
+import io.distributedlock.benchmarks.plan.Contender;
+import io.distributedlock.benchmarks.plan.Library;
+import io.distributedlock.benchmarks.report.Results.Comparison;
+import io.distributedlock.benchmarks.report.Results.Measurement;
 
 /**
- * What people read: a table for each scenario, with medians over the rounds.
+ * The results as Markdown, for the console and for the documentation.
  */
 public final class Report {
 
-	private static final String[] HEADER = { "peer", "cycles/s", "x raw", "p50 us", "p99 us", "max us", "Jain thr",
-			"Jain JVM", "cmds/cyc", "syncs/cyc", "srv cmd us", "srv cpu us", "cli cpu us", "bytes/cyc", "ping us",
-			"viol", "runs" };
-
-	private static final List<ToDoubleFunction<RunResult>> FIGURES = List.of(RunResult::p50Micros, RunResult::p99Micros,
-			RunResult::maxMicros, RunResult::jainThreads, RunResult::jainJvms, RunResult::serverCommandsPerCycle,
-			(run) -> run.figure(RunResult.SYNCS), RunResult::serverCommandMicrosPerCycle,
-			RunResult::serverCpuMicrosPerCycle, RunResult::clientCpuMicrosPerCycle, RunResult::allocatedBytesPerCycle,
-			RunResult::pingMicros);
-
-	private final List<RunResult> runs;
-
-	/**
-	 * Makes a report.
-	 * @param runs all runs
-	 */
-	public Report(List<RunResult> runs) {
-		this.runs = List.copyOf(runs);
+	private Report() {
 	}
 
 	/**
-	 * Returns the tables, one below the other.
-	 * @return plain text
+	 * Returns the console output for one scenario.
 	 */
-	public String tables() {
+	public static String scenario(Comparison comparison) {
+		return "%n%s: %s (warm-up %.0f s, measurement %.0f s)%n%n%s".formatted(comparison.scenario(),
+				comparison.title(), comparison.warmUpSeconds(), comparison.measuredSeconds(), table(comparison, true));
+	}
+
+	/**
+	 * Returns the console output at the end of a run.
+	 */
+	public static String conclusion(Results results) {
+		String release = results.environment().release();
+		return "\n" + summary(results.comparisons(), true) + "\n" + environment(results)
+				+ ((release != null) ? "- Release: `" + release + "`\n" : "");
+	}
+
+	static String environment(Results results) {
+		Environment environment = results.environment();
+		List<Measurement> all = results.comparisons().stream().flatMap((each) -> each.measurements().stream()).toList();
+		return """
+				- Run: %s, commit `%s`, turns of %d ms, warm-up of at most %d s for each JVM
+				- Machine: %s
+				- Servers: %s
+				- Libraries: %s
+				- Violations of mutual exclusion: %d. Errors: %d.
+				""".formatted(environment.date(), environment.commit(), environment.turnMillis(),
+				environment.warmUpSeconds(), environment.machine(),
+				results.comparisons().stream().map(Comparison::server).distinct().collect(Collectors.joining(", ")),
+				String.join(", ", environment.libraries()), all.stream().mapToLong(Measurement::violations).sum(),
+				all.stream().mapToLong(Measurement::errors).sum());
+	}
+
+	/**
+	 * Returns a row for each contender.
+	 * @param console whether to use the ids, and to add the columns that show whether the
+	 * measurement is valid
+	 */
+	static String table(Comparison comparison, boolean console) {
+		List<List<String>> rows = new ArrayList<>();
+		List<String> header = new ArrayList<>(
+				List.of("contender", "ratio of " + comparison.reference().rounds().size() + " rounds",
+						comparison.time() ? "median µs" : "cycles/s", "p99 µs"));
+		// The processor time of a wake-up is mostly that of the benchmark's own polling.
+		header.addAll(comparison.time() ? List.of() : List.of("client CPU µs", "server CPU µs", "bytes"));
+		header.addAll(console ? List.of("JIT %", "errors", "violations") : List.of());
+		rows.add(header);
+		for (Measurement row : comparison.measurements()) {
+			List<String> cells = new ArrayList<>(List.of(name(row, console),
+					(row != comparison.reference()) ? row.relativeTo(comparison.reference()).toString() : "1",
+					number(Quartiles.of(row.rounds()).median()), number(row.p99Micros())));
+			cells.addAll(comparison.time() ? List.of()
+					: List.of(number(row.clientCpuMicros()), number(row.serverCpuMicros()), number(row.bytes())));
+			cells.addAll(console ? List.of(number(row.compilerShare() * 100), Long.toString(row.errors()),
+					Long.toString(row.violations())) : List.of());
+			rows.add(cells);
+		}
+		return markdown(rows, 1, console);
+	}
+
+	/**
+	 * Returns the ratios of this library to the fastest peers, and on the console also to
+	 * the release.
+	 */
+	static String summary(List<Comparison> comparisons, boolean console) {
+		List<List<String>> rows = new ArrayList<>();
+		List<String> header = new ArrayList<>(List.of("scenario", "contender", "to the fastest peer on the same client",
+				"to the fastest peer that can wait"));
+		header.addAll(console ? List.of("to the release") : List.of());
+		rows.add(header);
+		for (Comparison comparison : comparisons) {
+			for (Measurement row : comparison.measurements()) {
+				Contender ours = row.contender();
+				if (!ours.library().isOurs() || ours.twin()) {
+					continue;
+				}
+				String scenario = (console ? comparison.scenario() : comparison.title())
+						+ (comparison.time() ? " (time)" : "");
+				List<String> cells = new ArrayList<>(List.of(scenario, name(row, console),
+						toFastest(comparison, row, console,
+								(other) -> other.library().isPeer() && other.client() == ours.client()),
+						toFastest(comparison, row, console,
+								(other) -> other.library().isPeer() && other.library().canWait())));
+				cells.addAll(console
+						? List.of(toFastest(comparison, row, true,
+								(other) -> other.library() == Library.RELEASE && other.client() == ours.client()))
+						: List.of());
+				rows.add(cells);
+			}
+		}
+		return markdown(rows, header.size(), console);
+	}
+
+	/**
+	 * Returns the ratio to the candidate against which a contender does worst.
+	 */
+	private static String toFastest(Comparison comparison, Measurement row, boolean console,
+			Predicate<Contender> candidates) {
+		int sign = comparison.time() ? -1 : 1;
+		Optional<Measurement> fastest = comparison.measurements()
+			.stream()
+			.filter((other) -> !other.contender().twin() && candidates.test(other.contender()))
+			.min(Comparator.comparingDouble((other) -> sign * row.relativeTo(other).median()));
+		return fastest.map((other) -> row.relativeTo(other) + ", " + name(other, console)).orElse("-");
+	}
+
+	private static String name(Measurement row, boolean console) {
+		return console ? row.contender().id() : row.contender().title();
+	}
+
+	private static String number(double value) {
+		return String.format(Locale.ROOT, (value < 10) ? "%.1f" : "%,.0f", value);
+	}
+
+	private static String markdown(List<List<String>> rows, int textColumns, boolean padded) {
+		int columns = rows.get(0).size();
+		List<List<String>> lines = new ArrayList<>(rows);
+		lines.add(1, IntStream.range(0, columns).mapToObj((column) -> (column < textColumns) ? "---" : "---:").toList());
 		StringBuilder text = new StringBuilder();
-		for (Group group : groups()) {
-			text.append(System.lineSeparator()).append(group.title()).append(System.lineSeparator());
-			text.append(table(Results.of(this.runs, group.scenario(), group.sectionMicros())));
+		for (List<String> line : lines) {
+			for (int i = 0; i < columns; i++) {
+				int column = i;
+				int width = padded ? lines.stream().mapToInt((each) -> each.get(column).length()).max().orElse(1) : 1;
+				text.append(("| %" + ((column < textColumns) ? "-" : "") + width + "s ").formatted(line.get(column)));
+			}
+			text.append("|\n");
 		}
 		return text.toString();
-	}
-
-	private Set<Group> groups() {
-		Set<Group> groups = new LinkedHashSet<>();
-		this.runs.forEach((run) -> groups.add(new Group(run.scenario(), run.sectionMicros())));
-		return groups;
-	}
-
-	private static TextTable table(Results results) {
-		boolean cycles = results.peers()
-			.stream()
-			.flatMap((peer) -> results.of(peer).stream())
-			.noneMatch((run) -> Double.isNaN(run.jainThreads()));
-		return cycles ? cycles(results) : others(results);
-	}
-
-	/** The table of a scenario that has figures of its own. */
-	private static TextTable others(Results results) {
-		List<String> figures = results.peers()
-			.stream()
-			.flatMap((peer) -> results.of(peer).stream())
-			.flatMap((run) -> run.more().keySet().stream())
-			.distinct()
-			.sorted()
-			.toList();
-		List<String> header = new ArrayList<>(List.of("peer", "p50 us", "p99 us", "max us", "ping us"));
-		header.addAll(figures);
-		header.addAll(List.of("viol", "runs"));
-		TextTable table = new TextTable(header.toArray(String[]::new));
-		for (String peer : results.peers()) {
-			List<String> row = new ArrayList<>(List.of(peer));
-			List.<ToDoubleFunction<RunResult>>of(RunResult::p50Micros, RunResult::p99Micros, RunResult::maxMicros,
-					RunResult::pingMicros)
-				.forEach((figure) -> row.add(Spread.format(results.median(peer, figure))));
-			figures.forEach((name) -> row.add(Spread.format(results.median(peer, (run) -> run.figure(name)))));
-			row.add(String.valueOf(results.of(peer).stream().mapToLong(RunResult::violations).sum()));
-			row.add(String.valueOf(results.of(peer).size()));
-			table.add(row);
-		}
-		return table;
-	}
-
-	private static TextTable cycles(Results results) {
-		TextTable table = new TextTable(HEADER);
-		for (String peer : results.peers()) {
-			List<String> row = new ArrayList<>();
-			row.add(peer);
-			row.add(Spread.format(results.median(peer, RunResult::cyclesPerSecond)));
-			Optional<Spread> toRaw = results.ratio(peer, Peers.RAW, RunResult::cyclesPerSecond);
-			row.add(toRaw.map((ratio) -> Spread.format(ratio.median())).orElse("-"));
-			FIGURES.forEach((figure) -> row.add(Spread.format(results.median(peer, figure))));
-			row.add(String.valueOf(results.of(peer).stream().mapToLong(RunResult::violations).sum()));
-			row.add(String.valueOf(results.of(peer).size()));
-			table.add(row);
-		}
-		return table;
-	}
-
-	/**
-	 * Returns what went wrong.
-	 * @return a line for each run that is not sound, empty if all are
-	 */
-	public List<String> problems() {
-		return this.runs.stream()
-			.filter((run) -> !run.sound())
-			.map((run) -> run.scenario() + ", " + run.peer() + ", round " + run.round() + ": " + run.violations()
-					+ " violations, " + run.cycles() + " cycles " + run.errors())
-			.toList();
-	}
-
-	private record Group(String scenario, double sectionMicros) {
-
-		String title() {
-			String section = (this.sectionMicros < 1000) ? Math.round(this.sectionMicros) + " us"
-					: Spread.format(this.sectionMicros / 1000) + " ms";
-			return this.scenario + ": " + Scenarios.get(this.scenario).title() + "; critical section " + section;
-		}
-
 	}
 
 }

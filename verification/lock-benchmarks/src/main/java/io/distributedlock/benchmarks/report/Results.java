@@ -1,136 +1,100 @@
 package io.distributedlock.benchmarks.report;
 
-import java.util.Comparator;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
 
-import io.distributedlock.benchmarks.peer.Peer;
-import io.distributedlock.benchmarks.peer.Peers;
+import tools.jackson.databind.json.JsonMapper;
+
+import io.distributedlock.benchmarks.plan.Contender;
+import io.distributedlock.benchmarks.plan.Library;
 
 /**
- * The runs of one scenario with one length of its critical section, without those that
- * got nothing done.
+ * The result file of one run.
+ *
+ * @param environment where and how the run took place
+ * @param comparisons the result of each scenario
  */
-public final class Results {
+public record Results(Environment environment, List<Comparison> comparisons) {
 
-	private final List<RunResult> runs;
-
-	Results(List<RunResult> runs) {
-		this.runs = runs;
+	/**
+	 * Reads a result file.
+	 */
+	public static Results read(Path file) {
+		return JsonMapper.shared().readValue(file, Results.class);
 	}
 
 	/**
-	 * Chooses runs.
-	 * @param all runs of all scenarios
-	 * @param scenario name of the scenario
-	 * @param sectionMicros length of the critical section
-	 * @return the results
+	 * Writes a result file.
 	 */
-	public static Results of(List<RunResult> all, String scenario, double sectionMicros) {
-		return new Results(all.stream()
-			.filter((run) -> run.scenario().equals(scenario) && run.sectionMicros() == sectionMicros
-					&& run.cycles() > 0)
-			.toList());
+	public void write(Path file) {
+		JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(file, this);
 	}
 
 	/**
-	 * Returns the runs of a peer.
-	 * @param peer its name
-	 * @return its runs
+	 * Describes each contender that had a violation or an error, or did no work.
 	 */
-	public List<RunResult> of(String peer) {
-		return this.runs.stream().filter((run) -> run.peer().equals(peer)).toList();
+	public List<String> failures() {
+		List<String> failures = new ArrayList<>();
+		for (Comparison comparison : this.comparisons) {
+			for (Measurement row : comparison.measurements()) {
+				boolean worked = row.rounds().stream().anyMatch((value) -> value > 0);
+				if (row.violations() > 0 || row.errors() > 0 || !worked) {
+					failures.add("%s, %s: %d violations, %d errors%s".formatted(comparison.scenario(),
+							row.contender().id(), row.violations(), row.errors(), worked ? "" : ", no completed cycle"));
+				}
+			}
+		}
+		return failures;
 	}
 
 	/**
-	 * Returns who ran.
-	 * @return names of peers
+	 * The result of one scenario.
+	 *
+	 * @param scenario the scenario's id
+	 * @param title the scenario's title
+	 * @param server the server's name and version
+	 * @param time whether the values are times, so that lower is better
+	 * @param warmUpSeconds how long startup and warm-up took
+	 * @param measuredSeconds how long the rounds took
+	 * @param measurements the contenders; ratios are relative to the first
 	 */
-	public List<String> peers() {
-		return this.runs.stream().map(RunResult::peer).distinct().toList();
-	}
+	public record Comparison(String scenario, String title, String server, boolean time, double warmUpSeconds,
+			double measuredSeconds, List<Measurement> measurements) {
 
-	int rounds(String peer) {
-		return (int) of(peer).stream().map(RunResult::round).distinct().count();
+		Measurement reference() {
+			return this.measurements.get(0);
+		}
+
+		Comparison withoutRelease() {
+			return new Comparison(this.scenario, this.title, this.server, this.time, this.warmUpSeconds,
+					this.measuredSeconds,
+					this.measurements.stream().filter((row) -> row.contender().library() != Library.RELEASE).toList());
+		}
+
 	}
 
 	/**
-	 * Tells whether a peer ran.
-	 * @param peer its name
-	 * @return true if it did
+	 * One contender in one scenario.
+	 *
+	 * @param contender the contender
+	 * @param rounds for each round, the cycles per second or the median time in
+	 * microseconds
+	 * @param clientCpuMicros the processor time of its JVMs for each cycle
+	 * @param serverCpuMicros the processor time of the server for each cycle
+	 * @param bytes the bytes allocated for each cycle
+	 * @param p99Micros the 99th percentile of a cycle's duration
+	 * @param compilerShare the time of the JIT compiler, relative to the measured time
+	 * @param errors the calls that failed
+	 * @param violations how often two threads were in one critical section
 	 */
-	public boolean has(String peer) {
-		return !of(peer).isEmpty();
-	}
+	public record Measurement(Contender contender, List<Double> rounds, double clientCpuMicros, double serverCpuMicros,
+			double bytes, double p99Micros, double compilerShare, long errors, long violations) {
 
-	/**
-	 * Summarises the rounds of a peer.
-	 * @param peer its name
-	 * @param figure the figure
-	 * @return the spread
-	 */
-	public Spread spread(String peer, ToDoubleFunction<RunResult> figure) {
-		return Spread.of(of(peer).stream().mapToDouble(figure).toArray());
-	}
+		Quartiles relativeTo(Measurement other) {
+			return Quartiles.ofRatios(this.rounds, other.rounds);
+		}
 
-	/**
-	 * Summarises the rounds of a peer.
-	 * @param peer its name
-	 * @param figure the figure
-	 * @return the median
-	 */
-	public double median(String peer, ToDoubleFunction<RunResult> figure) {
-		return spread(peer, figure).median();
-	}
-
-	/**
-	 * Compares two peers round by round.
-	 * @param peer name of the one
-	 * @param other name of the other
-	 * @param figure the figure
-	 * @return empty if there is no round in which both ran
-	 */
-	public Optional<Spread> ratio(String peer, String other, ToDoubleFunction<RunResult> figure) {
-		double[] ratios = of(peer).stream()
-			.flatMap((run) -> of(other).stream()
-				.filter((theirs) -> theirs.round() == run.round())
-				.map((theirs) -> figure.applyAsDouble(run) / figure.applyAsDouble(theirs)))
-			.mapToDouble(Double::doubleValue)
-			.toArray();
-		return (ratios.length > 0) ? Optional.of(Spread.of(ratios)) : Optional.empty();
-	}
-
-	/**
-	 * Returns the real peer with the highest median throughput on the same server, among
-	 * those that were measured at least half as often as this library.
-	 */
-	Optional<String> fastestPeer(Predicate<Peer> condition) {
-		return rivals(condition).max(Comparator.comparingDouble(this::throughput));
-	}
-
-	/**
-	 * Returns the real peer with the lowest median p99 among those with at least half of
-	 * the throughput of the fastest.
-	 */
-	Optional<String> promptestPeer(Predicate<Peer> condition) {
-		double fastest = fastestPeer(condition).map(this::throughput).orElse(0.0);
-		return rivals(condition).filter((peer) -> throughput(peer) >= fastest / 2)
-			.min(Comparator.comparingDouble((peer) -> median(peer, RunResult::p99Micros)));
-	}
-
-	private double throughput(String peer) {
-		return median(peer, RunResult::cyclesPerSecond);
-	}
-
-	private Stream<String> rivals(Predicate<Peer> condition) {
-		return peers().stream().filter((name) -> {
-			Peer peer = Peers.get(name);
-			return peer.role() == Peer.Role.PEER && peer.backend() == Peers.get(Peers.OURS).backend()
-					&& condition.test(peer) && 2 * of(name).size() >= of(Peers.OURS).size();
-		});
 	}
 
 }

@@ -1,5 +1,5 @@
 /**
- * Results of runs, and what is made of them: ratios, a table, the goals.
+ * The result file, and the tables and charts that are generated from it.
  */
 @NullMarked
 package io.distributedlock.benchmarks.report;

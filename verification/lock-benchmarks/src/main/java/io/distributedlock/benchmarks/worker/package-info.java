@@ -1,5 +1,5 @@
 /**
- * The JVMs that do the work: one peer, one scenario, one run, one line of JSON.
+ * The JVM of one contender, and the protocol between it and the driver.
  */
 @NullMarked
 package io.distributedlock.benchmarks.worker;

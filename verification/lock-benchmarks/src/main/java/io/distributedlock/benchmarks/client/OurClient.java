@@ -1,0 +1,111 @@
+package io.distributedlock.benchmarks.client;
+
+import java.util.List;
+import java.util.Map;
+
+import javax.sql.DataSource;
+
+import io.etcd.jetcd.Client;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
+import io.distributedlock.MultiLease;
+import io.distributedlock.benchmarks.plan.Library;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.store.etcd.EtcdLockStore;
+import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.store.redis.RedisLockStore;
+import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
+
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/**
+ * This library with its default settings, except for the wait time. The class also runs
+ * against the classes of a release, so it only calls methods that the release has.
+ */
+final class OurClient implements LockClient {
+
+	static final String NAME = "order";
+
+	private final LockEngine engine;
+
+	private final boolean background;
+
+	OurClient(Library library, Endpoint endpoint) throws ReflectiveOperationException {
+		this.background = library == Library.BACKGROUND;
+		LockSettings settings = LockSettings.NONE.withWaitTime(Endpoint.WAIT_TIME);
+		this.engine = LockEngine.builder()
+			.store(store(endpoint))
+			.locks(Map.of(NAME, this.background ? BackgroundRelease.enable(settings) : settings))
+			.build();
+	}
+
+	/**
+	 * Creates the store and runs its startup check, as the auto-configuration does.
+	 */
+	private static LockStore store(Endpoint endpoint) {
+		return switch (endpoint.group()) {
+			case REDIS, ANNOTATION -> {
+				RedisLockStore store = RedisLockStore.builder(endpoint.redis()).prefix(endpoint.prefix() + ":").build();
+				store.check();
+				yield store;
+			}
+			case POSTGRES -> {
+				DataSource database = endpoint.database();
+				JdbcLockStore.schemaStatements(database, endpoint.table()).forEach(new JdbcTemplate(database)::execute);
+				JdbcLockStore store = JdbcLockStore.builder(database).table(endpoint.table()).build();
+				store.check();
+				yield store;
+			}
+			case ETCD -> {
+				Client client = Client.builder().endpoints("http://" + endpoint.address()).build();
+				EtcdLockStore store = EtcdLockStore.builder(client).prefix("/" + endpoint.prefix() + "/").build();
+				store.check();
+				yield store;
+			}
+			case ZOOKEEPER -> {
+				ZooKeeperLockStore store = ZooKeeperLockStore.builder(endpoint.address())
+					.namespace(endpoint.prefix())
+					.build();
+				store.check();
+				yield store;
+			}
+		};
+	}
+
+	@Override
+	public boolean run(String key, Runnable section) {
+		run(LockRequest.of(NAME, key), section);
+		return true;
+	}
+
+	@Override
+	public void runFair(String key, Runnable section) {
+		run(LockRequest.of(NAME, key).withFair(true), section);
+	}
+
+	private void run(LockRequest request, Runnable section) {
+		Lease lease = this.engine.acquire(request);
+		try (lease) {
+			section.run();
+		}
+	}
+
+	@Override
+	public void runWithBoth(String first, String second, Runnable section) {
+		MultiLease leases = this.engine.acquireAll(List.of(LockRequest.of(NAME, first), LockRequest.of(NAME, second)));
+		try (leases) {
+			section.run();
+		}
+	}
+
+	@Override
+	public void awaitRelease(String key) {
+		if (this.background) {
+			BackgroundRelease.await(this.engine, key);
+		}
+	}
+
+}

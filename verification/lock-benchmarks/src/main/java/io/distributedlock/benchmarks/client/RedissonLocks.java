@@ -1,0 +1,46 @@
+package io.distributedlock.benchmarks.client;
+
+import java.util.concurrent.locks.Lock;
+
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+
+/**
+ * Redisson with its default settings. A lock has no lease time, so the watchdog renews
+ * it.
+ */
+final class RedissonLocks implements LockClient {
+
+	private final RedissonClient redisson;
+
+	private final String prefix;
+
+	RedissonLocks(Endpoint endpoint) {
+		Config config = new Config();
+		config.useSingleServer().setAddress("redis://" + endpoint.address());
+		this.redisson = Redisson.create(config);
+		this.prefix = endpoint.prefix() + ":";
+	}
+
+	Lock lock(Object key) {
+		return this.redisson.getLock(this.prefix + key);
+	}
+
+	@Override
+	public boolean run(String key, Runnable section) {
+		return PeerClients.run(lock(key), section);
+	}
+
+	@Override
+	public void runFair(String key, Runnable section) {
+		PeerClients.run(this.redisson.getFairLock(this.prefix + key), section);
+	}
+
+	@Override
+	public void runWithBoth(String first, String second, Runnable section) {
+		PeerClients.run(this.redisson.getMultiLock(this.redisson.getLock(this.prefix + first),
+				this.redisson.getLock(this.prefix + second)), section);
+	}
+
+}

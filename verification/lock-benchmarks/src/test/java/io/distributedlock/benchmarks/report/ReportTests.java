@@ -1,0 +1,103 @@
+package io.distributedlock.benchmarks.report;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+import javax.xml.parsers.DocumentBuilderFactory;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.w3c.dom.Document;
+
+import io.distributedlock.benchmarks.plan.Contender;
+import io.distributedlock.benchmarks.plan.Contender.Client;
+import io.distributedlock.benchmarks.plan.Library;
+import io.distributedlock.benchmarks.report.Results.Comparison;
+import io.distributedlock.benchmarks.report.Results.Measurement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+class ReportTests {
+
+	private static final List<Measurement> ROWS = List.of(row(Library.OURS, Client.LETTUCE, 120),
+			row(Library.RELEASE, Client.LETTUCE, 60), row(Library.RELEASE, Client.JEDIS, 70),
+			row(Library.SPRING_INTEGRATION, Client.LETTUCE, 80), row(Library.SHEDLOCK, Client.LETTUCE, 100),
+			row(Library.SHEDLOCK, Client.JEDIS, 200), row(Library.REDISSON, Client.DEFAULT, 96),
+			row(Library.RAW, Client.LETTUCE, 300));
+
+	@TempDir
+	Path directory;
+
+	@Test
+	void summaryComparesWithTheFastestPeersAndTheRelease() {
+		assertThat(Report.conclusion(results(false, ROWS))).containsSubsequence(
+				"1.20 (1.20 to 1.20), shedlock-lettuce", "1.25 (1.25 to 1.25), redisson",
+				"2.00 (2.00 to 2.00), release-lettuce");
+	}
+
+	@Test
+	void fastestPeerOfATimeIsTheOneWithTheLowestValue() {
+		assertThat(Report.conclusion(results(true, ROWS))).contains("1.50 (1.50 to 1.50), si-lettuce")
+			.doesNotContain("shedlock");
+	}
+
+	@Test
+	void violationsErrorsAndMissingWorkAreFailures() {
+		Contender contender = Contender.of(Library.OURS, Client.JEDIS);
+		assertThat(results(false, ROWS).failures()).isEmpty();
+		assertThat(results(false,
+				List.of(new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 2),
+						new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 3, 0),
+						row(Library.OURS, Client.JEDIS, 0)))
+			.failures()).containsExactly("new-1, ours-jedis: 2 violations, 0 errors",
+					"new-1, ours-jedis: 0 violations, 3 errors",
+					"new-1, ours-jedis: 0 violations, 0 errors, no completed cycle");
+	}
+
+	@Test
+	void resultFileKeepsEverything() {
+		Path file = this.directory.resolve("results.json");
+		results(false, ROWS).write(file);
+		assertThat(Results.read(file)).isEqualTo(results(false, ROWS));
+	}
+
+	@Test
+	void pageShowsOneRunWithoutTheRelease() throws Exception {
+		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), this.directory.resolve("benchmarks.md"));
+		Path charts = Files.createDirectory(this.directory.resolve("benchmarks"));
+		Files.createFile(charts.resolve("new-4.svg"));
+		DocsPage.write(results(false, ROWS), page);
+		String text = Files.readString(page);
+		assertThat(text).contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)",
+				"| Redisson | 0.80 (0.80 to 0.80) | 192 |", "4 threads: not measured")
+			.doesNotContain("Release (", "new-4.svg");
+		assertThat(charts.toFile().list()).containsExactly("new-1.svg");
+		Document chart = DocumentBuilderFactory.newInstance()
+			.newDocumentBuilder()
+			.parse(charts.resolve("new-1.svg").toFile());
+		assertThat(chart.getElementsByTagName("rect").getLength()).isEqualTo(6);
+		DocsPage.write(results(false, ROWS), page);
+		assertThat(page).hasContent(text);
+	}
+
+	@Test
+	void pageWithoutTheMarkersIsNotChanged() throws IOException {
+		Path page = Files.writeString(this.directory.resolve("benchmarks.md"), "text");
+		assertThatIllegalArgumentException().isThrownBy(() -> DocsPage.write(results(false, ROWS), page))
+			.withMessageContaining("<!-- generated: ");
+		assertThat(page).hasContent("text");
+	}
+
+	private static Measurement row(Library library, Client client, double value) {
+		return new Measurement(Contender.of(library, client), List.of(value, value * 2, value * 3), 1, 2, 3, 4, 0, 0, 0);
+	}
+
+	private static Results results(boolean time, List<Measurement> rows) {
+		return new Results(new Environment("2026-01-01", "abc-dirty", "def", "machine", List.of("jedis 8"), 300, 10),
+				List.of(new Comparison("new-1", "Keys < threads & more", "Redis 7", time, 1, 2, rows)));
+	}
+
+}
