@@ -88,7 +88,8 @@ public final class Benchmarks {
 				}
 			}
 		}
-		System.out.println(Report.conclusion(results) + "- Results, with the workers' logs beside them: " + options.out());
+		System.out
+			.println(Report.conclusion(results) + "- Results, with the workers' logs beside them: " + options.out());
 		return results;
 	}
 

@@ -9,15 +9,14 @@ import java.util.Map;
 import java.util.concurrent.locks.Lock;
 
 import com.baomidou.lock.annotation.Lock4j;
-import io.micrometer.core.instrument.MeterRegistry;
-import org.aspectj.lang.ProceedingJoinPoint;
-import org.aspectj.lang.annotation.Around;
-import org.aspectj.lang.annotation.Aspect;
-
 import io.distributedlock.LockInspector;
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.spring.DistributedLock;
+import io.micrometer.core.instrument.MeterRegistry;
+import org.aspectj.lang.ProceedingJoinPoint;
+import org.aspectj.lang.annotation.Around;
+import org.aspectj.lang.annotation.Aspect;
 
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;

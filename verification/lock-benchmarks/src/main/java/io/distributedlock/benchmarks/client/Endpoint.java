@@ -5,10 +5,9 @@ import java.time.Duration;
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
-import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
-
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Group;
+import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
 
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;

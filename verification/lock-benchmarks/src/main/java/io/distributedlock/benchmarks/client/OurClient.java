@@ -5,8 +5,6 @@ import java.util.Map;
 
 import javax.sql.DataSource;
 
-import io.etcd.jetcd.Client;
-
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
@@ -18,6 +16,7 @@ import io.distributedlock.store.etcd.EtcdLockStore;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
+import io.etcd.jetcd.Client;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 

@@ -9,12 +9,11 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
 
+import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.sync.RedisCommands;
-
-import io.distributedlock.benchmarks.plan.Contender.Client;
 
 /**
  * The least that a lock on Redis needs: {@code SET NX PX}, and a script that compares and

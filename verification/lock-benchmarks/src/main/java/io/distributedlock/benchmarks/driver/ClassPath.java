@@ -9,9 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.benchmarks.plan.Library;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The class paths of the workers. A peer runs without this library, and a release runs

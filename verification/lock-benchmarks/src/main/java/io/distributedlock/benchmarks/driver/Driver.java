@@ -1,6 +1,8 @@
 package io.distributedlock.benchmarks.driver;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Group;
@@ -32,7 +35,7 @@ public final class Driver implements AutoCloseable {
 	private static final int WARM_TURNS = 2;
 
 	/** With fewer cycles, an idle compiler only means that no threshold was reached. */
-	private static final long WARM_CYCLES = 20_000;
+	private static final long WARM_CYCLES = 10_000;
 
 	/** Processor time advances in steps of 10 ms, so a busy thread shows in this time. */
 	private static final Duration IDLE = Duration.ofMillis(20);
@@ -103,8 +106,8 @@ public final class Driver implements AutoCloseable {
 			for (Entry entry : rotate(entries, round)) {
 				Tally tally = measuredTurn(entry, scenario.load());
 				double nanos = this.options.turn().toNanos() + tally.get(Count.RELEASE_NANOS);
-				entry.values
-					.add(scenario.measuresTime() ? tally.micros(50) : tally.get(Count.CYCLES_WITHIN_TURN) * 1e9 / nanos);
+				entry.values.add(
+						scenario.measuresTime() ? tally.micros(50) : tally.get(Count.CYCLES_WITHIN_TURN) * 1e9 / nanos);
 				entry.measured.add(tally);
 			}
 		}
@@ -134,7 +137,7 @@ public final class Driver implements AutoCloseable {
 			Entry entry = entries.get(i);
 			List<Process> cold = launched.get(i);
 			if (!cold.isEmpty() && !limit.isZero()) {
-				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit.multipliedBy(cold.size()));
+				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit);
 			}
 			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(4));
 		}
@@ -186,9 +189,11 @@ public final class Driver implements AutoCloseable {
 	private Tally measuredTurn(Entry entry, Load load) throws IOException, InterruptedException {
 		List<ProcessHandle> processes = new ArrayList<>(handles(entry.jvms));
 		processes.addAll(this.server.processes());
+		long machine = machineCpuNanos();
 		long[] before = cpuNanos(processes);
 		Tally tally = entry.team.turn(entry.jvms, load);
 		long[] after = this.options.warmUp().isZero() ? cpuNanos(processes) : awaitIdle(processes);
+		tally.add(Count.MACHINE_CPU_NANOS, machineCpuNanos() - machine);
 		for (int i = 0; i < before.length; i++) {
 			// A process that has exited reports no time.
 			tally.add((i < entry.jvms.size()) ? Count.CLIENT_CPU_NANOS : Count.SERVER_CPU_NANOS,
@@ -214,6 +219,20 @@ public final class Driver implements AutoCloseable {
 		return processes.stream()
 			.mapToLong((process) -> process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
 			.toArray();
+	}
+
+	/**
+	 * Returns the time that the processors were busy or taken by the hypervisor, or zero
+	 * on a system other than Linux.
+	 */
+	private static long machineCpuNanos() throws IOException {
+		Path stat = Path.of("/proc/stat");
+		if (!Files.isReadable(stat)) {
+			return 0;
+		}
+		// The fields are user, nice, system, idle, iowait, irq, softirq and steal.
+		String[] fields = Files.readAllLines(stat).get(0).split(" +");
+		return IntStream.of(1, 2, 3, 6, 7, 8).mapToLong((field) -> Long.parseLong(fields[field])).sum() * 10_000_000;
 	}
 
 	private static List<ProcessHandle> handles(List<Process> jvms) {
@@ -260,9 +279,11 @@ public final class Driver implements AutoCloseable {
 		Measurement toMeasurement(Duration turn) {
 			Tally tally = this.measured;
 			double cycles = Math.max(1, tally.get(Count.CYCLES));
+			double nanos = turn.toNanos() * this.values.size();
+			long foreign = tally.get(Count.MACHINE_CPU_NANOS) - tally.get(Count.CLIENT_CPU_NANOS) - tally.get(Count.SERVER_CPU_NANOS);
 			return new Measurement(this.contender, this.values, tally.get(Count.CLIENT_CPU_NANOS) / cycles / 1e3,
 					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.BYTES) / cycles, tally.micros(99),
-					(double) tally.get(Count.COMPILER_MILLIS) / (turn.toMillis() * this.values.size()),
+					tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos, Math.max(0, foreign) / nanos,
 					tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
 					tally.get(Count.VIOLATIONS) + this.unmeasured.get(Count.VIOLATIONS));
 		}

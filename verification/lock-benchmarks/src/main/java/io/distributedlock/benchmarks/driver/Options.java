@@ -9,11 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.plan.Scenario;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The options of a run.

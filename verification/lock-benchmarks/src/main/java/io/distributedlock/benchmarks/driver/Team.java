@@ -27,11 +27,11 @@ import io.distributedlock.benchmarks.worker.Worker;
 final class Team {
 
 	/**
-	 * On two processors, the common pool would start a thread for each task. That would
+	 * Lower compiler thresholds shorten the warm-up. On two processors, the common pool would start a thread for each task. That would
 	 * slow down Lock4j, which acquires its locks in that pool.
 	 */
 	private static final List<String> JVM_OPTIONS = List.of("-Xms384m", "-Xmx384m", "-XX:+AlwaysPreTouch",
-			"-Djava.util.concurrent.ForkJoinPool.common.parallelism=8");
+			"-XX:CompileThresholdScaling=0.3", "-Djava.util.concurrent.ForkJoinPool.common.parallelism=8");
 
 	/** The time that all threads of all JVMs get to prepare for a common start. */
 	private static final Duration PREPARATION = Duration.ofMillis(8);
@@ -74,8 +74,9 @@ final class Team {
 		while (this.jvms.size() < count) {
 			List<String> arguments = new ArrayList<>(this.command);
 			arguments.add(Integer.toString(this.jvms.size()));
-			this.jvms.add(new ProcessBuilder(arguments).redirectError(ProcessBuilder.Redirect.appendTo(this.log.toFile()))
-				.start());
+			this.jvms
+				.add(new ProcessBuilder(arguments).redirectError(ProcessBuilder.Redirect.appendTo(this.log.toFile()))
+					.start());
 		}
 	}
 
@@ -130,8 +131,8 @@ final class Team {
 	}
 
 	/**
-	 * Stops the JVMs. They may run their shutdown hooks first, so that a profiler can write
-	 * its output.
+	 * Stops the JVMs. They may run their shutdown hooks first, so that a profiler can
+	 * write its output.
 	 */
 	void stop() {
 		this.jvms.forEach(Process::destroy);

@@ -46,12 +46,14 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 				Library.SHEDLOCK, Library.LOCK4J);
 		all.add(Contender.of(Library.RAW, Client.SOCKET));
 		all.add(Contender.of(Library.RAW, Client.LETTUCE));
+		// On a hot key, Lock4j's sleeping threads need seconds to finish a turn.
+		List<Contender> hot = onRedis(Library.OURS, Library.RELEASE, Library.SPRING_INTEGRATION);
 		List<Contender> waiting = onRedis(Library.OURS, Library.RELEASE, Library.SPRING_INTEGRATION, Library.LOCK4J);
 		String title = "New key for each call";
 		return List.of(newKeys("new", title, Group.REDIS, 1, all), newKeys("new", title, Group.REDIS, 4, all),
 				newKeys("new", title, Group.REDIS, 64, all),
 				contended("zipf-64", "1,000 keys by Zipf's law, 64 threads", 1, new Load(Kind.ZIPF, 64, 0), waiting),
-				contended("hot-32", "One hot key, 32 threads", 1, new Load(Kind.HOT_KEY, 32, 0), waiting));
+				contended("hot-32", "One hot key, 32 threads", 1, new Load(Kind.HOT_KEY, 32, 0), hot));
 	}
 
 	private static List<Scenario> inSeveralJvms() {

@@ -67,7 +67,7 @@ public final class Report {
 						comparison.time() ? "median µs" : "cycles/s", "p99 µs"));
 		// The processor time of a wake-up is mostly that of the benchmark's own polling.
 		header.addAll(comparison.time() ? List.of() : List.of("client CPU µs", "server CPU µs", "bytes"));
-		header.addAll(console ? List.of("JIT %", "errors", "violations") : List.of());
+		header.addAll(console ? List.of("JIT %", "foreign %", "errors", "violations") : List.of());
 		rows.add(header);
 		for (Measurement row : comparison.measurements()) {
 			List<String> cells = new ArrayList<>(List.of(name(row, console),
@@ -75,7 +75,7 @@ public final class Report {
 					number(Quartiles.of(row.rounds()).median()), number(row.p99Micros())));
 			cells.addAll(comparison.time() ? List.of()
 					: List.of(number(row.clientCpuMicros()), number(row.serverCpuMicros()), number(row.bytes())));
-			cells.addAll(console ? List.of(number(row.compilerShare() * 100), Long.toString(row.errors()),
+			cells.addAll(console ? List.of(number(row.compilerShare() * 100), number(row.foreignShare() * 100), Long.toString(row.errors()),
 					Long.toString(row.violations())) : List.of());
 			rows.add(cells);
 		}
@@ -139,7 +139,8 @@ public final class Report {
 	private static String markdown(List<List<String>> rows, int textColumns, boolean padded) {
 		int columns = rows.get(0).size();
 		List<List<String>> lines = new ArrayList<>(rows);
-		lines.add(1, IntStream.range(0, columns).mapToObj((column) -> (column < textColumns) ? "---" : "---:").toList());
+		lines.add(1,
+				IntStream.range(0, columns).mapToObj((column) -> (column < textColumns) ? "---" : "---:").toList());
 		StringBuilder text = new StringBuilder();
 		for (List<String> line : lines) {
 			for (int i = 0; i < columns; i++) {

@@ -4,10 +4,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-import tools.jackson.databind.json.JsonMapper;
-
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Library;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The result file of one run.
@@ -40,8 +39,9 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 			for (Measurement row : comparison.measurements()) {
 				boolean worked = row.rounds().stream().anyMatch((value) -> value > 0);
 				if (row.violations() > 0 || row.errors() > 0 || !worked) {
-					failures.add("%s, %s: %d violations, %d errors%s".formatted(comparison.scenario(),
-							row.contender().id(), row.violations(), row.errors(), worked ? "" : ", no completed cycle"));
+					failures
+						.add("%s, %s: %d violations, %d errors%s".formatted(comparison.scenario(), row.contender().id(),
+								row.violations(), row.errors(), worked ? "" : ", no completed cycle"));
 				}
 			}
 		}
@@ -85,11 +85,13 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param bytes the bytes allocated for each cycle
 	 * @param p99Micros the 99th percentile of a cycle's duration
 	 * @param compilerShare the time of the JIT compiler, relative to the measured time
+	 * @param foreignShare the processor time that other processes or the hypervisor took,
+	 * relative to the measured time
 	 * @param errors the calls that failed
 	 * @param violations how often two threads were in one critical section
 	 */
 	public record Measurement(Contender contender, List<Double> rounds, double clientCpuMicros, double serverCpuMicros,
-			double bytes, double p99Micros, double compilerShare, long errors, long violations) {
+			double bytes, double p99Micros, double compilerShare, double foreignShare, long errors, long violations) {
 
 		Quartiles relativeTo(Measurement other) {
 			return Quartiles.ofRatios(this.rounds, other.rounds);

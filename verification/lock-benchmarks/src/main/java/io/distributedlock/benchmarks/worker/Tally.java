@@ -108,7 +108,10 @@ public final class Tally {
 		CLIENT_CPU_NANOS,
 
 		/** The processor time of the server. */
-		SERVER_CPU_NANOS
+		SERVER_CPU_NANOS,
+
+		/** The processor time of the whole machine, including what its host took. */
+		MACHINE_CPU_NANOS
 
 	}
 

@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 import com.sun.management.ThreadMXBean;
-
 import io.distributedlock.benchmarks.client.LockClient;
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Group;

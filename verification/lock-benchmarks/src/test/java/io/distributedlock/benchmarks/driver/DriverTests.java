@@ -7,10 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 
+import io.distributedlock.benchmarks.plan.Library;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import io.distributedlock.benchmarks.plan.Library;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -19,7 +18,8 @@ class DriverTests {
 
 	@Test
 	void eachContenderTakesEachPositionInTurn() {
-		assertThat(IntStream.range(0, 4).mapToObj((round) -> String.join("", Driver.rotate(List.of("a", "b", "c"), round))))
+		assertThat(IntStream.range(0, 4)
+			.mapToObj((round) -> String.join("", Driver.rotate(List.of("a", "b", "c"), round))))
 			.containsExactly("abc", "bca", "cab", "abc");
 	}
 

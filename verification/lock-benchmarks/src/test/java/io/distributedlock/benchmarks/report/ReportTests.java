@@ -7,15 +7,14 @@ import java.util.List;
 
 import javax.xml.parsers.DocumentBuilderFactory;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.w3c.dom.Document;
-
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.report.Results.Comparison;
 import io.distributedlock.benchmarks.report.Results.Measurement;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.w3c.dom.Document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -33,9 +32,8 @@ class ReportTests {
 
 	@Test
 	void summaryComparesWithTheFastestPeersAndTheRelease() {
-		assertThat(Report.conclusion(results(false, ROWS))).containsSubsequence(
-				"1.20 (1.20 to 1.20), shedlock-lettuce", "1.25 (1.25 to 1.25), redisson",
-				"2.00 (2.00 to 2.00), release-lettuce");
+		assertThat(Report.conclusion(results(false, ROWS))).containsSubsequence("1.20 (1.20 to 1.20), shedlock-lettuce",
+				"1.25 (1.25 to 1.25), redisson", "2.00 (2.00 to 2.00), release-lettuce");
 	}
 
 	@Test
@@ -48,10 +46,8 @@ class ReportTests {
 	void violationsErrorsAndMissingWorkAreFailures() {
 		Contender contender = Contender.of(Library.OURS, Client.JEDIS);
 		assertThat(results(false, ROWS).failures()).isEmpty();
-		assertThat(results(false,
-				List.of(new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 2),
-						new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 3, 0),
-						row(Library.OURS, Client.JEDIS, 0)))
+		assertThat(results(false, List.of(new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 0, 2),
+				new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 3, 0), row(Library.OURS, Client.JEDIS, 0)))
 			.failures()).containsExactly("new-1, ours-jedis: 2 violations, 0 errors",
 					"new-1, ours-jedis: 0 violations, 3 errors",
 					"new-1, ours-jedis: 0 violations, 0 errors, no completed cycle");
@@ -71,8 +67,9 @@ class ReportTests {
 		Files.createFile(charts.resolve("new-4.svg"));
 		DocsPage.write(results(false, ROWS), page);
 		String text = Files.readString(page);
-		assertThat(text).contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)",
-				"| Redisson | 0.80 (0.80 to 0.80) | 192 |", "4 threads: not measured")
+		assertThat(text)
+			.contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)",
+					"| Redisson | 0.80 (0.80 to 0.80) | 192 |", "4 threads: not measured")
 			.doesNotContain("Release (", "new-4.svg");
 		assertThat(charts.toFile().list()).containsExactly("new-1.svg");
 		Document chart = DocumentBuilderFactory.newInstance()
@@ -92,7 +89,8 @@ class ReportTests {
 	}
 
 	private static Measurement row(Library library, Client client, double value) {
-		return new Measurement(Contender.of(library, client), List.of(value, value * 2, value * 3), 1, 2, 3, 4, 0, 0, 0);
+		return new Measurement(Contender.of(library, client), List.of(value, value * 2, value * 3), 1, 2, 3, 4, 0, 0, 0,
+				0);
 	}
 
 	private static Results results(boolean time, List<Measurement> rows) {
