@@ -139,7 +139,7 @@ public final class Driver implements AutoCloseable {
 			if (!cold.isEmpty() && !limit.isZero()) {
 				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit);
 			}
-			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(4));
+			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(5));
 		}
 		return entries;
 	}

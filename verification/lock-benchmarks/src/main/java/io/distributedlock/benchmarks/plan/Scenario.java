@@ -15,7 +15,7 @@ import io.distributedlock.benchmarks.plan.Load.Kind;
  * @param jvms the number of JVMs of each contender
  * @param load what each JVM does
  * @param rounds the default number of measured rounds
- * @param contenders the contenders; ratios are relative to the first
+ * @param contenders the contenders
  */
 public record Scenario(String id, String title, Group group, int jvms, Load load, int rounds,
 		List<Contender> contenders) {

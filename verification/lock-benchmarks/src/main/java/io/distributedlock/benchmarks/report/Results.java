@@ -57,13 +57,16 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param time whether the values are times, so that lower is better
 	 * @param warmUpSeconds how long startup and warm-up took
 	 * @param measuredSeconds how long the rounds took
-	 * @param measurements the contenders; ratios are relative to the first
+	 * @param measurements the contenders
 	 */
 	public record Comparison(String scenario, String title, String server, boolean time, double warmUpSeconds,
 			double measuredSeconds, List<Measurement> measurements) {
 
 		Measurement reference() {
-			return this.measurements.get(0);
+			return this.measurements.stream()
+				.filter((row) -> row.contender().library() == Library.OURS)
+				.findFirst()
+				.orElse(this.measurements.get(0));
 		}
 
 		Comparison withoutRelease() {
