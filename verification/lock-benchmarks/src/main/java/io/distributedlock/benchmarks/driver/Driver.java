@@ -280,7 +280,8 @@ public final class Driver implements AutoCloseable {
 			Tally tally = this.measured;
 			double cycles = Math.max(1, tally.get(Count.CYCLES));
 			double nanos = turn.toNanos() * this.values.size();
-			long foreign = tally.get(Count.MACHINE_CPU_NANOS) - tally.get(Count.CLIENT_CPU_NANOS) - tally.get(Count.SERVER_CPU_NANOS);
+			long foreign = tally.get(Count.MACHINE_CPU_NANOS) - tally.get(Count.CLIENT_CPU_NANOS)
+					- tally.get(Count.SERVER_CPU_NANOS);
 			return new Measurement(this.contender, this.values, tally.get(Count.CLIENT_CPU_NANOS) / cycles / 1e3,
 					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.BYTES) / cycles, tally.micros(99),
 					tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos, Math.max(0, foreign) / nanos,

@@ -27,8 +27,9 @@ import io.distributedlock.benchmarks.worker.Worker;
 final class Team {
 
 	/**
-	 * Lower compiler thresholds shorten the warm-up. On two processors, the common pool would start a thread for each task. That would
-	 * slow down Lock4j, which acquires its locks in that pool.
+	 * Lower compiler thresholds shorten the warm-up. On two processors, the common pool
+	 * would start a thread for each task. That would slow down Lock4j, which acquires its
+	 * locks in that pool.
 	 */
 	private static final List<String> JVM_OPTIONS = List.of("-Xms384m", "-Xmx384m", "-XX:+AlwaysPreTouch",
 			"-XX:CompileThresholdScaling=0.3", "-Djava.util.concurrent.ForkJoinPool.common.parallelism=8");

@@ -17,9 +17,9 @@ final class Chart {
 
 	private static final String TEXT = "#767f8b";
 
-	private static final int WIDTH = 820;
+	private static final int WIDTH = 840;
 
-	private static final int LEFT = 310;
+	private static final int LEFT = 330;
 
 	private static final int LONGEST_BAR = 450;
 

@@ -75,8 +75,8 @@ public final class Report {
 					number(Quartiles.of(row.rounds()).median()), number(row.p99Micros())));
 			cells.addAll(comparison.time() ? List.of()
 					: List.of(number(row.clientCpuMicros()), number(row.serverCpuMicros()), number(row.bytes())));
-			cells.addAll(console ? List.of(number(row.compilerShare() * 100), number(row.foreignShare() * 100), Long.toString(row.errors()),
-					Long.toString(row.violations())) : List.of());
+			cells.addAll(console ? List.of(number(row.compilerShare() * 100), number(row.foreignShare() * 100),
+					Long.toString(row.errors()), Long.toString(row.violations())) : List.of());
 			rows.add(cells);
 		}
 		return markdown(rows, 1, console);
