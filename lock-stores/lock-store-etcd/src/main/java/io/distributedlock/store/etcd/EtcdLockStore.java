@@ -32,6 +32,7 @@ import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
 import io.distributedlock.store.etcd.client.EtcdErrors;
 import io.distributedlock.store.etcd.client.Heartbeat;
+import io.distributedlock.store.etcd.client.InlineCalls;
 import io.distributedlock.store.etcd.client.RevisionGuard;
 import io.distributedlock.store.etcd.client.Sessions;
 import io.distributedlock.store.etcd.client.Timers;
@@ -56,6 +57,7 @@ import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.signals.Mailbox;
 import io.distributedlock.store.etcd.signals.MessageSender;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
 
 /**
  * Locks in etcd (3.4 or later), one node or a cluster.
@@ -142,6 +144,17 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 	 */
 	public static Builder builder(Client client) {
 		return new Builder(client);
+	}
+
+	/**
+	 * Returns a jetcd builder for a client on which the store's transactions need two
+	 * thread handoffs fewer than with {@link Client#builder()}. It has an executor and an
+	 * interceptor, and otherwise jetcd's defaults. Other calls on the client run on
+	 * thread pools as usual. The store also works with any other client.
+	 * @return a new builder, which needs at least the endpoints
+	 */
+	public static ClientBuilder clientBuilder() {
+		return InlineCalls.configure(Client.builder());
 	}
 
 	@Override

@@ -78,7 +78,7 @@ class EngineOnEtcdTests {
 	}
 
 	private LockEngine engine(List<String> endpoints) {
-		Client client = Client.builder().endpoints(endpoints.toArray(String[]::new)).build();
+		Client client = EtcdLockStore.clientBuilder().endpoints(endpoints.toArray(String[]::new)).build();
 		this.resources.add(client);
 		LockEngine engine = LockEngine.builder()
 			.store(EtcdLockStore.builder(client).endpoints(endpoints).build())

@@ -37,7 +37,7 @@ class EtcdContractTests extends LockStoreContractTests
 	static void start() {
 		Assumptions.assumeTrue(EtcdServer.isInstalled(), EtcdServer.INSTALL);
 		etcd = EtcdServer.start();
-		client = Client.builder().endpoints(etcd.endpoint()).build();
+		client = EtcdLockStore.clientBuilder().endpoints(etcd.endpoint()).build();
 	}
 
 	@AfterAll

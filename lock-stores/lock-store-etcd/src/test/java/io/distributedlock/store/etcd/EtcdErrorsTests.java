@@ -69,7 +69,7 @@ class EtcdErrorsTests {
 
 	private StoreFixture connect(EtcdServer etcd, String user, String password) {
 		StoreFixture fixture = new StoreFixture(
-				Client.builder().endpoints(etcd.endpoint()).user(bytes(user)).password(bytes(password)).build(),
+				EtcdLockStore.clientBuilder().endpoints(etcd.endpoint()).user(bytes(user)).password(bytes(password)).build(),
 				etcd.endpoint());
 		this.resources.add(fixture);
 		return fixture;
@@ -196,7 +196,7 @@ class EtcdErrorsTests {
 	@Test
 	void aServerThatIsNotThereIsNamed() {
 		String nobody = "http://127.0.0.1:" + EtcdServer.freePort();
-		Client client = Client.builder().endpoints(nobody).waitForReady(false).build();
+		Client client = EtcdLockStore.clientBuilder().endpoints(nobody).waitForReady(false).build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(nobody)).build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
@@ -210,7 +210,7 @@ class EtcdErrorsTests {
 	@Test
 	void aClientThatWaitsForItsConnectionTimesOutAndTheServersAreNamed() {
 		String nobody = "http://127.0.0.1:" + EtcdServer.freePort();
-		Client client = Client.builder().endpoints(nobody).build();
+		Client client = EtcdLockStore.clientBuilder().endpoints(nobody).build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client)
 			.endpoints(List.of(nobody))
@@ -225,7 +225,7 @@ class EtcdErrorsTests {
 	@Test
 	void aServerWithoutTlsIsNamedWhenTheClientWantsIt() throws Exception {
 		EtcdServer etcd = server();
-		Client client = Client.builder().endpoints(etcd.endpoint().replace("http:", "https:")).sslContext((ssl) -> {
+		Client client = EtcdLockStore.clientBuilder().endpoints(etcd.endpoint().replace("http:", "https:")).sslContext((ssl) -> {
 		}).waitForReady(false).build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(etcd.endpoint())).build()) {
@@ -242,7 +242,7 @@ class EtcdErrorsTests {
 		try (ServerSocket rude = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
 			new Thread(() -> hangUp(rude)).start();
 			String endpoint = "https://127.0.0.1:" + rude.getLocalPort();
-			Client client = Client.builder().endpoints(endpoint).sslContext((ssl) -> {
+			Client client = EtcdLockStore.clientBuilder().endpoints(endpoint).sslContext((ssl) -> {
 			}).waitForReady(false).build();
 			this.resources.add(client::close);
 			try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(endpoint)).build()) {

@@ -50,7 +50,7 @@ class KindsOnEtcdTests extends KindsContractTests {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		Client client = closing(Client.builder().endpoints(etcd.endpoint()).waitForReady(false).build());
+		Client client = closing(EtcdLockStore.clientBuilder().endpoints(etcd.endpoint()).waitForReady(false).build());
 		this.clients.add(client);
 		return EtcdLockStore.builder(client).instanceId(instance).build();
 	}

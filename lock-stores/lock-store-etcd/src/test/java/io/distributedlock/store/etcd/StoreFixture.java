@@ -35,14 +35,14 @@ final class StoreFixture extends AbstractStoreFixture<EtcdLockStore> {
 	}
 
 	static StoreFixture of(EtcdServer server) {
-		return new StoreFixture(Client.builder().endpoints(server.endpoint()).build(), server.endpoint());
+		return new StoreFixture(EtcdLockStore.clientBuilder().endpoints(server.endpoint()).build(), server.endpoint());
 	}
 
 	/**
 	 * A store whose requests fail when there is no connection.
 	 */
 	static StoreFixture impatient(EtcdServer server) {
-		return new StoreFixture(Client.builder().endpoints(server.endpoint()).waitForReady(false).build(),
+		return new StoreFixture(EtcdLockStore.clientBuilder().endpoints(server.endpoint()).waitForReady(false).build(),
 				server.endpoint());
 	}
 

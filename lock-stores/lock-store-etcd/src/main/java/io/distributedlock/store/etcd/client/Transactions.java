@@ -239,7 +239,7 @@ public final class Transactions {
 			free(freed);
 			pump();
 		});
-		commit(call).whenComplete((response, failure) -> {
+		InlineCalls.start(() -> commit(call)).whenComplete((response, failure) -> {
 			timeout.cancel(false);
 			if (call.size() > 1 && failure == null) {
 				pause(call.size(), System.nanoTime() - sentAt);

@@ -99,12 +99,28 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			submit(request.elseRead(record()).elseReadQueue(queue()));
 		}
 		else {
-			submit(request(this::freed).ifUnchanged(record(), revision)
-				.delete(record())
-				.thenReadQueue(queue())
-				.elseRead(record())
-				.elseReadQueue(queue()));
+			delete(revision);
 		}
+	}
+
+	private void delete(long revision) {
+		boolean readsQueue = mayHaveUnseenWaiters(revision);
+		Request request = request((answer) -> freed(answer, readsQueue)).ifUnchanged(record(), revision)
+			.delete(record());
+		if (readsQueue) {
+			request.thenReadQueue(queue());
+		}
+		submit(request.elseRead(record()).elseReadQueue(queue()));
+	}
+
+	/**
+	 * The write that grants a lock leaves the record unmarked, so every later waiter
+	 * changes its revision. The remembered queue omits this JVM's own place.
+	 */
+	private boolean mayHaveUnseenWaiters(long revision) {
+		LockRecord granted = (this.tracked != null) ? this.tracked.record() : null;
+		return granted == null || granted.firstRevision() != revision
+				|| this.context.attempts().queued(this.key.id()) != null;
 	}
 
 	/**
@@ -127,13 +143,13 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			}));
 	}
 
-	private void freed(Request.Answer answer) {
+	private void freed(Request.Answer answer, boolean readsQueue) {
 		if (!answer.succeeded()) {
 			found(answer.view());
 			return;
 		}
 		ended();
-		List<QueueEntry> unseen = answer.queue();
+		List<QueueEntry> unseen = readsQueue ? answer.queue() : List.of();
 		if (unseen.isEmpty()) {
 			succeed(new ReleaseReply.Released(false));
 			return;
