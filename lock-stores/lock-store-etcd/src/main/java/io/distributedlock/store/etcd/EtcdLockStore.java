@@ -147,7 +147,7 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 	}
 
 	/**
-	 * Returns a jetcd builder for a client on which the store's transactions need two
+	 * Returns a jetcd builder for a client on which an acquisition or a release needs two
 	 * thread handoffs fewer than with {@link Client#builder()}. It has an executor and an
 	 * interceptor, and otherwise jetcd's defaults. Other calls on the client run on
 	 * thread pools as usual. The store also works with any other client.

@@ -5,6 +5,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.etcd.records.KeyLayout;
+import io.distributedlock.store.etcd.server.EtcdServer;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.etcd.jetcd.api.TxnRequest;
@@ -23,13 +29,6 @@ import io.netty.util.concurrent.FastThreadLocalThread;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import io.distributedlock.LockKey;
-import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.ReleaseReply;
-import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.etcd.records.KeyLayout;
-import io.distributedlock.store.etcd.server.EtcdServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -53,7 +52,8 @@ class ClientBuilderTests {
 			Deletion deletion = firstDeletion();
 			assertThat(deletion.sender()).isSameAs(Thread.currentThread());
 			assertThat(deletion.request().getSuccessCount()).isOne();
-			// A response that arrives while the call is still being started uses the pool.
+			// A response that arrives while the call is still being started uses the
+			// pool.
 			await().untilAsserted(() -> {
 				LockKey key = LockKey.of("stock", AttemptId.random().toString());
 				fixture.release(key, fixture.hold(key, StoreFixture.TTL));

@@ -68,9 +68,11 @@ class EtcdErrorsTests {
 	}
 
 	private StoreFixture connect(EtcdServer etcd, String user, String password) {
-		StoreFixture fixture = new StoreFixture(
-				EtcdLockStore.clientBuilder().endpoints(etcd.endpoint()).user(bytes(user)).password(bytes(password)).build(),
-				etcd.endpoint());
+		StoreFixture fixture = new StoreFixture(EtcdLockStore.clientBuilder()
+			.endpoints(etcd.endpoint())
+			.user(bytes(user))
+			.password(bytes(password))
+			.build(), etcd.endpoint());
 		this.resources.add(fixture);
 		return fixture;
 	}
@@ -225,8 +227,12 @@ class EtcdErrorsTests {
 	@Test
 	void aServerWithoutTlsIsNamedWhenTheClientWantsIt() throws Exception {
 		EtcdServer etcd = server();
-		Client client = EtcdLockStore.clientBuilder().endpoints(etcd.endpoint().replace("http:", "https:")).sslContext((ssl) -> {
-		}).waitForReady(false).build();
+		Client client = EtcdLockStore.clientBuilder()
+			.endpoints(etcd.endpoint().replace("http:", "https:"))
+			.sslContext((ssl) -> {
+			})
+			.waitForReady(false)
+			.build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(etcd.endpoint())).build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)

@@ -55,7 +55,11 @@ final class GuardedEtcd implements AutoCloseable {
 	}
 
 	private static ClientBuilder client(String user, String endpoint) {
-		return EtcdLockStore.clientBuilder().endpoints(endpoint).user(bytes(user)).password(bytes("secret")).waitForReady(false);
+		return EtcdLockStore.clientBuilder()
+			.endpoints(endpoint)
+			.user(bytes(user))
+			.password(bytes("secret"))
+			.waitForReady(false);
 	}
 
 	/**

@@ -60,7 +60,8 @@ class OutageTests {
 	void aKeyThatWasReleasedInAnOutageIsFreeSoonAfterIt() throws Exception {
 		EtcdServer etcd = open(EtcdServer.start());
 		Gateway gateway = open(new Gateway(etcd.port(), LONG));
-		Client client = open(EtcdLockStore.clientBuilder().endpoints("http://" + gateway.address()).waitForReady(false).build());
+		Client client = open(
+				EtcdLockStore.clientBuilder().endpoints("http://" + gateway.address()).waitForReady(false).build());
 		LockEngine engine = open(LockEngine.builder().store(EtcdLockStore.builder(client).build()).build());
 		StoreFixture other = open(StoreFixture.of(etcd));
 		Lease lease = engine.acquire(LockRequest.of("stock", 42).withTtl(Duration.ofMillis(1500)));
@@ -79,9 +80,9 @@ class OutageTests {
 		EtcdServer etcd = open(EtcdServer.start());
 		Gateway gateway = open(new Gateway(etcd.port(), LONG));
 		StoreFixture one = open(StoreFixture.of(etcd));
-		StoreFixture two = open(
-				new StoreFixture(EtcdLockStore.clientBuilder().endpoints("http://" + gateway.address()).waitForReady(false).build(),
-						"http://" + gateway.address()));
+		StoreFixture two = open(new StoreFixture(
+				EtcdLockStore.clientBuilder().endpoints("http://" + gateway.address()).waitForReady(false).build(),
+				"http://" + gateway.address()));
 		AttemptId held = AttemptId.random();
 		Granted granted = (Granted) two.acquire(KEY, held);
 		gateway.cut();

@@ -14,7 +14,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 
 /**
- * Removes two thread handoffs from each transaction of the store. By default, jetcd
+ * Removes two thread handoffs from a single request of the store. By default, jetcd
  * starts a call on a pool thread, and gRPC delivers the response on a thread of another
  * pool. On a client that is {@linkplain #configure configured} here, the calling thread
  * starts a {@linkplain #start marked} call, and gRPC's I/O thread delivers its response.

@@ -239,7 +239,10 @@ public final class Transactions {
 			free(freed);
 			pump();
 		});
-		InlineCalls.start(() -> commit(call)).whenComplete((response, failure) -> {
+		// The answers to a batch would occupy gRPC's shared I/O thread for too long.
+		CompletableFuture<TxnResponse> pending = (call.size() == 1) ? InlineCalls.start(() -> commit(call))
+				: commit(call);
+		pending.whenComplete((response, failure) -> {
 			timeout.cancel(false);
 			if (call.size() > 1 && failure == null) {
 				pause(call.size(), System.nanoTime() - sentAt);
