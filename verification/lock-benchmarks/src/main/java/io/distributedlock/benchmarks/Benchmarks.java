@@ -6,12 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.distributedlock.benchmarks.client.BackgroundRelease;
 import io.distributedlock.benchmarks.driver.Driver;
 import io.distributedlock.benchmarks.driver.Options;
-import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Group;
-import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.plan.Scenario;
 import io.distributedlock.benchmarks.report.DocsPage;
 import io.distributedlock.benchmarks.report.Environment;
@@ -73,7 +70,6 @@ public final class Benchmarks {
 			List<Scenario> scenarios = options.scenarios()
 				.stream()
 				.filter((scenario) -> scenario.group() == group)
-				.map(Benchmarks::withAvailableContenders)
 				.toList();
 			if (!scenarios.isEmpty() && group == Group.ETCD && !EtcdServer.isInstalled()) {
 				System.out.println("\nSKIPPED: the scenarios on etcd; " + EtcdServer.INSTALL);
@@ -91,15 +87,6 @@ public final class Benchmarks {
 		System.out
 			.println(Report.conclusion(results) + "- Results, with the workers' logs beside them: " + options.out());
 		return results;
-	}
-
-	private static Scenario withAvailableContenders(Scenario scenario) {
-		List<Contender> contenders = new ArrayList<>(scenario.contenders());
-		if (!BackgroundRelease.isAvailable()
-				&& contenders.removeIf((contender) -> contender.library() == Library.BACKGROUND)) {
-			System.out.println("SKIPPED: background release in " + scenario.id() + "; the library has no such setting");
-		}
-		return scenario.with(contenders, scenario.rounds());
 	}
 
 }

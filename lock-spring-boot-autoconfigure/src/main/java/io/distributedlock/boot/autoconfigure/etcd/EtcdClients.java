@@ -5,6 +5,7 @@ import java.time.Duration;
 
 import javax.net.ssl.SSLException;
 
+import io.distributedlock.store.etcd.EtcdLockStore;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -27,7 +28,7 @@ final class EtcdClients {
 	}
 
 	static Client create(EtcdConnectionDetails details, Duration timeout) {
-		ClientBuilder builder = Client.builder()
+		ClientBuilder builder = EtcdLockStore.clientBuilder()
 			.endpoints(details.getEndpoints())
 			.connectTimeout(timeout)
 			.keepaliveTime(PING)

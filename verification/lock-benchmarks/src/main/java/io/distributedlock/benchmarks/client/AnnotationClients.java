@@ -45,7 +45,7 @@ final class AnnotationClients {
 			properties.put("spring.autoconfigure.exclude", LOCK4J);
 		}
 		if (library == Library.BACKGROUND) {
-			properties.put(BackgroundRelease.PROPERTY, true);
+			properties.put("distributed-lock.locks." + OurClient.NAME + ".background-release", true);
 		}
 		SpringApplicationBuilder application = new SpringApplicationBuilder(Application.class)
 			.web(WebApplicationType.NONE)
@@ -156,7 +156,7 @@ final class AnnotationClients {
 		@Override
 		public void awaitRelease(String key) {
 			if (this.background) {
-				BackgroundRelease.await(this.inspector, key);
+				OurClient.awaitRelease(this.inspector, key);
 			}
 		}
 

@@ -6,6 +6,8 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
@@ -17,12 +19,13 @@ import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * This library with its default settings, except for the wait time. The class also runs
- * against the classes of a release, so it only calls methods that the release has.
+ * against the classes of a release, so newer methods are called only for this version.
  */
 final class OurClient implements LockClient {
 
@@ -32,19 +35,19 @@ final class OurClient implements LockClient {
 
 	private final boolean background;
 
-	OurClient(Library library, Endpoint endpoint) throws ReflectiveOperationException {
+	OurClient(Library library, Endpoint endpoint) {
 		this.background = library == Library.BACKGROUND;
 		LockSettings settings = LockSettings.NONE.withWaitTime(Endpoint.WAIT_TIME);
 		this.engine = LockEngine.builder()
-			.store(store(endpoint))
-			.locks(Map.of(NAME, this.background ? BackgroundRelease.enable(settings) : settings))
+			.store(store(library, endpoint))
+			.locks(Map.of(NAME, this.background ? settings.withBackgroundRelease(true) : settings))
 			.build();
 	}
 
 	/**
 	 * Creates the store and runs its startup check, as the auto-configuration does.
 	 */
-	private static LockStore store(Endpoint endpoint) {
+	private static LockStore store(Library library, Endpoint endpoint) {
 		return switch (endpoint.group()) {
 			case REDIS, ANNOTATION -> {
 				RedisLockStore store = RedisLockStore.builder(endpoint.redis()).prefix(endpoint.prefix() + ":").build();
@@ -59,7 +62,8 @@ final class OurClient implements LockClient {
 				yield store;
 			}
 			case ETCD -> {
-				Client client = Client.builder().endpoints("http://" + endpoint.address()).build();
+				ClientBuilder builder = (library == Library.RELEASE) ? Client.builder() : EtcdLockStore.clientBuilder();
+				Client client = builder.endpoints("http://" + endpoint.address()).build();
 				EtcdLockStore store = EtcdLockStore.builder(client).prefix("/" + endpoint.prefix() + "/").build();
 				store.check();
 				yield store;
@@ -103,7 +107,16 @@ final class OurClient implements LockClient {
 	@Override
 	public void awaitRelease(String key) {
 		if (this.background) {
-			BackgroundRelease.await(this.engine, key);
+			awaitRelease(this.engine, key);
+		}
+	}
+
+	/**
+	 * Waits until the store no longer has the key.
+	 */
+	static void awaitRelease(LockInspector inspector, String key) {
+		while (inspector.find(LockKey.of(NAME, key), null).isPresent()) {
+			Thread.yield();
 		}
 	}
 
