@@ -35,7 +35,8 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 	 * @param degrades whether a local lock may be used if the store is unavailable
 	 * @param caller the thread that will only wait for the reply, if there is one
 	 */
-	GateAcquisition(Gate gate, AcquireCommand command, Lane lane, boolean queues, boolean degrades, @Nullable Thread caller) {
+	GateAcquisition(Gate gate, AcquireCommand command, Lane lane, boolean queues, boolean degrades,
+			@Nullable Thread caller) {
 		super(gate);
 		this.command = command;
 		this.lane = lane;

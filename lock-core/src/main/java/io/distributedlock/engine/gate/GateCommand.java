@@ -15,9 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the type of the reply
  */
-abstract sealed class GateCommand<R>
-		implements Runnable, BiConsumer<@Nullable R, @Nullable Throwable>, Consumer<Effects>
-		permits GateAcquisition, GateRelease {
+abstract sealed class GateCommand<R> implements Runnable, BiConsumer<@Nullable R, @Nullable Throwable>,
+		Consumer<Effects> permits GateAcquisition, GateRelease {
 
 	final Gate gate;
 

@@ -209,7 +209,8 @@ public final class LettuceClient implements AutoCloseable {
 		DefaultClientResources.Builder builder = DefaultClientResources.builder()
 			.eventLoopGroupProvider(loops)
 			.computationThreadPoolSize(2)
-			// Nothing reads the latencies, which Lettuce records if Micrometer is present.
+			// Nothing reads the latencies, which Lettuce records if Micrometer is
+			// present.
 			.commandLatencyRecorder(CommandLatencyRecorder.disabled())
 			.reconnectDelay(Delay.exponential(FIRST_RECONNECT, SLOWEST_RECONNECT, 2, TimeUnit.MILLISECONDS))
 			.nettyCustomizer(customizer);

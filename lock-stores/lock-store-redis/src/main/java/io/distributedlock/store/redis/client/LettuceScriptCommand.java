@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code EVALSHA} or {@code EVAL} with parameters that are bytes already. It writes them
- * directly, because {@link CommandArgs} allocates several objects for each parameter, and it
- * reports the result to a callback instead of a future.
+ * directly, because {@link CommandArgs} allocates several objects for each parameter, and
+ * it reports the result to a callback instead of a future.
  */
 final class LettuceScriptCommand extends Command<byte[], byte[], List<byte[]>> {
 

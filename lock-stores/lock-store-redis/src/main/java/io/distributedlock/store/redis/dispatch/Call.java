@@ -10,7 +10,8 @@ import io.distributedlock.store.redis.protocol.LockScript;
  */
 class Call {
 
-	private static final AtomicIntegerFieldUpdater<Call> ENDED = AtomicIntegerFieldUpdater.newUpdater(Call.class, "ended");
+	private static final AtomicIntegerFieldUpdater<Call> ENDED = AtomicIntegerFieldUpdater.newUpdater(Call.class,
+			"ended");
 
 	private final List<? extends Operation<?>> operations;
 

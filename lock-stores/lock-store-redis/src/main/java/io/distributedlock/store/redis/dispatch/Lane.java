@@ -41,7 +41,9 @@ final class Lane {
 
 	private final Runnable ended = this::smallEnded;
 
-	/** Whether large calls are being sent. It affects only speed, so races are harmless. */
+	/**
+	 * Whether large calls are being sent. It affects only speed, so races are harmless.
+	 */
 	private volatile boolean crowded;
 
 	/**

@@ -144,9 +144,8 @@ class JedisCallerThreadTests {
 		this.proxy.hold();
 		// The timeout is a sixth of the ttl, far below the timeout of the connection.
 		LockRequest request = LockRequest.of("order", 1).withTtl(Duration.ofMillis(600)).withWaitTime(Duration.ZERO);
-		assertThat(CompletableFuture.runAsync(
-				() -> assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> this.engine.acquire(request)),
-				(task) -> new Thread(task).start()))
+		assertThat(CompletableFuture.runAsync(() -> assertThatExceptionOfType(LockStoreException.class)
+			.isThrownBy(() -> this.engine.acquire(request)), (task) -> new Thread(task).start()))
 			.succeedsWithin(LONG.dividedBy(2));
 	}
 
