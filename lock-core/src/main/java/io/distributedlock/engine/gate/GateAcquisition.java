@@ -2,13 +2,11 @@ package io.distributedlock.engine.gate;
 
 import java.util.concurrent.CompletionStage;
 
-import io.distributedlock.engine.store.AnswerWait;
 import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
-import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,15 +55,7 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 			return this.queues ? calls.acquireOrEnqueue(this.command) : StoreBatch.acquire(calls, this.command);
 		}
 		this.records = true;
-		if (this.caller == Thread.currentThread()) {
-			AnswerWait.offerCurrentThread();
-		}
-		try {
-			return calls.acquireUnrecorded(this.command, this.queues);
-		}
-		finally {
-			BlockedCaller.claim();
-		}
+		return calls.acquireUnrecorded(this.command, this.queues, this.caller == Thread.currentThread());
 	}
 
 	@Override

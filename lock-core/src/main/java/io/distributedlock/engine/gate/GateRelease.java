@@ -74,7 +74,7 @@ final class GateRelease extends GateCommand<ReleaseReply> {
 		ReleaseCommand command = command(this.attempt);
 		if (this.successor == null && this.share == null && !StoreBatch.isOpen()) {
 			this.records = true;
-			return calls.releaseUnrecorded(command);
+			return calls.releaseUnrecorded(command, this.closed != null && this.closed.isReleaseAwaited());
 		}
 		CompletionStage<ReleaseReply> stage = (this.successor != null)
 				? calls.releaseAndEnqueue(command, this.successor) : StoreBatch.release(calls, command);

@@ -18,12 +18,10 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.engine.store.AnswerWait;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +58,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	private volatile @Nullable Callback callbacks;
 
 	private final boolean reads;
+
+	/** Written and read only by the thread that closes this lease. */
+	private boolean releaseAwaited;
 
 	/** What was asked for with this lease, counted from the start of the hold. */
 	private final HoldTerms asked;
@@ -328,17 +329,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public boolean release() {
-		KeyGate.Closing closing;
-		if (!releasesInBackground()) {
-			AnswerWait.offerCurrentThread();
-		}
-		try {
-			closing = beginRelease();
-		}
-		finally {
-			BlockedCaller.claim();
-		}
-		return endRelease(closing);
+		return endRelease(beginRelease(!releasesInBackground()));
 	}
 
 	/**
@@ -347,12 +338,22 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	 * {@link KeyGate.Closing#AGAIN} if it was closed before
 	 */
 	public KeyGate.Closing beginRelease() {
+		return beginRelease(false);
+	}
+
+	private KeyGate.Closing beginRelease(boolean awaited) {
 		if (!STAGE.compareAndSet(this, Stage.OPEN, Stage.CLOSING)) {
 			return KeyGate.Closing.AGAIN;
 		}
+		this.releaseAwaited = awaited;
 		KeyGate.Closing closing = gate().close(this);
 		gate().gates().advanceNested(this.hold);
 		return closing;
+	}
+
+	/** Returns whether the closing thread will only wait for the reply to the release. */
+	boolean isReleaseAwaited() {
+		return this.releaseAwaited;
 	}
 
 	public boolean endRelease(KeyGate.Closing closing) {

@@ -7,7 +7,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
-import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,18 +88,8 @@ public final class AnswerWait {
 		}
 	}
 
-	/**
-	 * Lets the store run its next command on the current thread, which will wait for the
-	 * reply. {@link BlockedCaller#claim()} must follow.
-	 */
-	public static void offerCurrentThread() {
-		if (!isOnVirtualThread()) {
-			BlockedCaller.mark();
-		}
-	}
-
 	/** To park one of these costs next to nothing. */
-	private static boolean isOnVirtualThread() {
+	static boolean isOnVirtualThread() {
 		if (IS_VIRTUAL == null) {
 			return false;
 		}

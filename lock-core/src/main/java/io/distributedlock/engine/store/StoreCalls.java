@@ -1,6 +1,5 @@
 package io.distributedlock.engine.store;
 
-import io.distributedlock.engine.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -10,6 +9,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -28,6 +28,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,8 +92,10 @@ public final class StoreCalls {
 	/**
 	 * Sends an acquisition whose outcome the caller passes to {@link #record}.
 	 * @param queues whether to join the store's queue if the lock is held
+	 * @param awaited whether the current thread will only wait for the reply
 	 */
-	public CompletionStage<AcquireReply> acquireUnrecorded(AcquireCommand command, boolean queues) {
+	public CompletionStage<AcquireReply> acquireUnrecorded(AcquireCommand command, boolean queues, boolean awaited) {
+		boolean marked = markCaller(awaited);
 		try {
 			return Objects.requireNonNull(queues ? queue().acquireOrEnqueue(command) : this.store.acquire(command),
 					NO_STAGE);
@@ -100,15 +103,39 @@ public final class StoreCalls {
 		catch (Throwable ex) {
 			return CompletableFuture.failedFuture(ex);
 		}
+		finally {
+			unmarkCaller(marked);
+		}
 	}
 
-	/** Sends a release whose outcome the caller passes to {@link #record}. */
-	public CompletionStage<ReleaseReply> releaseUnrecorded(ReleaseCommand command) {
+	/**
+	 * Sends a release whose outcome the caller passes to {@link #record}.
+	 * @param awaited whether the current thread will only wait for the reply
+	 */
+	public CompletionStage<ReleaseReply> releaseUnrecorded(ReleaseCommand command, boolean awaited) {
+		boolean marked = markCaller(awaited);
 		try {
 			return Objects.requireNonNull(this.store.release(command), NO_STAGE);
 		}
 		catch (Throwable ex) {
 			return CompletableFuture.failedFuture(ex);
+		}
+		finally {
+			unmarkCaller(marked);
+		}
+	}
+
+	private boolean markCaller(boolean awaited) {
+		if (!awaited || AnswerWait.isOnVirtualThread()) {
+			return false;
+		}
+		BlockedCaller.mark(this.store);
+		return true;
+	}
+
+	private void unmarkCaller(boolean marked) {
+		if (marked) {
+			BlockedCaller.claim(this.store);
 		}
 	}
 

@@ -1,5 +1,6 @@
 package io.distributedlock.spi.support;
 
+import io.distributedlock.spi.LockStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,25 +15,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BlockedCaller {
 
-	private static final ThreadLocal<@Nullable Boolean> MARKED = new ThreadLocal<>();
+	private static final ThreadLocal<@Nullable LockStore> MARKED = new ThreadLocal<>();
 
 	private BlockedCaller() {
 	}
 
 	/**
-	 * Marks the current thread until {@link #claim()} is called. The engine calls this
-	 * method before a store method, and {@code claim()} after it.
+	 * Marks the current thread until {@link #claim} is called. The engine calls this
+	 * method before a store method, and {@code claim} after it.
+	 * @param store the store that is called next
 	 */
-	public static void mark() {
-		MARKED.set(Boolean.TRUE);
+	public static void mark(LockStore store) {
+		MARKED.set(store);
 	}
 
 	/**
-	 * Removes the mark from the current thread.
-	 * @return whether the thread was marked, so that one command may block it
+	 * Removes the mark from the current thread. Only the store that the engine called can
+	 * use the mark, because a store that delegates to several others must not be blocked
+	 * by one of them.
+	 * @param store the store that calls this method
+	 * @return whether one command of that store may block the current thread
 	 */
-	public static boolean claim() {
-		if (MARKED.get() == null) {
+	public static boolean claim(LockStore store) {
+		if (MARKED.get() != store) {
 			return false;
 		}
 		// Keeps the entry, which remove() would make the next call allocate again.

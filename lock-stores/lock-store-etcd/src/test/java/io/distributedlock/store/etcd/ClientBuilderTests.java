@@ -20,6 +20,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
@@ -72,6 +73,17 @@ class ClientBuilderTests {
 				fixture.extend(key, holder, 1);
 				assertThat(fixture.release(key, holder)).isEqualTo(new ReleaseReply.Released(true));
 			});
+		}
+	}
+
+	@Test
+	void cancelledGrpcContextOfTheCallerDoesNotAffectCommands() {
+		try (EtcdServer etcd = startEtcd();
+				StoreFixture fixture = fixture(etcd);
+				Context.CancellableContext context = Context.current().withCancellation()) {
+			AttemptId holder = fixture.hold(KEY, StoreFixture.TTL);
+			context.cancel(null);
+			context.run(() -> assertThat(fixture.release(KEY, holder)).isEqualTo(new ReleaseReply.Released(false)));
 		}
 	}
 

@@ -36,6 +36,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
@@ -165,7 +166,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	@Override
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command) {
-		return send(new AcquireOperation(this.context, command, false, deadline(command.timeout())));
+		return sendLease(new AcquireOperation(this.context, command, false, deadline(command.timeout())));
 	}
 
 	@Override
@@ -189,7 +190,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	@Override
 	public CompletionStage<AcquireReply> acquireOrEnqueue(AcquireCommand command) {
-		return send(new AcquireOperation(this.context, command, true, deadline(command.timeout())));
+		return sendLease(new AcquireOperation(this.context, command, true, deadline(command.timeout())));
 	}
 
 	@Override
@@ -230,7 +231,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	@Override
 	public CompletionStage<ReleaseReply> release(ReleaseCommand command) {
-		return send(new ReleaseOperation(this.context, command, deadline(command.timeout())));
+		return sendLease(new ReleaseOperation(this.context, command, deadline(command.timeout())));
 	}
 
 	@Override
@@ -373,6 +374,14 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private static long deadline(Duration timeout) {
 		return System.nanoTime() + timeout.toNanos();
+	}
+
+	private <R> CompletionStage<R> sendLease(Operation<R> operation) {
+		if (!BlockedCaller.claim(this)) {
+			return send(operation);
+		}
+		this.dispatcher.submitForBlockedCaller(operation);
+		return operation;
 	}
 
 	private <R> CompletionStage<R> send(Operation<R> operation) {

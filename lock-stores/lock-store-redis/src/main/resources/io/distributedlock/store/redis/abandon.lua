@@ -27,4 +27,4 @@ local function abandon()
   return pass_on(record_key, queue, entries, ARGV[2], ARGV[3], ARGV[4])
 end
 
-return { abandon() }
+return abandon()

@@ -26,4 +26,4 @@ local function downgrade()
   return answer
 end
 
-return { downgrade() }
+return downgrade()

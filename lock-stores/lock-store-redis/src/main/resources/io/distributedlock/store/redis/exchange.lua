@@ -55,4 +55,4 @@ local function exchange()
   return 'Q' .. queued
 end
 
-return { exchange() }
+return exchange()

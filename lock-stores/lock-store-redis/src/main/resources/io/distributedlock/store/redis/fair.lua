@@ -78,4 +78,4 @@ local function fair()
   return table.concat(lines, '\n')
 end
 
-return { fair() }
+return fair()

@@ -42,4 +42,4 @@ local function force_release()
   return outcome
 end
 
-return { force_release() }
+return force_release()

@@ -16,4 +16,4 @@ for i = 1, #KEYS do
     left = true
   end
 end
-if not left then return { table.concat(answers, '\n') } end
+if not left then return table.concat(answers, '\n') end

@@ -20,4 +20,4 @@ local function raise()
   return 'Y'
 end
 
-return { raise() }
+return raise()

@@ -4,4 +4,4 @@ for i = 1, #KEYS do
     answers[i] = record and unusable(record) or 'N'
   end
 end
-return { table.concat(answers, '\n') }
+return table.concat(answers, '\n')

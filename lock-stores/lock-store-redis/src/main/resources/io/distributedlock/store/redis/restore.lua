@@ -21,4 +21,4 @@ local answers = {}
 for i = 1, #ARGV do
   answers[i] = restore(KEYS[i + 1], sub(ARGV[i], 1, 22), string.match(ARGV[i], '^(%d+),(.*)$', 23))
 end
-return { table.concat(answers, '\n') }
+return table.concat(answers, '\n')

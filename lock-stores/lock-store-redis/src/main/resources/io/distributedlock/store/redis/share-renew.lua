@@ -20,4 +20,4 @@ local answers = {}
 for i = 1, #ARGV do
   answers[i] = renew(3 * i - 1, sub(ARGV[i], 1, 22), tonumber(sub(ARGV[i], 23)))
 end
-return { table.concat(answers, '\n') }
+return table.concat(answers, '\n')

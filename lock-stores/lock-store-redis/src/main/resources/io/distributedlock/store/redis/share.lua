@@ -72,4 +72,4 @@ local function share()
     record and sub(record, 57) or '')
 end
 
-return { share() }
+return share()

@@ -7,4 +7,4 @@ for i = 1, #KEYS do
   local record = pcall('GET', KEYS[i])
   answers[i] = record and (unusable(record) or is_held_by(record, ARGV[i]) and 'Y' .. sub(record, 25)) or 'N'
 end
-return { table.concat(answers, '\n') }
+return table.concat(answers, '\n')

@@ -11,6 +11,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 
 /**
@@ -48,12 +49,15 @@ public final class InlineCalls {
 	 * @return the pending response
 	 */
 	static <T> T start(Supplier<T> call) {
+		// The caller's gRPC context could cancel the call, or impose its deadline.
+		Context previous = Context.ROOT.attach();
 		starting.set(true);
 		try {
 			return call.get();
 		}
 		finally {
 			starting.set(false);
+			Context.ROOT.detach(previous);
 		}
 	}
 

@@ -194,9 +194,6 @@ public final class BlockingTransport implements RedisTransport {
 	@Override
 	public void close() {
 		this.threads.close();
-		if (this.callerConnections != null) {
-			this.callerConnections.close();
-		}
 		if (this.replicaCalls != null) {
 			this.replicaCalls.close();
 		}
@@ -205,7 +202,11 @@ public final class BlockingTransport implements RedisTransport {
 			current.close();
 		}
 		try {
-			this.threads.awaitEnd(this.timeout.toNanos());
+			long deadline = System.nanoTime() + this.timeout.toNanos();
+			if (this.callerConnections != null) {
+				this.callerConnections.close(deadline);
+			}
+			this.threads.awaitEnd(deadline - System.nanoTime());
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();

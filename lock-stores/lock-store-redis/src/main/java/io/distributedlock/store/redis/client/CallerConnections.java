@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Open connections on which a calling thread runs a script itself.
  */
-interface CallerConnections extends AutoCloseable {
+interface CallerConnections {
 
 	/**
 	 * Runs a script on the current thread if a connection is idle. Never connects.
@@ -31,7 +31,10 @@ interface CallerConnections extends AutoCloseable {
 	 */
 	void returnIdle();
 
-	@Override
-	void close();
+	/**
+	 * Closes the connections, and waits for those that are in use.
+	 * @param deadline the {@link System#nanoTime()} at which to stop waiting
+	 */
+	void close(long deadline) throws InterruptedException;
 
 }

@@ -1,11 +1,12 @@
 package io.distributedlock.store.redis.client;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiConsumer;
 
@@ -31,11 +32,10 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * resolve a host name and connect, which has no reliable time limit. So a caller that
  * finds no idle connection has one borrowed in the background for later calls.
  * <p>
- * A connection has one user at a time, because it is taken out of its slot atomically.
- * {@code count} includes every connection from before it is borrowed until it is
- * returned, so each one finds a free slot. A thread that fills a slot reads
- * {@code closed} afterwards, and {@link #close} empties the slots after writing it, so no
- * connection is left behind.
+ * A connection has one user at a time, because it is taken out of its slot atomically. It
+ * holds a permit from before it is borrowed until it is returned, so it always finds a
+ * free slot. A thread that puts a connection into a slot or into {@code returning} checks
+ * for closing afterwards, and {@link #close} empties both, so none is left behind.
  */
 final class JedisCallerConnections implements CallerConnections {
 
@@ -50,7 +50,9 @@ final class JedisCallerConnections implements CallerConnections {
 
 	private final AtomicReferenceArray<@Nullable Borrowed> idle = new AtomicReferenceArray<>(LIMIT);
 
-	private final AtomicInteger count = new AtomicInteger();
+	private final Queue<Borrowed> returning = new ConcurrentLinkedQueue<>();
+
+	private final Semaphore permits = new Semaphore(LIMIT);
 
 	private volatile boolean closed;
 
@@ -107,7 +109,7 @@ final class JedisCallerConnections implements CallerConnections {
 		}
 		// The reply may still arrive, and the next command must not read it.
 		borrowed.connection().setBroken();
-		returnInBackground(List.of(borrowed));
+		this.returning.add(borrowed);
 		returnIdle();
 	}
 
@@ -127,34 +129,34 @@ final class JedisCallerConnections implements CallerConnections {
 			slot = (slot + 1) % LIMIT;
 		}
 		if (this.closed) {
-			close();
+			returnAll();
 		}
 	}
 
-	private List<Borrowed> takeAll() {
-		List<Borrowed> all = new ArrayList<>();
+	private void takeAllForReturn() {
 		for (int i = 0; i < LIMIT; i++) {
 			Borrowed borrowed = this.idle.getAndSet(i, null);
 			if (borrowed != null) {
-				all.add(borrowed);
+				this.returning.add(borrowed);
 			}
 		}
-		return all;
 	}
 
 	private void borrowInBackground() {
-		int current = this.count.get();
-		if (current < LIMIT && this.count.compareAndSet(current, current + 1)) {
+		if (this.permits.availablePermits() > 0) {
 			try {
 				this.background.execute(this::borrow);
 			}
 			catch (RejectedExecutionException ex) {
-				this.count.decrementAndGet();
+				logger.debug("Not borrowing a Redis connection, because the lock store is closed", ex);
 			}
 		}
 	}
 
 	private void borrow() {
+		if (!this.permits.tryAcquire()) {
+			return;
+		}
 		try {
 			RedisConnection spring = this.factory.getConnection();
 			if (spring.getNativeConnection() instanceof Jedis jedis) {
@@ -168,47 +170,84 @@ final class JedisCallerConnections implements CallerConnections {
 		}
 		catch (RuntimeException ex) {
 			// Commands use the command threads meanwhile, and report the cause.
-			this.count.decrementAndGet();
+			this.permits.release();
 			logger.debug("Could not borrow a Redis connection for calling threads", ex);
 		}
 	}
 
 	@Override
 	public void returnIdle() {
-		returnInBackground(takeAll());
-	}
-
-	/** The pool may connect or authenticate when it gets a connection back. */
-	private void returnInBackground(List<Borrowed> connections) {
-		if (connections.isEmpty()) {
+		takeAllForReturn();
+		if (this.returning.isEmpty()) {
 			return;
 		}
 		try {
-			this.background.execute(() -> connections.forEach(this::returnToPool));
+			this.background.execute(this::returnAfterCheck);
 		}
 		catch (RejectedExecutionException ex) {
-			connections.forEach(this::returnToPool);
+			returnAll();
 		}
 	}
 
-	private void returnToPool(Borrowed borrowed) {
-		try (AutoCloseable handle = borrowed.handle()) {
-			if (handle != null && !borrowed.connection().isBroken()) {
-				borrowed.connection().setSoTimeout(borrowed.timeout());
-			}
+	/**
+	 * The pool counts idle time from the return, so each connection is used once before.
+	 * After a failure, the remaining connections are discarded without a check.
+	 */
+	private void returnAfterCheck() {
+		boolean usable = true;
+		for (Borrowed borrowed = this.returning.poll(); borrowed != null; borrowed = this.returning.poll()) {
+			usable = usable && responds(borrowed);
+			returnToPool(borrowed, usable);
+		}
+	}
+
+	private static boolean responds(Borrowed borrowed) {
+		Connection connection = borrowed.connection();
+		if (connection.isBroken()) {
+			return false;
+		}
+		try {
+			connection.setSoTimeout(borrowed.timeout());
+			return connection.ping();
+		}
+		catch (RuntimeException ex) {
+			logger.debug("An idle Redis connection did not respond", ex);
+			return false;
+		}
+	}
+
+	private void returnAll() {
+		takeAllForReturn();
+		for (Borrowed borrowed = this.returning.poll(); borrowed != null; borrowed = this.returning.poll()) {
+			returnToPool(borrowed, false);
+		}
+	}
+
+	private void returnToPool(Borrowed borrowed, boolean usable) {
+		if (!usable) {
+			borrowed.connection().setBroken();
+		}
+		try {
+			borrowed.handle().close();
 		}
 		catch (Exception ex) {
 			logger.debug("Could not return a Redis connection to its pool", ex);
 		}
 		finally {
-			this.count.decrementAndGet();
+			this.permits.release();
 		}
 	}
 
 	@Override
-	public void close() {
+	public void close(long deadline) throws InterruptedException {
 		this.closed = true;
-		takeAll().forEach(this::returnToPool);
+		returnAll();
+		if (this.permits.tryAcquire(LIMIT, deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+			this.permits.release(LIMIT);
+		}
+		else {
+			logger.debug("A Redis connection is still in use, and is closed when its command has ended");
+		}
 	}
 
 	/**

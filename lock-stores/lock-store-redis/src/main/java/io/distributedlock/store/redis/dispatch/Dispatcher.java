@@ -15,7 +15,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Answer;
@@ -110,11 +109,19 @@ public final class Dispatcher implements AutoCloseable {
 			sendAlone(operation);
 		}
 		else {
-			operation.blockedCaller(BlockedCaller.claim() ? Thread.currentThread() : null);
 			lane(operation, byBucket).submit(operation);
-			operation.blockedCaller(null);
 			wakeUp();
 		}
+	}
+
+	/**
+	 * Submits an operation for a thread that will only wait for the reply. If it is sent
+	 * immediately, this method may block until the operation's deadline.
+	 */
+	public void submitForBlockedCaller(Operation<?> operation) {
+		operation.blockedCaller(Thread.currentThread());
+		submit(operation);
+		operation.blockedCaller(null);
 	}
 
 	private @Nullable AtomicReferenceArray<@Nullable Lane> lanes(Operation<?> operation) {

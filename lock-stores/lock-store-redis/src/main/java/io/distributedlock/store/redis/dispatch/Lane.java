@@ -16,14 +16,12 @@ import java.util.function.BiConsumer;
  * With few callers several small calls at a time give the shortest waits. With many,
  * fewer and larger calls give more, since each has a price of its own on both sides. So a
  * call of many operations has the lane to itself: what gathers until it ends is again a
- * large call. For the same reason, at most two small calls run between large ones.
+ * large call. For the same reason, only one small call runs between large ones.
  */
 final class Lane {
 
 	/** Most operations in one script call, so that Redis serves others in between. */
 	static final int MOST_PER_CALL = 64;
-
-	private static final int CROWDED_WINDOW = Integer.getInteger("cw", 2);
 
 	private final int window;
 
@@ -63,6 +61,8 @@ final class Lane {
 			this.sender.accept(List.of(operation), this.ended);
 			return;
 		}
+		// The thread that sends for all callers must not block.
+		operation.blockedCaller(null);
 		this.waiting.add(operation);
 		sendWaiting();
 	}
@@ -74,7 +74,7 @@ final class Lane {
 
 	private boolean enter() {
 		int now = this.underWay.get();
-		int limit = this.crowded ? Math.min(this.window, CROWDED_WINDOW) : this.window;
+		int limit = this.crowded ? 1 : this.window;
 		while (now < limit && this.largeUnderWay.get() == 0) {
 			if (this.underWay.compareAndSet(now, now + 1)) {
 				return true;

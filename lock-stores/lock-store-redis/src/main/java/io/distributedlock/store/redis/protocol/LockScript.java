@@ -119,7 +119,10 @@ public enum LockScript {
 	 * separate reply buffer for each array that a script returns.
 	 */
 	public boolean returnsString() {
-		return this == LEASE;
+		return switch (this) {
+			case INSPECT, REPLICAS, INFO, MARKS, PROBE -> false;
+			default -> true;
+		};
 	}
 
 	/**

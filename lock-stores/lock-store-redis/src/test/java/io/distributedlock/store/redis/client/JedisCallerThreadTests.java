@@ -25,10 +25,12 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.test.InMemoryLockServer;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
@@ -126,6 +128,17 @@ class JedisCallerThreadTests {
 	}
 
 	@Test
+	void storeThatDelegatesIsNotBlocked() {
+		this.proxy.hold();
+		try (LockStore composite = InMemoryLockServer.create().connect("composite")) {
+			BlockedCaller.mark(composite);
+			CompletableFuture<AcquireReply> reply = acquire("order", LONG).toCompletableFuture();
+			assertThat(BlockedCaller.claim(composite)).isTrue();
+			assertThat(reply).isNotDone();
+		}
+	}
+
+	@Test
 	void lateReplyIsNotReadByTheNextCommand() {
 		assertThat(asBlockedCaller(() -> acquire("taken", LONG)).join()).isInstanceOf(AcquireReply.Granted.class);
 		this.proxy.hold();
@@ -168,13 +181,13 @@ class JedisCallerThreadTests {
 		return this.store.acquire(new AcquireCommand(LockKey.of(name, 1), AttemptId.random(), LONG, 1, false, timeout));
 	}
 
-	private static <T> CompletableFuture<T> asBlockedCaller(Supplier<CompletionStage<T>> command) {
-		BlockedCaller.mark();
+	private <T> CompletableFuture<T> asBlockedCaller(Supplier<CompletionStage<T>> command) {
+		BlockedCaller.mark(this.store);
 		try {
 			return command.get().toCompletableFuture();
 		}
 		finally {
-			BlockedCaller.claim();
+			BlockedCaller.claim(this.store);
 		}
 	}
 
