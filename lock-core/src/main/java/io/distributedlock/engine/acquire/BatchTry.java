@@ -142,7 +142,11 @@ final class BatchTry {
 			this.target = target;
 			this.waiter = Waiter.asynchronous(BatchTry.this.owner, true, target.profile(), now,
 					BatchTry.this.context.options().lastAnswer(target.profile().ttl()), this.fate);
-			this.fate.whenComplete(this::end);
+			// whenComplete would wrap each refusal in an exception with a stack trace.
+			this.fate.handle((had, thrown) -> {
+				end(had, thrown);
+				return null;
+			});
 		}
 
 		private void end(@Nullable LeaseHandle had, @Nullable Throwable thrown) {
