@@ -120,6 +120,8 @@ final class CallerGate extends KeyGate {
 			dieIfIdle();
 			return;
 		}
+		// A thread that knows this before it parks is not woken by the store's refusal.
+		waiter.busy = isInStrictOrder() && isFirstRefused();
 		Seat seat = new Seat(waiter);
 		waiter.seat = seat;
 		sit(seat);
@@ -139,6 +141,12 @@ final class CallerGate extends KeyGate {
 			case PERMITS -> areHeld(waiter.profile.permits());
 			default -> false;
 		};
+	}
+
+	/** Returns whether the store's latest reply made the first seat wait. */
+	private boolean isFirstRefused() {
+		Seat first = this.waiting.first();
+		return first != null && first.waiter.isWaiting() && first.attempt.refused && first.attempt.outage == null;
 	}
 
 	private boolean areHeld(int count) {
@@ -396,7 +404,7 @@ final class CallerGate extends KeyGate {
 				passed(passed, nextTtl, sentAt, effects);
 			}
 			else if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-				effects.then(this::tellOfRemoteHandoff);
+				handedOver(closed, effects);
 			}
 			askDue(effects);
 			dieIfIdle();

@@ -534,7 +534,7 @@ public final class Gate extends LineGate {
 				granted(effects, successor.attempt(), ttl, sentAt, succeeded.firstToken(), succeeded.tokens());
 			}
 			else if (reply instanceof ReleaseReply.Queued queued && successor != null) {
-				effects.then(this::tellOfRemoteHandoff);
+				handedOver(closed, effects);
 				waitInQueue(effects, successor, true, queued.queued(), 0);
 			}
 			else if (reply == null && successor != null) {
@@ -544,7 +544,7 @@ public final class Gate extends LineGate {
 			}
 			else {
 				if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-					effects.then(this::tellOfRemoteHandoff);
+					handedOver(closed, effects);
 				}
 				stepBack(effects);
 			}

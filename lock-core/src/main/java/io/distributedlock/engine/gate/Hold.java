@@ -58,6 +58,12 @@ public final class Hold {
 	/** Why the store has not confirmed the release, null if it has. */
 	volatile @Nullable StoreException silence;
 
+	/**
+	 * The release has reserved the lock for another JVM. Written before the outcome of
+	 * the release completes, and read after that.
+	 */
+	boolean handedOver;
+
 	/** Null until the loss is told; the deadline may have passed before. */
 	private volatile @Nullable Loss loss;
 

@@ -607,11 +607,23 @@ public abstract class KeyGate {
 		context().watchdog().remove(ended);
 	}
 
-	/** Not on the store's thread, which a listener could block. */
-	protected void tellOfRemoteHandoff() {
-		context().callbacks()
-			.execute(() -> context().listeners()
-				.notify((listener) -> listener.onRemoteHandoff(this.key, calls().name())));
+	/**
+	 * Records that a release has reserved the lock for another JVM. A listener could
+	 * block the store's thread, so the releasing caller reports the event. It wakes up
+	 * anyway.
+	 * @param closed the lease that was released, or null if no caller waits for the reply
+	 */
+	protected void handedOver(@Nullable LeaseHandle closed, Effects effects) {
+		if (closed != null) {
+			closed.hold.handedOver = true;
+		}
+		else {
+			effects.then(() -> context().callbacks().execute(this::tellOfRemoteHandoff));
+		}
+	}
+
+	void tellOfRemoteHandoff() {
+		context().listeners().notify((listener) -> listener.onRemoteHandoff(this.key, calls().name()));
 	}
 
 	/**

@@ -389,6 +389,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		}
 		return reply.thenApply((held) -> {
 			this.stage = held ? Stage.RELEASED : Stage.LOST;
+			if (this.hold.handedOver) {
+				context().callbacks().execute(gate()::tellOfRemoteHandoff);
+			}
 			return held;
 		});
 	}
@@ -406,6 +409,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		if (held && last) {
 			Duration duration = Duration.ofNanos(now() - this.hold.startedAt);
 			context().listeners().notify((listener) -> listener.onReleased(this, duration));
+		}
+		if (last && this.hold.handedOver) {
+			gate().tellOfRemoteHandoff();
 		}
 	}
 

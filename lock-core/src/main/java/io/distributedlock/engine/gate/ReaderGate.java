@@ -321,7 +321,7 @@ final class ReaderGate extends LineGate {
 				effects.then(() -> abandonLater(shared.attempt(), now(), Clock.plus(sentAt, shared.ttl)));
 			}
 			if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-				effects.then(this::tellOfRemoteHandoff);
+				handedOver(last, effects);
 			}
 			dieIfIdle();
 		});
