@@ -430,6 +430,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		}
 		return reply.thenApply((held) -> {
 			this.stage = held ? Stage.RELEASED : Stage.LOST;
+			if (this.hold.handedOver) {
+				context().callbacks().execute(gate()::tellOfRemoteHandoff);
+			}
 			return held;
 		});
 	}
@@ -451,6 +454,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		}
 		if (held && last) {
 			context().listeners().released(this, Duration.ofNanos(endedAt - this.hold.startedAt));
+		}
+		if (last && this.hold.handedOver) {
+			gate().tellOfRemoteHandoff();
 		}
 	}
 
