@@ -444,22 +444,22 @@ public final class Gate extends LineGate {
 
 	void acquired(Object token, AttemptId asked, long ttl, long sentAt, @Nullable AcquireReply reply,
 			@Nullable Throwable thrown, Effects effects) {
-			if (this.flight != token) {
-				// Nobody waits for this answer any more: what it brought is given back.
-				effects.then(() -> abandonLater(asked, 0, now() + ttl));
+		if (this.flight != token) {
+			// Nobody waits for this answer any more: what it brought is given back.
+			effects.then(() -> abandonLater(asked, 0, now() + ttl));
+		}
+		else {
+			this.flight = null;
+			if (reply instanceof AcquireReply.Granted granted) {
+				granted(effects, asked, ttl, sentAt, granted.firstToken(), granted.tokens());
+			}
+			else if (reply instanceof AcquireReply.Refused no) {
+				refused(no, effects);
 			}
 			else {
-				this.flight = null;
-				if (reply instanceof AcquireReply.Granted granted) {
-					granted(effects, asked, ttl, sentAt, granted.firstToken(), granted.tokens());
-				}
-				else if (reply instanceof AcquireReply.Refused no) {
-					refused(no, effects);
-				}
-				else {
-					failed(calls().failure(thrown), sentAt + timeoutNanos(ttl), effects);
-				}
+				failed(calls().failure(thrown), sentAt + timeoutNanos(ttl), effects);
 			}
+		}
 	}
 
 	private void granted(Effects effects, AttemptId asked, long ttl, long sentAt, long firstToken, int tokens) {
@@ -505,44 +505,43 @@ public final class Gate extends LineGate {
 	void released(Object token, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
 			@Nullable Successor successor, long sentAt, CompletableFuture<Boolean> outcome,
 			@Nullable ReleaseReply reply, @Nullable Throwable thrown, Effects effects) {
-			boolean lost = reply instanceof ReleaseReply.NotOwner;
-			if (closed != null) {
-				settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
-			}
-			if (reply == null) {
-				// Repeated until the store would have forgotten the grant anyway.
-				long until = Clock.plus(sentAt, ended.ttl);
-				if (share != null) {
-					effects
-						.then(() -> this.gates.cleanup().abandonEitherLater(this.key, ended.attempt(), share, until));
-				}
-				else {
-					effects.then(() -> abandonLater(ended.attempt(), now(), until));
-				}
-			}
-			if (this.flight != token) {
-				return;
-			}
-			this.flight = null;
-			if (reply instanceof ReleaseReply.Succeeded succeeded && successor != null) {
-				long ttl = successor.ttl().toNanos();
-				granted(effects, successor.attempt(), ttl, sentAt, succeeded.firstToken(), succeeded.tokens());
-			}
-			else if (reply instanceof ReleaseReply.Queued queued && successor != null) {
-				handedOver(closed, effects);
-				waitInQueue(effects, successor, true, queued.queued(), 0);
-			}
-			else if (reply == null && successor != null) {
-				// It may have been executed: then the successor is queued or has the
-				// lock.
-				waitInQueue(effects, successor, false, false, sentAt + timeoutNanos(ended.ttl));
+		boolean lost = reply instanceof ReleaseReply.NotOwner;
+		if (closed != null) {
+			settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
+		}
+		if (reply == null) {
+			// Repeated until the store would have forgotten the grant anyway.
+			long until = Clock.plus(sentAt, ended.ttl);
+			if (share != null) {
+				effects.then(() -> this.gates.cleanup().abandonEitherLater(this.key, ended.attempt(), share, until));
 			}
 			else {
-				if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-					handedOver(closed, effects);
-				}
-				stepBack(effects);
+				effects.then(() -> abandonLater(ended.attempt(), now(), until));
 			}
+		}
+		if (this.flight != token) {
+			return;
+		}
+		this.flight = null;
+		if (reply instanceof ReleaseReply.Succeeded succeeded && successor != null) {
+			long ttl = successor.ttl().toNanos();
+			granted(effects, successor.attempt(), ttl, sentAt, succeeded.firstToken(), succeeded.tokens());
+		}
+		else if (reply instanceof ReleaseReply.Queued queued && successor != null) {
+			handedOver(closed, effects);
+			waitInQueue(effects, successor, true, queued.queued(), 0);
+		}
+		else if (reply == null && successor != null) {
+			// It may have been executed: then the successor is queued or has the
+			// lock.
+			waitInQueue(effects, successor, false, false, sentAt + timeoutNanos(ended.ttl));
+		}
+		else {
+			if (reply instanceof ReleaseReply.Released released && released.reserved()) {
+				handedOver(closed, effects);
+			}
+			stepBack(effects);
+		}
 	}
 
 	private void cooled(Object token, LeaseHandle closed, long until, CompletableFuture<Boolean> outcome,
@@ -798,8 +797,8 @@ public final class Gate extends LineGate {
 		// Not for who was told that others have the lock: that is contention.
 		boolean degrades = !current.refusedByStore && context().policies().degrades(this.key);
 		GateAcquisition acquisition = new GateAcquisition(this,
-				new AcquireCommand(this.key, asked, this.gates.duration(ttl), tokens, repeated, timeout(ttl)), lane, queues,
-				degrades, repeated ? null : first.blockedThread());
+				new AcquireCommand(this.key, asked, this.gates.duration(ttl), tokens, repeated, timeout(ttl)), lane,
+				queues, degrades, repeated ? null : first.blockedThread());
 		this.flight = acquisition;
 		effects.then(acquisition);
 	}
