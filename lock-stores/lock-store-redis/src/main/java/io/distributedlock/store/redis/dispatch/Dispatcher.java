@@ -48,9 +48,6 @@ public final class Dispatcher implements AutoCloseable {
 
 	private static final int LEASE_WINDOW = 2;
 
-	/** Without pipelining, each call has a separate connection and thread. */
-	private static final int BLOCKING_LEASE_WINDOW = 4;
-
 	/** A call of that many acquires and releases goes alone. */
 	private static final int LARGE = 4;
 
@@ -115,13 +112,20 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	/**
-	 * Submits an operation for a thread that will only wait for the reply. If it is sent
-	 * immediately, this method may block until the operation's deadline.
+	 * Submits an operation for a thread that will only wait for the reply. With a
+	 * blocking client, this method may block until the operation's deadline.
 	 */
 	public void submitForBlockedCaller(Operation<?> operation) {
-		operation.blockedCaller(Thread.currentThread());
-		submit(operation);
-		operation.blockedCaller(null);
+		AtomicReferenceArray<@Nullable Lane> byBucket = lanes(operation);
+		boolean sent = false;
+		if (byBucket != null && !this.transport.pipelines()) {
+			operation.blockedCaller(Thread.currentThread());
+			sent = lane(operation, byBucket).sendForBlockedCaller(operation);
+			operation.blockedCaller(null);
+		}
+		if (!sent) {
+			submit(operation);
+		}
 	}
 
 	private @Nullable AtomicReferenceArray<@Nullable Lane> lanes(Operation<?> operation) {
@@ -180,7 +184,7 @@ public final class Dispatcher implements AutoCloseable {
 		Lane lane = byBucket.get(operation.bucket());
 		if (lane == null) {
 			Lane created = operation.script().renews() ? new Lane(RENEW_WINDOW, Integer.MAX_VALUE, this::send)
-					: new Lane(this.transport.pipelines() ? LEASE_WINDOW : BLOCKING_LEASE_WINDOW, LARGE, this::send);
+					: new Lane(LEASE_WINDOW, LARGE, this::send);
 			if (byBucket.compareAndSet(operation.bucket(), null, created)) {
 				this.allLanes.add(created);
 				return created;

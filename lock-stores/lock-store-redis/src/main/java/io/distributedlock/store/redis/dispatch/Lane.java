@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
@@ -23,6 +24,9 @@ final class Lane {
 	/** Most operations in one script call, so that Redis serves others in between. */
 	static final int MOST_PER_CALL = 64;
 
+	/** The number of calls that blocked callers may run in addition to the window. */
+	private static final int BLOCKED_CALLERS = 4;
+
 	private final int window;
 
 	private final int large;
@@ -36,6 +40,10 @@ final class Lane {
 	private final AtomicInteger largeUnderWay = new AtomicInteger();
 
 	private final AtomicInteger requests = new AtomicInteger();
+
+	private final Semaphore blockedCallers = new Semaphore(BLOCKED_CALLERS);
+
+	private final Runnable blockedCallerEnded = this.blockedCallers::release;
 
 	private final Runnable ended = this::smallEnded;
 
@@ -61,10 +69,21 @@ final class Lane {
 			this.sender.accept(List.of(operation), this.ended);
 			return;
 		}
-		// The thread that sends for all callers must not block.
-		operation.blockedCaller(null);
 		this.waiting.add(operation);
 		sendWaiting();
+	}
+
+	/**
+	 * Sends an operation alone and outside the window, unless so many operations meet
+	 * that large calls are faster.
+	 * @return false if nothing was sent
+	 */
+	boolean sendForBlockedCaller(Operation<?> operation) {
+		if (this.crowded || !this.blockedCallers.tryAcquire()) {
+			return false;
+		}
+		this.sender.accept(List.of(operation), this.blockedCallerEnded);
+		return true;
 	}
 
 	void submit(List<? extends Operation<?>> operations) {

@@ -63,6 +63,26 @@ class LaneTests {
 	}
 
 	@Test
+	void blockedCallersSendOutsideTheWindowUnlessCallsAreLarge() {
+		Lane lane = lane(1, 4);
+		for (int i = 0; i < 5; i++) {
+			lane.submit(new Nothing());
+		}
+		for (int i = 0; i < 4; i++) {
+			assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
+		}
+		assertThat(lane.sendForBlockedCaller(new Nothing())).isFalse();
+		this.ends.get(1).run();
+		this.ends.get(0).run();
+		assertThat(this.sent.get(5)).hasSize(4);
+		assertThat(lane.sendForBlockedCaller(new Nothing())).isFalse();
+		this.ends.get(5).run();
+		lane.submit(new Nothing());
+		this.ends.get(6).run();
+		assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
+	}
+
+	@Test
 	void smallCallsGoSideBySideAndALargeOneGoesAlone() {
 		Lane lane = lane(2, 4);
 		for (int i = 0; i < 12; i++) {
