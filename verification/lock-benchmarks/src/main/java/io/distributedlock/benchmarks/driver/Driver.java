@@ -32,7 +32,7 @@ public final class Driver implements AutoCloseable {
 	/** A JVM is warm when the compiler uses less than this share of a turn. */
 	private static final double COMPILER_SHARE = 0.05;
 
-	private static final int WARM_TURNS = 2;
+	private static final int WARM_TURNS = 3;
 
 	/** With fewer cycles, an idle compiler only means that no threshold was reached. */
 	private static final long WARM_CYCLES = 10_000;
@@ -139,7 +139,7 @@ public final class Driver implements AutoCloseable {
 			if (!cold.isEmpty() && !limit.isZero()) {
 				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit);
 			}
-			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(5));
+			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(3));
 		}
 		return entries;
 	}

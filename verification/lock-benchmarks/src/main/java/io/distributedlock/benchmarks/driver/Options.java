@@ -46,7 +46,7 @@ public record Options(List<Scenario> scenarios, Duration turn, Duration warmUp, 
 		}
 		String release = values.get("--release");
 		return new Options(select(values), Duration.ofMillis(number(values, "--turn", 300, 1)),
-				Duration.ofSeconds(number(values, "--warm-up", 10, 0)),
+				Duration.ofSeconds(number(values, "--warm-up", 18, 0)),
 				(release != null) ? Path.of(release).toAbsolutePath().normalize() : null, split(values, "--jvm", " +"),
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
 	}

@@ -1,7 +1,6 @@
 package io.distributedlock.store.redis.dispatch;
 
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -27,6 +26,11 @@ final class Lane {
 	/** The number of calls that blocked callers may run in addition to the window. */
 	private static final int BLOCKED_CALLERS = 4;
 
+	/**
+	 * After a large call, this many small calls must end before the load counts as low.
+	 */
+	private static final int CROWDED_CALLS = 4;
+
 	private final int window;
 
 	private final int large;
@@ -48,9 +52,10 @@ final class Lane {
 	private final Runnable ended = this::smallEnded;
 
 	/**
-	 * Whether large calls are being sent. It affects only speed, so races are harmless.
+	 * The number of small calls that still run one at a time. It affects only speed, so a
+	 * lost update is harmless.
 	 */
-	private volatile boolean crowded;
+	private volatile int crowded;
 
 	/**
 	 * Makes a lane.
@@ -79,7 +84,7 @@ final class Lane {
 	 * @return false if nothing was sent
 	 */
 	boolean sendForBlockedCaller(Operation<?> operation) {
-		if (this.crowded || !this.blockedCallers.tryAcquire()) {
+		if (this.crowded > 0 || !this.blockedCallers.tryAcquire()) {
 			return false;
 		}
 		this.sender.accept(List.of(operation), this.blockedCallerEnded);
@@ -93,7 +98,7 @@ final class Lane {
 
 	private boolean enter() {
 		int now = this.underWay.get();
-		int limit = this.crowded ? 1 : this.window;
+		int limit = (this.crowded > 0) ? 1 : this.window;
 		while (now < limit && this.largeUnderWay.get() == 0) {
 			if (this.underWay.compareAndSet(now, now + 1)) {
 				return true;
@@ -119,7 +124,7 @@ final class Lane {
 					this.underWay.decrementAndGet();
 				}
 				else if (batch.size() >= this.large) {
-					this.crowded = true;
+					this.crowded = CROWDED_CALLS;
 					this.largeUnderWay.incrementAndGet();
 					this.sender.accept(batch, this::largeEnded);
 				}
@@ -147,20 +152,11 @@ final class Lane {
 	}
 
 	private void smallEnded() {
-		if (this.crowded && !hasLargeBacklog()) {
-			this.crowded = false;
+		int left = this.crowded;
+		if (left > 0) {
+			this.crowded = left - 1;
 		}
 		ended();
-	}
-
-	private boolean hasLargeBacklog() {
-		Iterator<Operation<?>> operations = this.waiting.iterator();
-		int count = 0;
-		while (count < this.large && operations.hasNext()) {
-			operations.next();
-			count++;
-		}
-		return count == this.large;
 	}
 
 	private void largeEnded() {

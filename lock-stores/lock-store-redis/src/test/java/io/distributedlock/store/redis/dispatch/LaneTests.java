@@ -77,8 +77,10 @@ class LaneTests {
 		assertThat(this.sent.get(5)).hasSize(4);
 		assertThat(lane.sendForBlockedCaller(new Nothing())).isFalse();
 		this.ends.get(5).run();
-		lane.submit(new Nothing());
-		this.ends.get(6).run();
+		for (int i = 0; i < 4; i++) {
+			lane.submit(new Nothing());
+			this.ends.get(6 + i).run();
+		}
 		assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
 	}
 
