@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.function.BiConsumer;
 
 import io.distributedlock.store.redis.protocol.Ascii;
@@ -27,9 +27,8 @@ final class LettuceScriptCommand extends Command<byte[], byte[], List<byte[]>> {
 
 	private static final int CRLF = ('\r' << 8) | '\n';
 
-	@SuppressWarnings("rawtypes")
-	private static final AtomicReferenceFieldUpdater<LettuceScriptCommand, BiConsumer> CALLBACK = AtomicReferenceFieldUpdater
-		.newUpdater(LettuceScriptCommand.class, BiConsumer.class, "callback");
+	private static final AtomicIntegerFieldUpdater<LettuceScriptCommand> REPORTED = AtomicIntegerFieldUpdater
+		.newUpdater(LettuceScriptCommand.class, "reported");
 
 	private final byte[] script;
 
@@ -37,8 +36,10 @@ final class LettuceScriptCommand extends Command<byte[], byte[], List<byte[]>> {
 
 	private final List<byte[]> arguments;
 
-	/** Cleared atomically by the first completion, because Lettuce may report several. */
-	private volatile @Nullable BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> callback;
+	private final @Nullable BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> callback;
+
+	/** Set by the first completion, because Lettuce may report several. */
+	private volatile int reported;
 
 	LettuceScriptCommand(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
 			@Nullable BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> callback) {
@@ -73,11 +74,9 @@ final class LettuceScriptCommand extends Command<byte[], byte[], List<byte[]>> {
 		report(null, new CancellationException());
 	}
 
-	@SuppressWarnings("unchecked")
 	private void report(@Nullable List<byte[]> reply, @Nullable Throwable error) {
-		BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> first = CALLBACK.getAndSet(this, null);
-		if (first != null) {
-			first.accept(reply, error);
+		if (this.callback != null && REPORTED.compareAndSet(this, 0, 1)) {
+			this.callback.accept(reply, error);
 		}
 	}
 

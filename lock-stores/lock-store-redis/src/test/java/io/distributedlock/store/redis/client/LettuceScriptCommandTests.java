@@ -7,15 +7,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-import io.lettuce.core.protocol.Command;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import io.distributedlock.test.contract.Seeds;
+import io.lettuce.core.protocol.Command;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -2,10 +2,9 @@ package io.distributedlock.store.redis.protocol;
 
 import java.util.Random;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
