@@ -39,6 +39,8 @@ class SharedClassesTests {
 	private static final Set<String> NEED_NOT_BE_THERE = Set.of(
 			"io.distributedlock.store.redis.client.JedisClient uses org.springframework.data.redis.connection.jedis"
 					+ ".JedisConnectionFactory.setUseUnifiedJedis(boolean)",
+			"io.distributedlock.store.redis.client.JedisCallerConnections$SharedClient uses redis.clients.jedis.RedisClient"
+					+ ".getPool()",
 			"io.distributedlock.store.redis.replica.JedisReplicaConnections$Newer uses redis.clients.jedis.RedisClusterClient"
 					+ ".getClusterNodes()",
 			"io.distributedlock.store.redis.replica.JedisReplicaConnections$Newer uses redis.clients.jedis.RedisClusterClient"

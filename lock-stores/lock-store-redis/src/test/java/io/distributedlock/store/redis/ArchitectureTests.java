@@ -80,7 +80,7 @@ class ArchitectureTests {
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
 					+ "|ClusterConnections|Credentials|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
-			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver)(\\$.*)?")
+			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver|ScriptCommand|CallerConnections)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()
