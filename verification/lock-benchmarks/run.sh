@@ -13,7 +13,8 @@
 #   --twin NAME,...            runs a second copy of these contenders; the ratio of the copies shows the noise
 #   --rounds N                 the measured rounds (default: 15 or 9, depending on the scenario)
 #   --turn MILLISECONDS        the length of a turn (default: 300)
-#   --warm-up SECONDS          the longest warm-up of a new JVM (default: 18); each scenario adds at most a third of it
+#   --warm-up SECONDS          the longest warm-up of a new JVM (default: 18); each scenario adds at most a third of it,
+#                              or all of it for each JVM if a contender has several
 #   --jvm 'OPTION...'          additional options of the worker JVMs, such as a profiler
 #   --out FILE                 the result file (default: target/benchmarks/results.json in this module)
 set -eu

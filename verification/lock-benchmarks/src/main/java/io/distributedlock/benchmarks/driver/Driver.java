@@ -135,6 +135,11 @@ public final class Driver implements AutoCloseable {
 		Duration limit = this.options.warmUp();
 		for (int i = 0; i < entries.size(); i++) {
 			Entry entry = entries.get(i);
+			if (scenario.jvms() > 1) {
+				// The compilers of all JVMs share the processors with the load.
+				warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.multipliedBy(scenario.jvms()));
+				continue;
+			}
 			List<Process> cold = launched.get(i);
 			if (!cold.isEmpty() && !limit.isZero()) {
 				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit);
