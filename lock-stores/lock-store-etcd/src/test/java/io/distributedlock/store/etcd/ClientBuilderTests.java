@@ -13,6 +13,7 @@ import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
+import io.etcd.jetcd.Lease;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.DeleteOption;
@@ -96,6 +97,17 @@ class ClientBuilderTests {
 			Deletion deletion = firstDeletion();
 			assertThat(deletion.sender()).isNotSameAs(Thread.currentThread());
 			assertThat(deletion.receiver()).isNotInstanceOf(FastThreadLocalThread.class);
+		}
+	}
+
+	@Test
+	void callOfAClosedClientIsNotRetried() {
+		try (EtcdServer etcd = startEtcd(); StoreFixture fixture = fixture(etcd)) {
+			Lease leases = fixture.client.getLeaseClient();
+			fixture.client.close();
+			assertThat(leases.grant(5)).failsWithin(Duration.ofSeconds(20))
+				.withThrowableThat()
+				.withStackTraceContaining("CANCELLED");
 		}
 	}
 

@@ -12,7 +12,11 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 
 /**
  * Removes two thread handoffs from a single request of the store. By default, jetcd
@@ -91,7 +95,8 @@ public final class InlineCalls {
 
 		@Override
 		public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-			return next.newCall(method, starting.get() ? options.withExecutor(this::deliver) : options);
+			return starting.get() ? next.newCall(method, options.withExecutor(this::deliver))
+					: new CancelledByShutdown<>(next.newCall(method, options));
 		}
 
 		/**
@@ -106,6 +111,39 @@ public final class InlineCalls {
 			else {
 				event.run();
 			}
+		}
+
+	}
+
+	/**
+	 * Reports a call that fails because the client is closed as cancelled, so that jetcd
+	 * does not retry it and log warnings. With its default executor, jetcd ends such
+	 * retries by shutting the executor down.
+	 */
+	private static final class CancelledByShutdown<Q, R> extends SimpleForwardingClientCall<Q, R> {
+
+		/**
+		 * The prefix of gRPC's descriptions for {@code shutdown} and {@code shutdownNow}.
+		 */
+		private static final String SHUTDOWN = "Channel shutdown";
+
+		CancelledByShutdown(ClientCall<Q, R> call) {
+			super(call);
+		}
+
+		@Override
+		public void start(Listener<R> listener, Metadata headers) {
+			super.start(new SimpleForwardingClientCallListener<>(listener) {
+
+				@Override
+				public void onClose(Status status, Metadata trailers) {
+					String description = status.getDescription();
+					boolean closed = status.getCode() == Status.Code.UNAVAILABLE && description != null
+							&& description.startsWith(SHUTDOWN);
+					super.onClose(closed ? Status.CANCELLED.withDescription(description) : status, trailers);
+				}
+
+			}, headers);
 		}
 
 	}
