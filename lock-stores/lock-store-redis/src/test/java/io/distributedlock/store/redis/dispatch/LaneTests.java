@@ -99,14 +99,14 @@ class LaneTests {
 		assertThat(this.sent).hasSize(3);
 		this.ends.get(2).run();
 		assertThat(this.sent).extracting(List::size).containsExactly(1, 1, 10, 2);
-		// The four small calls after a large one run one at a time.
-		for (int calls = 4; calls < 8; calls++) {
+		// Calls run one at a time until four small ones have ended; one already has.
+		for (int calls = 4; calls < 7; calls++) {
 			lane.submit(new Nothing());
 			assertThat(this.sent).hasSize(calls);
 			this.ends.get(calls - 1).run();
 		}
 		lane.submit(new Nothing());
-		assertThat(this.sent).hasSize(9);
+		assertThat(this.sent).hasSize(8);
 	}
 
 	@Test
