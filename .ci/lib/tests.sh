@@ -24,6 +24,7 @@ test_results() {
     }
     function flush() {
       if (outcome == "") return
+      if (cause != "" && !index(message, cause)) message = substr(message, 1, 250) " (root cause: " cause ")"
       sub(/^(&#10;)+/, "", message); gsub(/(&#10;|&#9;)+/, " ", message); gsub(/&quot;/, "\"", message)
       gsub(/&lt;/, "<", message); gsub(/&gt;/, ">", message); gsub(/&apos;/, "\047", message); gsub(/&amp;/, "\\&", message)
       print outcome, module, class, test, substr(message, 1, 500)
@@ -33,10 +34,12 @@ test_results() {
       module = FILENAME; sub(/^\.\//, "", module); sub(/\/?target\/surefire-reports\/.*/, "", module)
       class = attribute("classname"); sub(/\(.*/, "", class)
       test = attribute("name"); if (test == "") test = "(class)"
-      outcome = "passed"; message = ""
+      outcome = "passed"; message = ""; cause = ""
     }
     /^ *<skipped/ { outcome = "skipped"; message = attribute("message") }
-    /^ *<(failure|error)[ >]/ { outcome = "failed"; message = attribute("message") }
+    /^ *<(failure|error)[ >]/ { outcome = "failed"; message = attribute("message"); trace = 1 }
+    trace && /^Caused by: / { cause = substr($0, 12) }
+    /<\/(failure|error)>|^ *<(failure|error) .*\/>$/ { trace = 0 }
     END { flush() }' {} +
 }
 

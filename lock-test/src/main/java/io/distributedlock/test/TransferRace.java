@@ -19,8 +19,10 @@ import java.util.stream.IntStream;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.contract.Seeds;
 
 /**
@@ -94,7 +96,7 @@ public final class TransferRace {
 			await(this.instances.stream().map((locks) -> threads.submit(() -> meet(locks, everybody))).toList());
 		}
 		catch (ExecutionException | TimeoutException ex) {
-			throw new AssertionError("A caller failed", ex);
+			throw new AssertionError("A caller failed: " + ex, ex);
 		}
 		finally {
 			threads.shutdownNow();
@@ -175,6 +177,13 @@ public final class TransferRace {
 		catch (LockNotAcquiredException ex) {
 			// All or nothing, and this was nothing.
 			Thread.yield();
+		}
+		catch (LockStoreException ex) {
+			// A caller that does not wait also does not retry. If the machine pauses for
+			// longer than the command timeout, this exception is the correct result.
+			if (!(ex.getCause() instanceof StoreException cause && cause.isRetryable())) {
+				throw ex;
+			}
 		}
 		return null;
 	}
