@@ -27,7 +27,8 @@ final class Lane {
 	private static final int BLOCKED_CALLERS = 4;
 
 	/**
-	 * After a large call, this many small calls must end before the load counts as low.
+	 * After a large call that contains an acquisition, this many small calls must end
+	 * before the load counts as low.
 	 */
 	private static final int CROWDED_CALLS = 4;
 
@@ -124,7 +125,10 @@ final class Lane {
 					this.underWay.decrementAndGet();
 				}
 				else if (batch.size() >= this.large) {
-					this.crowded = CROWDED_CALLS;
+					// Releases alone accumulate when a few callers do not wait for them.
+					if (batch.stream().anyMatch(Operation::mayGrant)) {
+						this.crowded = CROWDED_CALLS;
+					}
 					this.largeUnderWay.incrementAndGet();
 					this.sender.accept(batch, this::largeEnded);
 				}

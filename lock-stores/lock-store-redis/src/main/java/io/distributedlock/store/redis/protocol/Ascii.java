@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.protocol;
 
 import java.nio.charset.StandardCharsets;
+import java.util.stream.IntStream;
 
 import io.distributedlock.spi.AttemptId;
 
@@ -15,6 +16,11 @@ public final class Ascii {
 	/** {@code 1}. */
 	public static final byte[] ONE = bytes("1");
 
+	/** The one-digit numbers, which occur in every command. */
+	private static final byte[][] SMALL = IntStream.range(0, 10)
+		.mapToObj((number) -> bytes(Integer.toString(number)))
+		.toArray(byte[][]::new);
+
 	private static final String BASE64_URL = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 	private Ascii() {
@@ -25,7 +31,7 @@ public final class Ascii {
 	}
 
 	public static byte[] bytes(long number) {
-		return (number == 1) ? ONE : bytes(Long.toString(number));
+		return (number >= 0 && number < SMALL.length) ? SMALL[(int) number] : bytes(Long.toString(number));
 	}
 
 	public static String text(byte[] bytes) {

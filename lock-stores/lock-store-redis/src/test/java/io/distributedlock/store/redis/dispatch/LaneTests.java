@@ -85,6 +85,14 @@ class LaneTests {
 	}
 
 	@Test
+	void largeCallOfReleasesDoesNotStopBlockedCallersFromSending() {
+		Lane lane = lane(1, 4);
+		lane.submit(java.util.stream.Stream.generate(() -> new Nothing(false)).limit(5).toList());
+		assertThat(this.sent).extracting(List::size).containsExactly(5);
+		assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
+	}
+
+	@Test
 	void smallCallsGoSideBySideAndALargeOneGoesAlone() {
 		Lane lane = lane(2, 4);
 		for (int i = 0; i < 12; i++) {
@@ -135,8 +143,20 @@ class LaneTests {
 
 	private static final class Nothing extends Operation<String> {
 
+		private final boolean mayGrant;
+
 		Nothing() {
+			this(true);
+		}
+
+		Nothing(boolean mayGrant) {
 			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + Duration.ofSeconds(1).toNanos());
+			this.mayGrant = mayGrant;
+		}
+
+		@Override
+		protected boolean mayGrant() {
+			return this.mayGrant;
 		}
 
 		@Override
