@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds the benchmarks and runs them; see docs/benchmarks.md. BENCH_SKIP_BUILD=1 skips the build.
+# Builds the benchmarks and runs them; see README.md in this directory. BENCH_SKIP_BUILD=1 skips the build.
 #
 #   run.sh all [OPTION...]     measures all scenarios, or those that the options select
 #   run.sh smoke               runs a selection briefly; like "all", it fails on a violation, an error or no work
 #   run.sh report [FILE]       prints the results of a run again
-#   run.sh docs [FILE]         writes the results of a run into docs/benchmarks.md
+#   run.sh docs [FILE]         writes the results of a run into docs/benchmarks.md and results.md
 #   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH
 #
 #   --only NAME,...            scenarios or groups, such as new-1,annotation; an unknown name lists all names

@@ -53,7 +53,8 @@ public final class Benchmarks {
 		}
 		Results results = Results.read(file);
 		if (command.equals("docs")) {
-			DocsPage.write(results, root.resolve("docs/benchmarks.md"));
+			DocsPage.write(results, root.resolve("docs/benchmarks.md"),
+					root.resolve("verification/lock-benchmarks/results.md"));
 		}
 		else {
 			results.comparisons().forEach((comparison) -> System.out.print(Report.scenario(comparison)));

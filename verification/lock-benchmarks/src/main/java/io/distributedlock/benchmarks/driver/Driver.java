@@ -175,15 +175,13 @@ public final class Driver implements AutoCloseable {
 			boolean warm = cycles >= leastCycles * jvms.size()
 					&& tally.get(Count.COMPILER_MILLIS) < COMPILER_SHARE * this.options.turn().toMillis();
 			warmTurns = warm ? warmTurns + 1 : 0;
-			if (warm) {
-				// A compilation is only counted when it has completed.
+			if (cycles >= leastCycles * jvms.size() && !limit.isZero()) {
+				// The compiler gets the processors, and a compilation is only counted
+				// when it has completed.
 				awaitIdle(handles(jvms));
 			}
 		}
 		while (warmTurns < WARM_TURNS && System.nanoTime() - end < 0);
-		if (!limit.isZero()) {
-			awaitIdle(handles(jvms));
-		}
 	}
 
 	/**

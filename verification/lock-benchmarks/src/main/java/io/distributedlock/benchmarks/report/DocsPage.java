@@ -17,6 +17,19 @@ import io.distributedlock.benchmarks.report.Results.Comparison;
  */
 public final class DocsPage {
 
+	private static final String TABLES_INTRODUCTION = """
+			# Benchmark results
+
+			`run.sh docs` generates this file. It has the figures of the run that [Benchmarks](../../docs/benchmarks.md) shows as charts. A ratio is the median
+			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p99 is the 99th percentile of
+			a cycle's duration, including the wait for the lock.
+
+			## Summary
+
+			A ratio above 1 means that this library is faster. For the wake-up, the ratio compares times, so a ratio below 1 is faster.
+
+			""";
+
 	private DocsPage() {
 	}
 
@@ -24,8 +37,9 @@ public final class DocsPage {
 	 * Updates the page, and the charts in the directory {@code benchmarks} next to it. A
 	 * scenario that the run does not contain loses its figures, so that the page never
 	 * mixes two runs.
+	 * @param tables the file that is overwritten with all figures of the run
 	 */
-	public static void write(Results results, Path page) throws IOException {
+	public static void write(Results results, Path page, Path tables) throws IOException {
 		List<Comparison> comparisons = results.comparisons()
 			.stream()
 			.map(Comparison::withoutRelease)
@@ -33,11 +47,10 @@ public final class DocsPage {
 			.toList();
 		Map<String, String> parts = new HashMap<>();
 		parts.put("environment", Report.environment(results));
-		parts.put("summary", Report.summary(comparisons, false));
 		Scenario.all().forEach((scenario) -> parts.put(scenario.id(), scenario.title() + ": not measured.\n"));
 		for (Comparison comparison : comparisons) {
-			parts.put(comparison.scenario(), "![%s](benchmarks/%s.svg)\n\n%s".formatted(comparison.title(),
-					comparison.scenario(), Report.table(comparison, false)));
+			parts.put(comparison.scenario(),
+					"![%s](benchmarks/%s.svg)\n".formatted(comparison.title(), comparison.scenario()));
 		}
 		String text = Files.readString(page);
 		for (Map.Entry<String, String> part : parts.entrySet()) {
@@ -51,6 +64,15 @@ public final class DocsPage {
 			Files.writeString(charts.resolve(comparison.scenario() + ".svg"), Chart.of(comparison));
 		}
 		Files.writeString(page, text);
+		Files.writeString(tables, tables(comparisons));
+	}
+
+	private static String tables(List<Comparison> comparisons) {
+		StringBuilder text = new StringBuilder(TABLES_INTRODUCTION).append(Report.summary(comparisons, false));
+		for (Comparison comparison : comparisons) {
+			text.append("\n## %s\n\n%s".formatted(comparison.title(), Report.table(comparison, false)));
+		}
+		return text.toString();
 	}
 
 	private static String replace(String text, String name, String content) {

@@ -65,27 +65,33 @@ class ReportTests {
 		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), this.directory.resolve("benchmarks.md"));
 		Path charts = Files.createDirectory(this.directory.resolve("benchmarks"));
 		Files.createFile(charts.resolve("new-4.svg"));
-		DocsPage.write(results(false, ROWS), page);
+		DocsPage.write(results(false, ROWS), page, tables());
 		String text = Files.readString(page);
 		assertThat(text)
-			.contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)",
-					"| Redisson | 0.80 (0.80 to 0.80) | 192 |", "4 threads: not measured")
+			.contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)", "4 threads: not measured")
 			.doesNotContain("Release (", "new-4.svg");
+		assertThat(tables()).content()
+			.contains("## Summary", "| Redisson | 0.80 (0.80 to 0.80) | 192 |")
+			.doesNotContain("Release (");
 		assertThat(charts.toFile().list()).containsExactly("new-1.svg");
 		Document chart = DocumentBuilderFactory.newInstance()
 			.newDocumentBuilder()
 			.parse(charts.resolve("new-1.svg").toFile());
 		assertThat(chart.getElementsByTagName("rect").getLength()).isEqualTo(6);
-		DocsPage.write(results(false, ROWS), page);
+		DocsPage.write(results(false, ROWS), page, tables());
 		assertThat(page).hasContent(text);
 	}
 
 	@Test
 	void pageWithoutTheMarkersIsNotChanged() throws IOException {
 		Path page = Files.writeString(this.directory.resolve("benchmarks.md"), "text");
-		assertThatIllegalArgumentException().isThrownBy(() -> DocsPage.write(results(false, ROWS), page))
+		assertThatIllegalArgumentException().isThrownBy(() -> DocsPage.write(results(false, ROWS), page, tables()))
 			.withMessageContaining("<!-- generated: ");
 		assertThat(page).hasContent("text");
+	}
+
+	private Path tables() {
+		return this.directory.resolve("results.md");
 	}
 
 	private static Measurement row(Library library, Client client, double value) {
