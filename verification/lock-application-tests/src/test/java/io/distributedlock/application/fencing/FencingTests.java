@@ -203,7 +203,7 @@ class FencingTests {
 		List<String> snippets = Pattern.compile("```java\\s(.*?)```", Pattern.DOTALL)
 			.matcher(Files.readString(Path.of("../../docs/fencing.md")))
 			.results()
-			.map((block) -> withoutSpace(block.group(1)))
+			.map((block) -> withoutSpace(block.group(1).replaceAll("(?m)^import .*", "")))
 			.toList();
 		assertThat(snippets).hasSize(3).allSatisfy((snippet) -> assertThat(code).contains(snippet));
 	}
