@@ -1,27 +1,27 @@
-# Rules for Prometheus, for scrape intervals from 10 s to 1 min: no window is shorter than three scrapes, and an alert
-# on a rate waits for longer than its window, so that a short outage fires none. Page on "critical".
-# In runbook_url, put the address of your copy of the docs in place of "docs/".
+# Prometheus rules for scrape intervals from 10 s to 1 min. Every window covers at least three scrapes. An alert on a
+# rate waits for longer than its window, so a short outage does not fire it. Page on the severity "critical".
+# In runbook_url, replace "docs/" with the address of your copy of the documentation.
 groups:
   - name: distributed-lock
     rules:
-      # How many keys of a name are held on average. One key can give 1 at most.
+      # The mean number of held keys of a lock name. One key contributes at most 1.
       - record: lock_name:lock_use:rate5m
         expr: sum by (job, lock_name) (rate(lock_hold_seconds_sum[5m]))
 
-      # Arrivals times mean hold: how many would be held if all who wait were served.
+      # The arrival rate times the mean hold time: the number of held keys if every waiting caller were served.
       - record: lock_name:lock_demand:rate5m
         expr: |-
           sum by (job, lock_name) (rate(lock_acquire_seconds_count{outcome=~"acquired|timed_out|predicted_timeout"}[5m]))
             * lock_name:lock_use:rate5m / (sum by (job, lock_name) (rate(lock_hold_seconds_count[5m])) > 0)
 
-      # A counter that is above zero at its first scrape shows no increase, hence the second line.
+      # A counter that is above zero at its first scrape shows no increase. The second condition covers that case.
       - record: lock_name:lock_lost:increase5m
         expr: |-
           sum by (job, store, lock_name, reason) (
             increase(lock_lost_total[5m]) > 0
             or lock_lost_total > 0 unless last_over_time(lock_lost_total[1d] offset 5m))
 
-      # An outage that LockStoreOut has told of. What follows from it is not told again.
+      # An outage that LockStoreOut has reported. It suppresses the alerts for its consequences.
       - record: store:lock_outage:max10m
         expr: max by (job, store) (max_over_time(lock_store_outage_seconds[10m])) > 30
 
@@ -34,7 +34,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Store '{{ $labels.store }}' has given no usable answer for {{ $value | humanizeDuration }}"
+          summary: "Store '{{ $labels.store }}' has been unavailable for {{ $value | humanizeDuration }}"
           runbook_url: docs/operations.md#lockstoreout
 
       - alert: LockLeaseLost
@@ -44,7 +44,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Store '{{ $labels.store }}' has forgotten locks that were held"
+          summary: "Store '{{ $labels.store }}' has lost locks that were held"
           runbook_url: docs/operations.md#lockleaselost
 
       - alert: LockLeaseExpired
@@ -55,7 +55,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Locks in store '{{ $labels.store }}' expired under running work"
+          summary: "Locks in store '{{ $labels.store }}' expired while their holders were running"
           runbook_url: docs/operations.md#lockleaseexpired
 
       - alert: LockStoreErrors
@@ -66,7 +66,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Store '{{ $labels.store }}' keeps failing some commands"
+          summary: "Some commands to store '{{ $labels.store }}' keep failing"
           runbook_url: docs/operations.md#lockstoreerrors
 
       - alert: LockStoreSlow
@@ -77,7 +77,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Store '{{ $labels.store }}' takes {{ $value | humanizeDuration }} for a command"
+          summary: "Commands to store '{{ $labels.store }}' take {{ $value | humanizeDuration }} on average"
           runbook_url: docs/operations.md#lockstoreslow
 
       - alert: LockDegraded
@@ -87,7 +87,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Locks of store '{{ $labels.store }}' hold within single instances only"
+          summary: "Store '{{ $labels.store }}' is unavailable, and locks with on-outage: local do not exclude other instances"
           runbook_url: docs/operations.md#lockdegraded
 
       - alert: LockHolderHangs
@@ -106,7 +106,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A holder lost lock '{{ $labels.lock_name }}' by its max-hold"
+          summary: "A holder lost lock '{{ $labels.lock_name }}' because it exceeded max-hold"
           runbook_url: docs/operations.md#lockmaxholdexceeded
 
       - alert: LockOwnerGone
@@ -114,7 +114,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A thread ended without giving back lock '{{ $labels.lock_name }}'"
+          summary: "A thread ended without releasing lock '{{ $labels.lock_name }}'"
           runbook_url: docs/operations.md#lockownergone
 
       - alert: LockForceReleased
@@ -122,7 +122,7 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "An operator released lock '{{ $labels.lock_name }}'"
+          summary: "An operator force released lock '{{ $labels.lock_name }}'"
           runbook_url: docs/operations.md#lockforcereleased
 
       - alert: LockDeadlocks
@@ -133,7 +133,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Callers of lock '{{ $labels.lock_name }}' and of other locks wait for each other"
+          summary: "A deadlock was detected that involves lock '{{ $labels.lock_name }}'"
           runbook_url: docs/operations.md#lockdeadlocks
 
       - alert: LockAlwaysRefused
@@ -146,7 +146,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "For an hour no instance has had lock '{{ $labels.lock_name }}', though some tried"
+          summary: "Every attempt to acquire lock '{{ $labels.lock_name }}' has been rejected for an hour"
           runbook_url: docs/operations.md#lockalwaysrefused
 
       - alert: LockStarving
@@ -158,7 +158,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "All callers of lock '{{ $labels.lock_name }}' wait in vain"
+          summary: "All callers that wait for lock '{{ $labels.lock_name }}' are timing out"
           runbook_url: docs/operations.md#lockstarving
 
       - alert: LockContention
@@ -170,7 +170,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the callers of lock '{{ $labels.lock_name }}' wait in vain"
+          summary: "{{ $value | humanizePercentage }} of the callers of lock '{{ $labels.lock_name }}' are timing out"
           runbook_url: docs/operations.md#lockcontention
 
       - alert: LockWaitersPileUp
@@ -179,5 +179,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} callers of one instance wait for lock '{{ $labels.lock_name }}'"
+          summary: "{{ $value }} callers on one instance are waiting for lock '{{ $labels.lock_name }}'"
           runbook_url: docs/operations.md#lockwaiterspileup
