@@ -74,6 +74,12 @@
 			<version>${resilience4j.version}</version>
 			<scope>test</scope>
 		</dependency>
+		<!-- Runs the tests that the documentation shows. -->
+		<dependency>
+			<groupId>org.junit.platform</groupId>
+			<artifactId>junit-platform-launcher</artifactId>
+			<scope>test</scope>
+		</dependency>
 		<dependency>
 			<groupId>org.mariadb.jdbc</groupId>
 			<artifactId>mariadb-java-client</artifactId>
@@ -137,6 +143,12 @@
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-starter-webmvc</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<!-- For the WebFlux recipe, which runs on Tomcat. Spring MVC remains the default. -->
+		<dependency>
+			<groupId>org.springframework.boot</groupId>
+			<artifactId>spring-boot-webflux</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<dependency>

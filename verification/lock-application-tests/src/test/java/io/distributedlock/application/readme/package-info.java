@@ -1,4 +1,0 @@
-/**
- * The examples of the README, in each language, compiled and run as they stand there.
- */
-package io.distributedlock.application.readme;
