@@ -9,7 +9,7 @@
 	<version>0.1.0-SNAPSHOT</version>
 	<packaging>pom</packaging>
 	<name>Distributed Lock BOM</name>
-	<description>Versions of the modules of this library, to import</description>
+	<description>Bill of materials (BOM) that manages the versions of the distributed lock modules</description>
 	<url>${project.home}</url>
 	<licenses>
 		<license>

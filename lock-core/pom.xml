@@ -12,7 +12,7 @@
 
 	<artifactId>lock-core</artifactId>
 	<name>Distributed Lock Core</name>
-	<description>API, store SPI and engine; no Spring</description>
+	<description>Distributed lock API, store SPI and engine, without a dependency on Spring</description>
 
 	<dependencies>
 		<dependency>

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-autoconfigure</artifactId>
 	<name>Distributed Lock Auto-Configuration</name>
-	<description>Auto-configuration, metrics and the Actuator endpoint</description>
+	<description>Spring Boot auto-configuration, metrics and Actuator endpoint for distributed locks</description>
 
 	<!-- Required first, then optional, then test; sorted by name within each. -->
 	<dependencies>

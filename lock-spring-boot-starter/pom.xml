@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-starter</artifactId>
 	<name>Distributed Lock Starter</name>
-	<description>Starter for distributed locks on Redis</description>
+	<description>Spring Boot starter for distributed locks in Redis</description>
 
 	<properties>
 		<empty-javadoc.phase>package</empty-javadoc.phase>

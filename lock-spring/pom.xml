@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring</artifactId>
 	<name>Distributed Lock for Spring</name>
-	<description>@DistributedLock, its interceptor and the adapters for Spring Framework</description>
+	<description>The @DistributedLock annotation, its interceptor and the Spring Framework integrations</description>
 
 	<!-- Required first, then optional, then test; sorted by name within each. -->
 	<dependencies>

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-test</artifactId>
 	<name>Distributed Lock Test</name>
-	<description>Store contract, in-memory store, controllable ticker and fuzz counter</description>
+	<description>Test support for distributed locks, including an in-memory store, a controllable clock and contract tests for lock stores</description>
 
 	<dependencies>
 		<dependency>

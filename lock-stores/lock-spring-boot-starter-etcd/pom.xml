@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-starter-etcd</artifactId>
 	<name>Distributed Lock etcd Starter</name>
-	<description>Starter for distributed locks in etcd</description>
+	<description>Spring Boot starter for distributed locks in etcd</description>
 
 	<properties>
 		<empty-javadoc.phase>package</empty-javadoc.phase>

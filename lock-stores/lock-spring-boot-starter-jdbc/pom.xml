@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-starter-jdbc</artifactId>
 	<name>Distributed Lock JDBC Starter</name>
-	<description>Starter for distributed locks in a database</description>
+	<description>Spring Boot starter for distributed locks in a relational database</description>
 
 	<properties>
 		<empty-javadoc.phase>package</empty-javadoc.phase>

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-starter-zookeeper</artifactId>
 	<name>Distributed Lock ZooKeeper Starter</name>
-	<description>Starter for distributed locks in ZooKeeper</description>
+	<description>Spring Boot starter for distributed locks in ZooKeeper</description>
 
 	<properties>
 		<empty-javadoc.phase>package</empty-javadoc.phase>

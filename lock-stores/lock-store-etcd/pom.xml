@@ -12,7 +12,7 @@
 
 	<artifactId>lock-store-etcd</artifactId>
 	<name>Distributed Lock etcd Store</name>
-	<description>Lock store on etcd through jetcd</description>
+	<description>Distributed lock store for etcd, based on jetcd</description>
 
 	<dependencies>
 		<dependency>

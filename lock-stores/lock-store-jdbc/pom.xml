@@ -12,7 +12,7 @@
 
 	<artifactId>lock-store-jdbc</artifactId>
 	<name>Distributed Lock JDBC Store</name>
-	<description>Lock store in a relational database through JDBC</description>
+	<description>Distributed lock store for relational databases, based on JDBC</description>
 
 	<dependencies>
 		<dependency>

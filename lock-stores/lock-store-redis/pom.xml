@@ -12,7 +12,7 @@
 
 	<artifactId>lock-store-redis</artifactId>
 	<name>Distributed Lock Redis Store</name>
-	<description>Lock store on Redis through Spring Data Redis</description>
+	<description>Distributed lock store for Redis, based on Spring Data Redis</description>
 
 	<dependencies>
 		<dependency>

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-store-zookeeper</artifactId>
 	<name>Distributed Lock ZooKeeper Store</name>
-	<description>Lock store on Apache ZooKeeper through Apache Curator</description>
+	<description>Distributed lock store for Apache ZooKeeper, based on Apache Curator</description>
 
 	<dependencies>
 		<dependency>

@@ -88,7 +88,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		if (!this.properties.enabled()) {
 			if (!locks.isEmpty()) {
 				logger.warn(
-						"distributed-lock.enabled is false: {} methods with @DistributedLock run WITHOUT their lock.",
+						"distributed-lock.enabled is false, so {} methods with" + " @DistributedLock run WITHOUT their lock.",
 						locks.size());
 			}
 			return;
@@ -109,8 +109,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		for (String entry : new TreeSet<>(this.properties.locks().keySet())) {
 			if (names.stream().noneMatch((name) -> LockNames.matches(name, entry))) {
 				logger.warn(
-						"distributed-lock.locks.{} matches the name of no @DistributedLock.{} (If only code uses that"
-								+ " name, with LockTemplate, all is well; there it must be written exactly so.)",
+						"distributed-lock.locks.{} does not match the name of any" + " @DistributedLock.{} Ignore this warning if the lock is only" + " acquired through LockTemplate, with exactly this name.",
 						Printable.of(entry), Printable.of(hint(entry, locks, names)));
 			}
 			else {
@@ -140,7 +139,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		for (DeclaredLock lock : locks) {
 			String method = nameOfMethod(lock.method());
 			if (LockNames.matches(method, entry)) {
-				return " The method " + method + " has the name '" + lock.name() + "'.";
+				return " The method " + method + " uses the lock name '" + lock.name() + "'.";
 			}
 		}
 		return LockNames.nearest(entry, names).map((name) -> " Did you mean '" + name + "'?").orElse("");
@@ -182,7 +181,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				.check(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode()).asDeclared());
 		}
 		catch (IllegalArgumentException ex) {
-			throw new InvalidDistributedLockException(lock.method(), "its lock cannot be had as it is declared.",
+			throw new InvalidDistributedLockException(lock.method(), "its lock cannot be acquired with the declared settings.",
 					String.valueOf(ex.getMessage()), ex);
 		}
 	}
@@ -192,8 +191,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private static String useOneOf(List<String> stores, @Nullable String store) {
-		return "Use one of " + stores + ", or leave the store out."
-				+ KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
+		return "Use one of " + stores + ", or remove the store setting." + KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
 	}
 
 	private void warnOfShortTtls(List<DeclaredLock> locks) {
@@ -216,9 +214,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null
 					&& Boolean.TRUE.equals(settings.renew()) && ttl != null && ttl.compareTo(LONG_TTL) > 0) {
 				logger.warn(
-						"Lock '{}' on {} is kept for its ttl of {}s. If an instance dies in the middle of the work, nobody"
-								+ " can try again for as long. Say keepFor = \"{}s\" (or distributed-lock.locks.<name>"
-								+ ".keep-for) and leave out the ttl.",
+						"Lock '{}' on {} is kept for its ttl of {}s. If an instance crashes while the" + " method runs, the call cannot be retried until that ttl expires. Set keepFor =" + " \"{}s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl.",
 						Printable.of(lock.name()), lock.method(), ttl.toSeconds(), ttl.toSeconds());
 			}
 		}
@@ -226,10 +222,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private void warnOfShortTtl(String what, Duration ttl, Duration least) {
 		logger
-			.warn("{} is {}ms, shorter than three command timeouts ({}ms). A command gets at most a sixth of the ttl: here"
-					+ " {}ms instead of {}ms, and a store that answers more slowly costs the lock. Raise the ttl, which"
-					+ " costs nothing while instances live, or, if the store is always that fast, lower"
-					+ " distributed-lock.command-timeout to {}ms.", what, ttl.toMillis(), least.toMillis(),
+			.warn("{} is {}ms, which is shorter than three command timeouts ({}ms). A command is limited to a" + " sixth of the ttl, in this case {}ms instead of {}ms. The lock is lost if the store" + " responds more slowly. Increase the ttl, which only delays recovery" + " after an instance fails. Alternatively, if the store is always that" + " fast, reduce distributed-lock.command-timeout to {}ms.", what, ttl.toMillis(), least.toMillis(),
 					ttl.dividedBy(6).toMillis(), this.properties.commandTimeout().toMillis(),
 					ttl.dividedBy(6).toMillis());
 	}

@@ -25,43 +25,47 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of distributed locks.
  *
- * @param enabled Whether methods with @DistributedLock take their lock. If not, they run
- * without, which is logged once at start-up. Read at run time.
- * @param store Name of the store of locks that name none. Needed only if there are
- * several stores. "memory" chooses a store within this JVM, for development and tests,
- * and switches off the others unless they are enabled explicitly.
- * @param ttl How long the store keeps a lock if its instance dies or is cut off. Does not
- * limit how long a lock is held, since it is renewed.
- * @param waitTime How long a caller is willing to wait for a lock. Zero is one try.
- * @param renew Whether locks are renewed while they are held.
- * @param minHold How long a lock stays taken at least, counted from acquisition.
- * @param maxHold After this time from acquisition a lock is not renewed any more, so that
- * a hung holder loses it. For a java.util.concurrent Lock, and for locks of Spring
- * Integration, only the max-hold of their own name counts.
- * @param leakDetectionThreshold After which time a lock that is still held is logged with
- * the stack of its holder and of where it was taken. Costs a stack trace for each lease.
- * Zero is off.
- * @param locks Settings of single locks, by lock name. They win over the annotation.
- * @param handoff How callers of one instance hand a lock to each other.
- * @param recheck How often an instance that waits for a lock asks the store again, in
- * case a signal was lost. At most half of the reservation.
- * @param reservation How long a lock that was released is kept for the instance whose
- * turn it is.
- * @param commandTimeout How long a command to the store may take. At most a sixth of the
- * ttl is used.
- * @param instanceId What this instance is called where holders and waiters are shown. A
- * random suffix makes it unique. Host and process by default.
- * @param deadlockDetection How callers that wait for each other are found.
- * @param shutdown How locks end with the application.
- * @param transaction How locks and transactions go together.
+ * @param enabled Whether to enable locking for methods annotated with @DistributedLock.
+ * If disabled, the methods run without a lock, and a warning is logged at startup.
+ * Evaluated at runtime.
+ * @param store Name of the default lock store. Required only if several stores are
+ * configured. "memory" selects an in-memory store for development and tests, and disables
+ * the other stores unless they are enabled explicitly.
+ * @param ttl Time after which a lock expires if its instance crashes or cannot reach the
+ * store. Does not limit the hold time of a lock that is renewed.
+ * @param waitTime Maximum time to wait for a lock. Use 0 for a single attempt without
+ * waiting.
+ * @param renew Whether to renew locks automatically while they are held.
+ * @param minHold Minimum time for which a lock remains unavailable to other callers,
+ * measured from acquisition.
+ * @param maxHold Time after which a lock is no longer renewed, measured from acquisition.
+ * A holder that is stuck then loses the lock. Does not apply to a java.util.concurrent
+ * Lock or to Spring Integration locks, which only use the max-hold of their lock name.
+ * @param leakDetectionThreshold Hold time after which a lock is logged as a possible
+ * leak, with the stack traces of its holder and of the acquisition. Captures a stack
+ * trace for each lease. Use 0 to disable leak detection.
+ * @param locks Settings of individual locks, by lock name. They take precedence over the
+ * attributes of the annotation.
+ * @param handoff Settings for passing a lock between the callers of one instance.
+ * @param recheck Interval at which a waiting instance polls the store, in case a
+ * notification was lost. Must not exceed half of the reservation.
+ * @param reservation Time for which a released lock is reserved for the next waiting
+ * instance.
+ * @param commandTimeout Timeout for a command to the store. The effective timeout is at
+ * most a sixth of the ttl.
+ * @param instanceId Name that identifies this instance as a holder or waiter. A random
+ * suffix is appended to make it unique. Defaults to the host name and process id.
+ * @param deadlockDetection Settings of deadlock detection.
+ * @param shutdown Settings for application shutdown.
+ * @param transaction Settings of the integration with transactions.
  * @param redis Settings of the Redis store.
- * @param memory Settings of the store within this JVM.
+ * @param memory Settings of the in-memory store.
  * @param maxWaiters Maximum number of callers of this instance that wait for the locks of
  * one store. Further callers are rejected instead of waiting.
  * @param defaultName Name of all annotated locks that have a key and no name, so that the
  * key alone identifies the lock. By default, such a lock is named after its method.
- * @param backgroundRelease Whether a release returns without waiting for the reply of the
- * store. A loss that only the reply reveals is then logged instead of thrown.
+ * @param backgroundRelease Whether to release locks without waiting for the reply of the
+ * store. A lock loss that only the reply reveals is then logged instead of thrown.
  */
 @ConfigurationProperties("distributed-lock")
 public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @Nullable String store,
@@ -94,9 +98,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 					"distributed-lock.max-waiters is " + maxWaiters + ". Use 1 or more; the default is 200000.");
 		}
 		if (recheck.multipliedBy(2).compareTo(reservation) > 0) {
-			throw new IllegalArgumentException("distributed-lock.recheck is " + recheck.toMillis()
-					+ "ms, more than half of distributed-lock.reservation (" + reservation.toMillis()
-					+ "ms): a lost signal would cost a waiter its turn. Lower recheck or raise reservation.");
+			throw new IllegalArgumentException("distributed-lock.recheck is " + recheck.toMillis() + "ms, which is more than half of distributed-lock.reservation (" + reservation.toMillis() + "ms). A waiting instance could miss its reservation if a notification is lost." + " Reduce recheck or increase reservation.");
 		}
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
 		locks.forEach((name, lock) -> settings("distributed-lock.locks." + Printable.of(name),
@@ -118,14 +120,16 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {
 		if (threshold != null && (threshold.isNegative() || threshold.compareTo(LockSettings.MAX_DURATION) > 0)) {
-			throw new IllegalArgumentException(where + ".leak-detection-threshold is " + threshold
-					+ ". Use a time of at most " + LockSettings.MAX_DURATION.toDays() + "d, or 0 to switch it off.");
+			throw new IllegalArgumentException(where + ".leak-detection-threshold is " + threshold + ". It must be between 0 and " + LockSettings.MAX_DURATION.toDays() + " days. Use 0 to disable leak detection.");
 		}
 	}
 
 	private static void above(String name, Duration value) {
 		if (value.isNegative() || value.isZero()) {
-			throw new IllegalArgumentException(name + " is " + value.toMillis() + "ms, it must be above 0.");
+			throw new IllegalArgumentException(name + " is " + value.toMillis() + "ms. It must be greater than 0.");
+		}
+		if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
+			throw new IllegalArgumentException(name + " is " + value + ". It must not exceed " + LockSettings.MAX_DURATION.toDays() + " days.");
 		}
 	}
 
@@ -203,32 +207,38 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * Settings of one lock. What is left out comes from the annotation, then from the
 	 * settings of all locks.
 	 *
-	 * @param ttl How long the store keeps the lock if its instance dies or is cut off.
-	 * @param waitTime How long a caller is willing to wait for the lock. Zero is one try.
-	 * @param renew Whether the lock is renewed while it is held.
-	 * @param minHold How long the lock stays taken at least, counted from acquisition.
-	 * @param maxHold After this time from acquisition the lock is not renewed any more.
-	 * @param keep Whether the lock stays taken after a method that has ended normally,
-	 * for its keep-for or else its ttl from acquisition. If keep-for is set, the default
-	 * is true.
-	 * @param keepFor How long the lock stays taken after a method that has ended
-	 * normally, counted from acquisition.
-	 * @param fair Whether callers of all instances get the lock strictly in the order in
-	 * which they came.
-	 * @param permits How many callers in the cluster may hold the lock at once.
-	 * @param shed Whether callers are refused at once who, as it looks, cannot be served
-	 * within their wait time.
-	 * @param store Name of the store that keeps the lock.
-	 * @param adaptiveTtl How the ttl follows the time for which the lock is held, for
-	 * locks that are not renewed.
-	 * @param onOutage What happens while the store is out. With "local", callers run
-	 * under a lock of their instance only.
-	 * @param leakDetectionThreshold After which time the lock is logged as a possible
-	 * leak. Zero is off.
-	 * @param needs What the application needs of the lock. The advisor holds it against
-	 * what is there.
-	 * @param backgroundRelease Whether a release returns without waiting for the reply of
-	 * the store. A loss that only the reply reveals is then logged instead of thrown.
+	 * @param ttl Time after which the lock expires if its instance crashes or cannot
+	 * reach the store.
+	 * @param waitTime Maximum time to wait for the lock. Use 0 for a single attempt
+	 * without waiting.
+	 * @param renew Whether to renew the lock automatically while it is held.
+	 * @param minHold Minimum time for which the lock remains unavailable to other
+	 * callers, measured from acquisition.
+	 * @param maxHold Time after which the lock is no longer renewed, measured from
+	 * acquisition.
+	 * @param keep Whether the lock remains unavailable after the method completes
+	 * normally. The period is keep-for, or the ttl if keep-for is not set, measured from
+	 * acquisition. Defaults to true if keep-for is set.
+	 * @param keepFor Time for which the lock remains unavailable if the method completes
+	 * normally, measured from acquisition.
+	 * @param fair Whether to use a fair lock, which the callers of all instances acquire
+	 * in FIFO order.
+	 * @param permits Maximum number of concurrent holders across all instances. A value
+	 * greater than 1 makes the lock a semaphore.
+	 * @param shed Whether to enable load shedding, which immediately rejects callers that
+	 * are unlikely to acquire the lock within their wait time.
+	 * @param store Name of the store to use for the lock.
+	 * @param adaptiveTtl Settings for adapting the ttl to the observed hold time. Only
+	 * for locks that are not renewed.
+	 * @param onOutage Behavior while the store is unavailable. With "local", callers
+	 * acquire a lock that applies only within their instance.
+	 * @param leakDetectionThreshold Hold time after which the lock is logged as a
+	 * possible leak. Use 0 to disable leak detection.
+	 * @param needs Requirements of the lock. The lock advisor warns if the settings or
+	 * the store do not meet them.
+	 * @param backgroundRelease Whether to release the lock without waiting for the reply
+	 * of the store. A lock loss that only the reply reveals is then logged instead of
+	 * thrown.
 	 */
 	public record Lock(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
 			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
@@ -258,20 +268,16 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		LockSettings checked() {
 			if (toPolicy().adaptiveTtl() != null) {
 				if (Boolean.TRUE.equals(this.renew)) {
-					throw new IllegalArgumentException("adaptive-ttl is for locks that are not renewed, but renew is"
-							+ " true. Set renew to false, or leave out adaptive-ttl: what is renewed needs no longer"
-							+ " ttl, however long it is held.");
+					throw new IllegalArgumentException("adaptive-ttl only applies to locks that are not renewed, but renew is true." + " Set renew to false, or remove adaptive-ttl." + " A renewed lock does not need a longer ttl, regardless of how long it is held.");
 				}
 				if (Boolean.TRUE.equals(this.keep) && this.keepFor == null) {
-					throw new IllegalArgumentException("keep and adaptive-ttl do not go together, since the ttl says"
-							+ " for how long the key is kept. Say it with keep-for, or leave one of them out.");
+					throw new IllegalArgumentException("keep and adaptive-ttl cannot be combined, because the ttl determines how long" + " the key is kept. Set keep-for, or remove one of the two settings.");
 				}
 			}
 			boolean needsStore = Boolean.TRUE.equals(toSettings().keep()) || Boolean.TRUE.equals(this.fair)
 					|| (this.permits != null && this.permits > 1) || (this.minHold != null && !this.minHold.isZero());
 			if (this.onOutage == OnOutage.LOCAL && needsStore) {
-				throw new IllegalArgumentException("on-outage is local, which does not go with keep, fair, permits or"
-						+ " min-hold: they need the store. Leave one of them out.");
+				throw new IllegalArgumentException("on-outage is local, which cannot be combined with keep, keep-for, fair, permits or" + " min-hold, because they require the store. Remove either on-outage or those settings.");
 			}
 			return toSettings();
 		}
@@ -292,10 +298,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * What an application needs of a lock. It changes nothing in how the lock works.
 	 *
-	 * @param critical Whether two holders at once would cost money or data, not only
-	 * work.
-	 * @param maxWait How long a caller may be kept waiting at most.
-	 * @param survive Which failures of the store must do no harm.
+	 * @param critical Whether two concurrent holders would cause a loss of money or data,
+	 * rather than only duplicate work.
+	 * @param maxWait Longest acceptable time for a caller to wait for the lock.
+	 * @param survive Store failures that the lock must tolerate.
 	 */
 	public record Needs(@DefaultValue("false") boolean critical, @Nullable Duration maxWait,
 			@DefaultValue Set<StoreFailure> survive) {
@@ -307,13 +313,13 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 */
 	public enum StoreFailure {
 
-		/** Its server restarts, and the lock stays held. */
+		/** The server restarts, and the lock remains held. */
 		RESTART,
 
-		/** A replica takes its server's place, and the lock stays held. */
+		/** A replica is promoted to primary, and the lock remains held. */
 		FAILOVER,
 
-		/** It gives no answer at all, and the work goes on. */
+		/** The store is unavailable, and callers continue to run. */
 		OUTAGE
 
 	}
@@ -321,11 +327,12 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How the ttl of a lock follows the time for which it is held.
 	 *
-	 * @param enabled Whether the ttl is what 99.9 % of the recent holds of this instance
-	 * needed, times the margin. Until 100 holds have ended, the configured ttl counts.
-	 * @param min The ttl is never less than this.
-	 * @param max The ttl is never more than this.
-	 * @param margin What the observed time is multiplied with.
+	 * @param enabled Whether to enable the adaptive ttl, which is the 99.9th percentile
+	 * of the recent hold times of this instance, multiplied by the margin. The configured
+	 * ttl applies until 100 hold times have been recorded.
+	 * @param min Lower limit of the adaptive ttl.
+	 * @param max Upper limit of the adaptive ttl.
+	 * @param margin Factor by which the observed hold time is multiplied.
 	 */
 	public record AdaptiveTtlProperties(@DefaultValue("false") boolean enabled, @DefaultValue("1s") Duration min,
 			@DefaultValue("5m") Duration max, @DefaultValue("2") double margin) {
@@ -334,9 +341,11 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How callers of one instance hand a lock to each other.
 	 *
-	 * @param leases How many leases in a row, before other instances get their turn. More
-	 * while none of them waits. 1 switches local handoff off.
-	 * @param time For how long, before other instances get their turn.
+	 * @param leases Maximum number of consecutive leases of one instance before the lock
+	 * passes to another instance. May be exceeded while no other instance is waiting. Use
+	 * 1 to disable local handoff.
+	 * @param time Maximum time for which an instance passes a lock between its callers
+	 * before the lock passes to another instance.
 	 */
 	public record Handoff(@DefaultValue("64") int leases, @DefaultValue("50ms") Duration time) {
 
@@ -346,8 +355,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 */
 		public Handoff {
 			if (leases < 1) {
-				throw new IllegalArgumentException("distributed-lock.handoff.leases is " + leases
-						+ ", at least 1 is needed; 1 switches local handoff off.");
+				throw new IllegalArgumentException("distributed-lock.handoff.leases is " + leases + ". It must be at least 1. Use 1 to disable local handoff.");
 			}
 			above("distributed-lock.handoff.time", time);
 		}
@@ -357,9 +365,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How callers that wait for each other are found, in this instance and over several.
 	 *
-	 * @param enabled Whether to look for deadlocks. The caller of a deadlock that began
-	 * to wait last then gets a DeadlockDetectedException.
-	 * @param threshold After which wait a caller that holds a lock looks for a deadlock.
+	 * @param enabled Whether to enable deadlock detection. In a deadlock, the caller that
+	 * began to wait last receives a DeadlockDetectedException.
+	 * @param threshold Time that a caller that already holds a lock waits before it
+	 * checks for a deadlock.
 	 */
 	public record DeadlockDetection(@DefaultValue("true") boolean enabled, @DefaultValue("50ms") Duration threshold) {
 
@@ -368,10 +377,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 * @throws IllegalArgumentException if one is out of range
 		 */
 		public DeadlockDetection {
-			if (threshold.toMillis() < 1 || threshold.compareTo(LockSettings.MAX_DURATION) > 0) {
-				throw new IllegalArgumentException("distributed-lock.deadlock-detection.threshold is "
-						+ threshold.toMillis() + "ms, it must be 1ms or more; the default is 50ms. To look for none,"
-						+ " set distributed-lock.deadlock-detection.enabled=false.");
+			if (threshold.compareTo(Duration.ofMillis(1)) < 0 || threshold.compareTo(LockSettings.MAX_DURATION) > 0) {
+				throw new IllegalArgumentException("distributed-lock.deadlock-detection.threshold is " + threshold + ". It must be between 1ms and " + LockSettings.MAX_DURATION.toDays() + " days. The default is 50ms." + " To disable deadlock detection, set distributed-lock.deadlock-detection.enabled=false.");
 			}
 		}
 
@@ -380,8 +387,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How locks end with the application.
 	 *
-	 * @param timeout How long to wait at shutdown for work under locks, and how long a
-	 * caller may wait for a lock during shutdown. Should be shorter than
+	 * @param timeout Maximum time to wait at shutdown for held locks to be released. Also
+	 * limits the wait time of callers during shutdown. Should be shorter than
 	 * spring.lifecycle.timeout-per-shutdown-phase.
 	 */
 	public record Shutdown(@DefaultValue("20s") Duration timeout) {
@@ -393,7 +400,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		public Shutdown {
 			if (timeout.isNegative()) {
 				throw new IllegalArgumentException(
-						"distributed-lock.shutdown.timeout is " + timeout + ". Use 0 for not waiting.");
+						"distributed-lock.shutdown.timeout is " + timeout + ". It must not be negative. Use 0 to shut down without waiting.");
 			}
 		}
 
@@ -402,14 +409,15 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * How locks and transactions go together.
 	 *
-	 * @param onActiveTransaction What happens when a locked method or
-	 * LockTemplate.execute is called within a transaction that was begun before.
-	 * @param commitMargin How much time a lock must have left when a transaction under it
-	 * commits. Else the transaction rolls back.
-	 * @param forgetEarlierReads Whether what a thread has read before it got a lock, and
-	 * JPA or MyBatis would give again, is read anew under the lock.
-	 * @param releaseIdleConnection Whether a thread that asks for a lock gives back the
-	 * database connection that JPA keeps for it without a transaction, as with
+	 * @param onActiveTransaction Behavior when a locked method or LockTemplate.execute is
+	 * called inside an existing transaction.
+	 * @param commitMargin Minimum time that must remain before a lock expires when a
+	 * transaction under the lock commits. If less time remains, the transaction is rolled
+	 * back.
+	 * @param forgetEarlierReads Whether data that JPA or MyBatis cached before a lock was
+	 * acquired is read again from the database under the lock.
+	 * @param releaseIdleConnection Whether a thread that requests a lock releases the
+	 * database connection that JPA holds for it outside a transaction, for example with
 	 * spring.jpa.open-in-view.
 	 */
 	public record Transaction(@DefaultValue("defer") OnActiveTransaction onActiveTransaction,
@@ -423,9 +431,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		public Transaction {
 			if (commitMargin.isNegative() || commitMargin.compareTo(LockSettings.MIN_TTL.dividedBy(2)) > 0) {
 				throw new IllegalArgumentException(
-						"distributed-lock.transaction.commit-margin is " + commitMargin.toMillis()
-								+ "ms, it must be between 0 and " + LockSettings.MIN_TTL.dividedBy(2).toMillis()
-								+ "ms, or transactions under short locks would never commit.");
+						"distributed-lock.transaction.commit-margin is " + commitMargin.toMillis() + "ms. It must be between 0 and " + LockSettings.MIN_TTL.dividedBy(2).toMillis() + "ms. With a larger margin, transactions under a lock" + " with a short ttl could never commit.");
 			}
 		}
 
@@ -434,8 +440,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * Settings of the store within this JVM.
 	 *
-	 * @param enabled Whether there is a store "memory" beside others. If not set, there
-	 * is one if it is the default store.
+	 * @param enabled Whether to enable the in-memory store, also alongside other stores.
+	 * By default, it is enabled only if distributed-lock.store is "memory".
 	 */
 	public record Memory(@Nullable Boolean enabled) {
 	}
@@ -443,14 +449,14 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	/**
 	 * Settings of the Redis store.
 	 *
-	 * @param enabled Whether there is a Redis store when Redis is configured. If not set,
-	 * there is none with the store "memory", and none beside Redlock nodes unless it is
-	 * the default store.
-	 * @param prefix What all keys and channels in Redis begin with.
-	 * @param waitReplicas How many replicas must have a grant before it counts, or "all".
-	 * With fewer the lock cannot be taken.
-	 * @param replicaTimeout How long replicas may take to have a grant. Shorter than the
-	 * command timeout.
+	 * @param enabled Whether to enable the Redis store when Redis is configured. By
+	 * default, it is enabled unless distributed-lock.store is "memory". If Redlock nodes
+	 * are configured, it is enabled by default only if distributed-lock.store is "redis".
+	 * @param prefix Prefix of all Redis keys and channels.
+	 * @param waitReplicas Number of replicas that must acknowledge an acquisition, or
+	 * "all". The acquisition fails if fewer replicas acknowledge it.
+	 * @param replicaTimeout Maximum time to wait for replicas to acknowledge an
+	 * acquisition. Must be shorter than the command timeout.
 	 */
 	public record Redis(@Nullable Boolean enabled, @DefaultValue("lock:") String prefix,
 			@DefaultValue("0") String waitReplicas, @DefaultValue("500ms") Duration replicaTimeout) {
@@ -465,8 +471,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			RedisPrefix.check("distributed-lock.redis.prefix", prefix);
 			waitReplicas = waitReplicas.trim().toLowerCase(Locale.ROOT);
 			if (!waitReplicas.equals(ALL) && !waitReplicas.matches("\\d{1,3}")) {
-				throw new IllegalArgumentException("distributed-lock.redis.wait-replicas is '" + waitReplicas
-						+ "'. Use 0 for none, a number of replicas, or all.");
+				throw new IllegalArgumentException("distributed-lock.redis.wait-replicas is '" + waitReplicas + "'. Use a number of replicas from 0 to 999, or 'all'." + " With 0, the store does not wait for replicas.");
 			}
 			above("distributed-lock.redis.replica-timeout", replicaTimeout);
 		}

@@ -47,7 +47,7 @@ public record LockStoreHelp(String name, String label, String outOfReach, String
 					(ex.isRetryable() ? this.outOfReach : this.refused) + " " + doWithout(), ex);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new LockStoreSetupException("The " + this.label + " lock store cannot be made: " + ex.getMessage(),
+			throw new LockStoreSetupException("The " + this.label + " lock store could not be created: " + ex.getMessage(),
 					"Correct distributed-lock." + this.name + ".*. " + doWithout(), ex);
 		}
 	}
@@ -57,7 +57,7 @@ public record LockStoreHelp(String name, String label, String outOfReach, String
 	 * @return a sentence
 	 */
 	public String doWithout() {
-		return "If no lock is to be kept there, set distributed-lock." + this.name + ".enabled=false.";
+		return "If you do not need this lock store, set distributed-lock." + this.name + ".enabled=false.";
 	}
 
 }

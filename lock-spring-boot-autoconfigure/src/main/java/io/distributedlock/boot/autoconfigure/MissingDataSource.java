@@ -34,10 +34,9 @@ final class MissingDataSource {
 				&& ClassUtils.isPresent(STORE, loader) && ClassUtils.isPresent(R2DBC, loader)
 				&& has(beans, ClassUtils.resolveClassName(R2DBC, loader)) && !has(beans, DataSource.class)) {
 			throw new LockStoreSetupException(
-					"Locks in a database need a DataSource, and there is none: beside the ConnectionFactory of R2DBC,"
-							+ " Spring Boot makes none, even if spring.datasource.url is set.",
+					"The JDBC lock store requires a DataSource, but none exists." + " Spring Boot does not create a DataSource when an R2DBC" + " ConnectionFactory is present, even if spring.datasource.url is set.",
 					"""
-							Make one for locks alone, with the JDBC driver of your database on the classpath:
+							Add the JDBC driver of your database to the classpath, and declare a dedicated DataSource for locks:
 
 							    @Bean(defaultCandidate = false)
 							    @LockDataSource

@@ -50,7 +50,7 @@ class OnLockStoreCondition extends SpringBootCondition {
 			return ConditionOutcome
 				.noMatch(message.because(NODES + " is set, and distributed-lock.store is not redis"));
 		}
-		return ConditionOutcome.match(message.because("no property speaks against it"));
+		return ConditionOutcome.match(message.because("no property disables the store"));
 	}
 
 	private static boolean hasNodes(Binder properties) {

@@ -164,7 +164,7 @@ class DistributedLockAspectAutoConfigurationTests {
 				assertThat(locks.request().key().name()).isEqualTo("Shop.sweep");
 				assertThat(locks.request().settings().ttl()).isEqualTo(Duration.ofSeconds(7));
 			});
-		assertThat(output).doesNotContain("matches the name of no");
+		assertThat(output).doesNotContain("does not match the name of any");
 	}
 
 	@Test
@@ -173,8 +173,8 @@ class DistributedLockAspectAutoConfigurationTests {
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output)
-			.contains("distributed-lock.locks.stcok matches the name of no @DistributedLock. Did you mean 'stock'?")
-			.contains("distributed-lock.locks.elephant matches the name of no @DistributedLock.");
+			.contains("distributed-lock.locks.stcok does not match the name of any @DistributedLock. Did you mean 'stock'?")
+			.contains("distributed-lock.locks.elephant does not match the name of any @DistributedLock.");
 	}
 
 	@Test
@@ -183,8 +183,8 @@ class DistributedLockAspectAutoConfigurationTests {
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output)
-			.contains("distributed-lock.locks.shop-buy matches the name of no @DistributedLock."
-					+ " The method Shop.buy has the name 'stock'.")
+			.contains("distributed-lock.locks.shop-buy does not match the name of any @DistributedLock."
+					+ " The method Shop.buy uses the lock name 'stock'.")
 			.doesNotContain("Did you mean");
 	}
 
@@ -197,14 +197,14 @@ class DistributedLockAspectAutoConfigurationTests {
 					"distributed-lock.locks.flows.ttl=7s", "distributed-lock.integration.name=flows",
 					"distributed-lock.cache.enabled=true");
 		adapters.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).doesNotContain("matches the name of no");
+		assertThat(output).doesNotContain("does not match the name of any");
 		adapters
 			.withPropertyValues("distributed-lock.cache.enabled=false", "distributed-lock.shedlock.enabled=false",
 					"distributed-lock.integration.enabled=false")
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("distributed-lock.locks.cache matches the name of no")
-			.contains("distributed-lock.locks.shedlock matches the name of no")
-			.contains("distributed-lock.locks.flows matches the name of no");
+		assertThat(output).contains("distributed-lock.locks.cache does not match the name of any")
+			.contains("distributed-lock.locks.shedlock does not match the name of any")
+			.contains("distributed-lock.locks.flows does not match the name of any");
 	}
 
 	@Test
@@ -213,7 +213,7 @@ class DistributedLockAspectAutoConfigurationTests {
 			.withPropertyValues("distributed-lock.locks.shedlok.ttl=7s")
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output).contains(
-				"distributed-lock.locks.shedlok matches the name of no @DistributedLock. Did you mean 'shedlock'?");
+				"distributed-lock.locks.shedlok does not match the name of any @DistributedLock. Did you mean 'shedlock'?");
 	}
 
 	@Test
@@ -222,9 +222,9 @@ class DistributedLockAspectAutoConfigurationTests {
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output).contains("The ttl of lock 'stock' on ")
-			.contains("2000ms, shorter than three command timeouts (3000ms)")
-			.contains("here 333ms instead of 1000ms")
-			.contains("lower distributed-lock.command-timeout to 333ms");
+			.contains("2000ms, which is shorter than three command timeouts (3000ms)")
+			.contains("in this case 333ms instead of 1000ms")
+			.contains("reduce distributed-lock.command-timeout to 333ms");
 	}
 
 	@Test

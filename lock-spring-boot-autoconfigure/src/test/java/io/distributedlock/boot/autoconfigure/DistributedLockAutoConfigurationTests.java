@@ -300,7 +300,7 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void memoryStoreSaysWhatItIs(CapturedOutput output) {
 		this.memory.run((context) -> assertThat(context).hasSingleBean(InMemoryLockStore.class));
-		assertThat(output).containsOnlyOnce("Locks in the store 'memory' hold within this JVM only");
+		assertThat(output).containsOnlyOnce("Locks in the store 'memory' apply within this JVM only");
 	}
 
 	@Test
@@ -314,7 +314,7 @@ class DistributedLockAutoConfigurationTests {
 	void memoryStoreCanBeSwitchedOff() {
 		this.memory.withPropertyValues("distributed-lock.memory.enabled=false")
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())
-				.contains("distributed-lock.store=memory was chosen"));
+				.contains("distributed-lock.store is 'memory'"));
 	}
 
 	@Test
@@ -347,7 +347,7 @@ class DistributedLockAutoConfigurationTests {
 	void missingStoreIsAnErrorThatNamesTheDependency() {
 		this.runner.run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("there is none");
+			assertThat(analysis.getDescription()).contains("none is configured");
 			assertThat(analysis.getAction()).contains("io.distributedlock:lock-spring-boot-starter")
 				.contains("distributed-lock.store=memory");
 		});
@@ -357,7 +357,7 @@ class DistributedLockAutoConfigurationTests {
 	void memoryWithoutItsModuleIsAnErrorThatNamesTheDependency() {
 		this.memory.withClassLoader(new FilteredClassLoader("io.distributedlock.test")).run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("distributed-lock.store=memory was chosen")
+			assertThat(analysis.getDescription()).contains("distributed-lock.store is 'memory'")
 				.contains("lock-test, is not on the classpath");
 			assertThat(analysis.getAction()).contains("<artifactId>lock-test</artifactId>")
 				.doesNotContain("lock-spring-boot-starter");
@@ -369,7 +369,7 @@ class DistributedLockAutoConfigurationTests {
 	void chosenStoreThatIsMissingIsAnErrorThatNamesItsStarter(String store) {
 		this.runner.withPropertyValues("distributed-lock.store=" + store).run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("distributed-lock.store=" + store + " was chosen");
+			assertThat(analysis.getDescription()).contains("distributed-lock.store is '" + store + "'");
 			assertThat(analysis.getAction()).contains("io.distributedlock:lock-spring-boot-starter-" + store);
 		});
 	}
@@ -388,7 +388,7 @@ class DistributedLockAutoConfigurationTests {
 		severalStores().withPropertyValues("distributed-lock.store=three").run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription())
-				.contains("'three', but there is no such lock store. There are: one, two");
+				.contains("'three', but there is no such lock store. The available stores are: one, two");
 		});
 	}
 
@@ -433,7 +433,7 @@ class DistributedLockAutoConfigurationTests {
 		InvalidDistributedLockException failure = new InvalidDistributedLockException("Shop.buy()", "it is bad.",
 				"Do better.", null);
 		FailureAnalysis analysis = FailureAnalyses.of(new RuntimeException(failure));
-		assertThat(analysis.getDescription()).isEqualTo("@DistributedLock on Shop.buy() cannot work: it is bad.");
+		assertThat(analysis.getDescription()).isEqualTo("@DistributedLock on Shop.buy() is invalid: it is bad.");
 		assertThat(analysis.getAction()).isEqualTo("Do better.");
 	}
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -109,7 +110,7 @@ class DistributedLockPropertiesTests {
 
 	@Test
 	void policiesThatCannotBeFollowedAreRefused() {
-		refusedTogether("distributed-lock.locks.stock: adaptive-ttl is for locks that are not renewed",
+		refusedTogether("distributed-lock.locks.stock: adaptive-ttl only applies to locks that are not renewed",
 				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true",
 						"distributed-lock.locks.stock.renew", "true"));
 		refusedTogether("distributed-lock.locks.stock: keep and adaptive-ttl",
@@ -134,20 +135,34 @@ class DistributedLockPropertiesTests {
 		assertRefused("distributed-lock.locks.stock.ttl", "100ms",
 				"distributed-lock.locks.stock: ttl is 100ms, at least 500ms are needed");
 		assertRefused("distributed-lock.locks.stock.min-hold", "2h", "minHold (PT2H) is longer than maxHold (PT1H)");
-		assertRefused("distributed-lock.recheck", "600ms", "Lower recheck or raise reservation");
+		assertRefused("distributed-lock.recheck", "600ms", "Reduce recheck or increase reservation");
 		assertRefused("distributed-lock.max-waiters", "0", "distributed-lock.max-waiters is 0. Use 1 or more");
-		assertRefused("distributed-lock.recheck", "0", "distributed-lock.recheck is 0ms, it must be above 0");
-		assertRefused("distributed-lock.command-timeout", "0", "it must be above 0");
-		assertRefused("distributed-lock.handoff.leases", "0", "at least 1 is needed");
+		assertRefused("distributed-lock.recheck", "0", "distributed-lock.recheck is 0ms. It must be greater than 0");
+		assertRefused("distributed-lock.command-timeout", "0", "It must be greater than 0");
+		assertRefused("distributed-lock.handoff.leases", "0", "It must be at least 1");
 		assertRefused("distributed-lock.handoff.time", "0", "distributed-lock.handoff.time is 0ms");
 		assertRefused("distributed-lock.deadlock-detection.threshold", "0",
-				"distributed-lock.deadlock-detection.threshold is 0ms, it must be 1ms or more");
-		assertRefused("distributed-lock.shutdown.timeout", "-1s", "Use 0 for not waiting");
-		assertRefused("distributed-lock.redis.prefix", "", "distributed-lock.redis.prefix is ''. Use ASCII");
+				"distributed-lock.deadlock-detection.threshold is PT0S. It must be between 1ms and");
+		assertRefused("distributed-lock.shutdown.timeout", "-1s", "Use 0 to shut down without waiting");
+		assertRefused("distributed-lock.redis.prefix", "", "distributed-lock.redis.prefix is ''. Use one or more printable ASCII");
 		assertRefused("distributed-lock.redis.prefix", "  ", "distributed-lock.redis.prefix is");
 		assertRefused("distributed-lock.redis.prefix", "a b:", "distributed-lock.redis.prefix is 'a b:'");
 		assertRefused("distributed-lock.redis.prefix", "{lock}:", "distributed-lock.redis.prefix is '{lock}:'");
 		assertRefused("distributed-lock.transaction.commit-margin", "1s", "must be between 0 and 250ms");
+	}
+
+	@Test
+	void durationOutOfRangeIsRejectedWithTheViolatedBound() {
+		for (String name : List.of("distributed-lock.recheck", "distributed-lock.reservation",
+				"distributed-lock.command-timeout", "distributed-lock.handoff.time",
+				"distributed-lock.redis.replica-timeout")) {
+			assertRefused(name, "3651d", name + " is PT87624H. It must not exceed 3650 days.");
+		}
+		assertRefused("distributed-lock.deadlock-detection.threshold", "3651d", "must be between 1ms and 3650 days");
+		assertRefused("distributed-lock.leak-detection-threshold", "-1s", "must be between 0 and 3650 days");
+		assertRefused("distributed-lock.locks.stock.leak-detection-threshold", "3651d",
+				"must be between 0 and 3650 days");
+		assertRefused("distributed-lock.redis.wait-replicas", "1000", "from 0 to 999");
 	}
 
 	@Test

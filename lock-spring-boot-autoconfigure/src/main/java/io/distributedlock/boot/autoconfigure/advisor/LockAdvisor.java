@@ -105,7 +105,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 			.stream()
 			.filter((entry) -> names.keySet().stream().noneMatch((name) -> LockNames.matches(name, entry)))
 			.sorted()
-			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been asked for yet."));
+			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been requested yet."));
 		List<HeldLock> held = inspector.held();
 		load.checkHolders(held);
 		load.checkWaiters(inspector, held);

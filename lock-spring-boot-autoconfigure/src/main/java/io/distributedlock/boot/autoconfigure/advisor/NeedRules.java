@@ -48,53 +48,51 @@ final class NeedRules {
 		boolean critical = this.entry.needs().critical();
 		boolean local = this.entry.onOutage() == OnOutage.LOCAL;
 		if (critical && mustSurvive(StoreFailure.OUTAGE)) {
-			notMet("It is critical and is to survive an outage; without a store no lock can do both.",
-					"Take outage out of " + LockNames.property(this.name, "needs.survive") + ".");
+			notMet("The lock is declared as critical and must survive an outage." + " No lock can meet both requirements while its store is unavailable.",
+					"Remove outage from " + LockNames.property(this.name, "needs.survive") + ".");
 		}
 		else if (critical && local) {
-			notMet("It is critical, but each instance grants it alone while the store is out.", set("on-outage=fail"));
+			notMet("The lock is declared as critical, but each instance grants" + " it locally while the store is unavailable.", set("on-outage=fail"));
 		}
 		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
-			notMet("It is to survive an outage, but callers fail while the store is out.",
+			notMet("The lock must survive an outage, but callers fail while the store is unavailable.",
 					needsStore()
 							? "keep, keepFor, minHold, fair and permits require the store. Remove them before you set "
 									+ LockNames.property(this.name, "on-outage=local") + "."
 							: set("on-outage=local"));
 		}
 		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
-			notMet("It is critical, but ends after its ttl whatever its work does.", this.remedies.renew());
+			notMet("The lock is declared as critical, but it expires after its ttl" + " even if the critical section is still running.", this.remedies.renew());
 		}
 		Duration most = this.entry.needs().maxWait();
 		Duration wait = Objects.requireNonNull(this.settings.waitTime());
 		if (most != null && wait.compareTo(most) > 0) {
-			notMet("Callers may be kept for " + Times.text(most) + ", but wait for up to " + Times.text(wait) + ".",
+			notMet("The declared maximum wait is " + Times.text(most) + ", but the wait time is " + Times.text(wait) + ".",
 					this.remedies.waitTime(most));
 		}
 	}
 
 	private void checkServers(List<StoreServer> servers) {
 		if ("memory".equals(this.settings.store())) {
-			notMet("It is kept in this JVM only.", "Name another store in " + LockNames.property(this.name, "store")
-					+ ", or in withStore if the request in the code specifies one.");
+			notMet("The lock is stored in this JVM only.", "Specify another store in " + LockNames.property(this.name, "store") + ", or with withStore if the request in the code specifies one.");
 		}
 		else if (servers.isEmpty()) {
-			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' keeps lock '" + this.name
-					+ "' over a restart or failover: see docs/stores.md.");
+			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' retains lock '" + this.name + "' after a restart or failover. See docs/stores.md.");
 		}
 		if (mustSurvive(StoreFailure.RESTART) && !servers.stream().allMatch(StoreServer::persistent)) {
-			notMet("It is to survive a restart, but its server has no append-only file.",
-					"Set appendonly yes and appendfsync always in redis.conf, or keep it in a database.");
+			notMet("The lock must survive a restart, but its server has no append-only file.",
+					"Set appendonly yes and appendfsync always in" + " redis.conf, or store the lock in a database.");
 		}
 		if (mustSurvive(StoreFailure.FAILOVER) && servers.stream().anyMatch((server) -> server.replicas() == 0)) {
-			notMet("It is to survive a failover, but its server has no replica.",
-					"Add one and set distributed-lock.redis.wait-replicas=all, or keep it in etcd or ZooKeeper.");
+			notMet("The lock must survive a failover, but its server has no replica.",
+					"Add a replica and set" + " distributed-lock.redis.wait-replicas=all, or store the lock in etcd or ZooKeeper.");
 		}
 		if (this.entry.needs().critical() || mustSurvive(StoreFailure.FAILOVER)) {
 			servers.stream()
 				.filter((server) -> server.awaitedReplicas() < server.replicas())
 				.findFirst()
 				.ifPresent((server) -> this.findings.add(Rule.REPLICAS_NOT_AWAITED, this.name,
-						"A grant waits for " + server.awaitedReplicas() + " of " + server.replicas() + " replicas.",
+						"An acquisition waits for " + server.awaitedReplicas() + " of " + server.replicas() + " replicas.",
 						"Set distributed-lock.redis.wait-replicas=all."));
 		}
 	}

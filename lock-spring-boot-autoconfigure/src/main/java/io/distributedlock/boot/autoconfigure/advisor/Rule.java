@@ -5,44 +5,44 @@ package io.distributedlock.boot.autoconfigure.advisor;
  */
 public enum Rule {
 
-	STORE_OUT("critical", "Callers get a LockStoreException, and held locks are lost when their ttl is over."),
+	STORE_OUT("critical", "Callers receive a LockStoreException, and held locks are lost when their ttl expires."),
 
-	KEYS_EVICTED("critical", "Held locks may have been among them, and then two holders ran at once."),
+	KEYS_EVICTED("critical", "If a held lock was evicted, two holders may have run concurrently."),
 
-	REPLICAS_NOT_AWAITED("critical", "A failover can lose a grant, and then two holders run at once."),
+	REPLICAS_NOT_AWAITED("critical", "A failover can lose a lock record, so two holders can run concurrently."),
 
-	TTL_BELOW_HOLD("critical", "The lock ends while its work runs, and the next holder runs beside it."),
+	TTL_BELOW_HOLD("critical", "The lock expires while its critical section is running, so the next holder runs concurrently."),
 
-	HOLDER_HANGS("warning", "Nobody else gets the key until the holder comes back or its max-hold is over."),
+	HOLDER_HANGS("warning", "No other caller can acquire the lock until the holder releases it or exceeds its max-hold."),
 
-	NOBODY_SERVED("warning", "Callers of this instance fail for as long as the holder keeps the key."),
+	NOBODY_SERVED("warning", "Callers of this instance fail until the holder releases the lock."),
 
-	POOL_EXHAUSTED("warning", "If waiters keep connections, the holder gets none, and all wait for their timeouts."),
+	POOL_EXHAUSTED("warning", "If waiting callers occupy all connections, the holder cannot" + " obtain one, and all callers block until they time out."),
 
 	DEMAND_ABOVE_CAPACITY("warning",
-			"More work comes than one key can serve. While that lasts, a longer wait time cannot help."),
+			"Requests arrive faster than one key can serve them." + " A longer wait time does not help while the overload lasts."),
 
-	WAIT_BELOW_HOLD("warning", "A caller that meets just one other is likely to be refused."),
+	WAIT_BELOW_HOLD("warning", "A caller is likely to time out even if only one other caller is ahead of it."),
 
-	MIN_HOLD_ABOVE_SCHEDULE("warning", "Runs are skipped on all instances, since the last one still keeps the lock."),
+	MIN_HOLD_ABOVE_SCHEDULE("warning", "Runs of the scheduled job are skipped on all instances, because the" + " minimum-hold period of the previous run has not elapsed."),
 
-	TTL_NEAR_PAUSE("warning", "A pause of two thirds of the ttl can cost the lock while its work goes on."),
+	TTL_NEAR_PAUSE("warning", "A pause of two thirds of the ttl can let the lock expire while its critical section is running."),
 
-	TTL_NEAR_COMMAND_TIMEOUT("warning", "Commands get only a sixth of the ttl, so a few slow answers cost the lock."),
+	TTL_NEAR_COMMAND_TIMEOUT("warning", "Commands are limited to a sixth of the ttl, so a few slow responses can let the lock expire."),
 
-	SLOW_STORE("warning", "Each locked call pays it twice, and a busy key serves fewer callers."),
+	SLOW_STORE("warning", "Each locked call incurs this latency twice, and the throughput of a contended key decreases."),
 
-	EVICTION_POLICY("warning", "When its memory is full it drops held locks, and two holders run at once."),
+	EVICTION_POLICY("warning", "When its memory is full, the server can evict held locks, so two holders can run concurrently."),
 
-	SERVER_RESTARTED("warning", "Locks that it had not written to disk were free while their holders worked."),
+	SERVER_RESTARTED("warning", "Locks that the server had not written to disk became" + " available while their holders were still running."),
 
-	NEED_NOT_MET("warning", "The lock does not give what its needs say."),
+	NEED_NOT_MET("warning", "The lock does not meet the requirements that are declared in its 'needs' properties."),
 
-	TOO_MANY_NAMES("warning", "Further names share the meters of 'other', and alerts cannot tell them apart."),
+	TOO_MANY_NAMES("warning", "Additional lock names share the metrics of the name 'other', so alerts cannot distinguish them."),
 
-	NO_PERSISTENCE("info", "After a restart all locks are free, and only fencing tokens stop their old holders."),
+	NO_PERSISTENCE("info", "A restart of the server loses all locks. Only fencing tokens can then stop the previous holders."),
 
-	NEVER_CONTENDED("info", "Either calls rarely meet, or the key differs for each call and protects nothing.");
+	NEVER_CONTENDED("info", "Either calls rarely overlap, or each call uses a different key and the lock protects nothing.");
 
 	private final String severity;
 

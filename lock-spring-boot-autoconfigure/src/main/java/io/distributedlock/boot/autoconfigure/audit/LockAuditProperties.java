@@ -6,8 +6,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the startup audit.
  *
- * @param failOnWarning Whether startup fails if the audit finds a lock annotation that
- * does not take effect. By default, such findings are logged as a warning.
+ * @param failOnWarning Whether to fail at startup if the audit finds a lock annotation
+ * that does not take effect. By default, such findings are logged as a warning.
  */
 @ConfigurationProperties("distributed-lock.audit")
 public record LockAuditProperties(@DefaultValue("false") boolean failOnWarning) {

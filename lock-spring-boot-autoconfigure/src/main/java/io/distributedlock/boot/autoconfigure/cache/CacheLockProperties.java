@@ -11,11 +11,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of caches whose values are loaded once in the whole cluster.
  *
- * @param enabled Whether @Cacheable(sync = true) loads a value once in the whole cluster,
- * under a lock for each key.
- * @param names Names of the caches that this goes for. All that instances share if empty.
- * @param name What all of the locks are called; the cache and the key are their key.
- * @param onFailure What a caller does that has to load a value and does not get the lock.
+ * @param enabled Whether to enable a distributed lock for each cache key, so that only
+ * one instance loads the value of a @Cacheable(sync = true) method.
+ * @param names Names of the caches to lock. If empty, all caches that are shared between
+ * instances are locked.
+ * @param name Lock name of all cache locks. The cache name and the cache key form the key
+ * of a lock.
+ * @param onFailure Behavior when a caller needs to load a value and cannot acquire the
+ * lock.
  */
 @ConfigurationProperties("distributed-lock.cache")
 public record CacheLockProperties(@DefaultValue("false") boolean enabled, @DefaultValue Set<String> names,

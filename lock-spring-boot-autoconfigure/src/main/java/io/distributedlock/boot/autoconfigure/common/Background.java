@@ -44,7 +44,7 @@ public final class Background implements AutoCloseable {
 		}
 		catch (RuntimeException ex) {
 			if (!this.executor.isShutdown()) {
-				logger.warn("Watching the locks failed; no lock is affected", ex);
+				logger.warn("A background task for lock monitoring failed. No lock is affected.", ex);
 			}
 		}
 	}

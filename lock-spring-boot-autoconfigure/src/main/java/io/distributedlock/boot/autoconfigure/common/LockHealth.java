@@ -26,7 +26,7 @@ import io.distributedlock.spi.Ticker;
 public final class LockHealth implements LockListener {
 
 	/** What a {@linkplain State#DEGRADED degraded} instance is to be told as. */
-	public static final String DEGRADED_DESCRIPTION = "Leases were lost within the window";
+	public static final String DEGRADED_DESCRIPTION = "Leases were lost recently";
 
 	// Losses come in masses when a store goes away; the details need not list them all.
 	private static final int MAX_LOSSES = 1000;
@@ -103,8 +103,8 @@ public final class LockHealth implements LockListener {
 		for (StoreActivity store : this.activity.get()) {
 			Duration outage = store.outage();
 			down |= outage != null;
-			answers.put(store.store(), (outage != null) ? "out for " + outage.toSeconds() + "s"
-					: (store.answered() + store.failed() > 0) ? "answers" : "not asked yet");
+			answers.put(store.store(), (outage != null) ? "unavailable for " + outage.toSeconds() + "s"
+					: (store.answered() + store.failed() > 0) ? "answers" : "not used yet");
 		}
 		Map<String, Object> stores = new LinkedHashMap<>();
 		for (Map.Entry<String, Renewals> store : new TreeMap<>(this.renewals).entrySet()) {
@@ -135,7 +135,7 @@ public final class LockHealth implements LockListener {
 		if (failing) {
 			return "failing for " + Duration.ofNanos(now - state.since).toSeconds() + "s";
 		}
-		return state.failing ? "failed " + Duration.ofNanos(now - state.latest).toSeconds() + "s ago, none since"
+		return state.failing ? "failed " + Duration.ofNanos(now - state.latest).toSeconds() + "s ago, not attempted since"
 				: "answered";
 	}
 

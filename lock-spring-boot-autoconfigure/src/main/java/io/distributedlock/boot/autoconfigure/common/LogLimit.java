@@ -62,7 +62,7 @@ public final class LogLimit {
 	 * Returns what a message ends with after others were held back.
 	 */
 	public static String more(long skipped) {
-		return (skipped > 0) ? " (" + skipped + " more of this kind were not logged)" : "";
+		return (skipped > 0) ? " (" + skipped + " similar messages were suppressed)" : "";
 	}
 
 }

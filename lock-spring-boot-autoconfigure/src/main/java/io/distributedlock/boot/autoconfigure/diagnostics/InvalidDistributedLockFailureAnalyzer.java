@@ -12,7 +12,7 @@ final class InvalidDistributedLockFailureAnalyzer extends AbstractFailureAnalyze
 
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, InvalidDistributedLockException cause) {
-		return new FailureAnalysis("@DistributedLock on " + cause.location() + " cannot work: " + cause.problem(),
+		return new FailureAnalysis("@DistributedLock on " + cause.location() + " is invalid: " + cause.problem(),
 				cause.action(), cause);
 	}
 

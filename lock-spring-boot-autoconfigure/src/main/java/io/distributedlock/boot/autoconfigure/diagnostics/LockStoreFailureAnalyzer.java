@@ -15,19 +15,15 @@ final class LockStoreFailureAnalyzer extends AbstractFailureAnalyzer<StoreExcept
 	protected FailureAnalysis analyze(Throwable rootFailure, StoreException cause) {
 		@Nullable LockStoreStartException start = findCause(rootFailure, LockStoreStartException.class);
 		String message = (start != null) ? start.getMessage() : cause.getMessage();
-		return new FailureAnalysis("The store of the distributed locks cannot be used: " + message,
-				((start != null) ? start.action() : action(cause))
-						+ " For development without a server, add the dependency io.distributedlock:lock-test and set"
-						+ " distributed-lock.store=memory. (distributed-lock.enabled=false only lets methods with"
-						+ " @DistributedLock run without their locks. Code that uses LockTemplate needs a store all"
-						+ " the same.)",
+		return new FailureAnalysis("The lock store cannot be used: " + message,
+				((start != null) ? start.action() : action(cause)) + " For development without a server, add the dependency" + " io.distributedlock:lock-test and set distributed-lock.store=memory." + " Note that distributed-lock.enabled=false only disables locking for methods with" + " @DistributedLock. Code that uses LockTemplate still requires a store.",
 				cause);
 	}
 
 	// A store that the application made itself.
 	private static String action(StoreException cause) {
 		return cause.isRetryable() ? "Start the server, or correct its address."
-				: "Correct what the message above says.";
+				: "Correct the problem that is described above.";
 	}
 
 }

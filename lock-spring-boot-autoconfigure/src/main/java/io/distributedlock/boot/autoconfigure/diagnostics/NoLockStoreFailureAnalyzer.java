@@ -17,31 +17,29 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 	protected FailureAnalysis analyze(Throwable rootFailure, NoLockStoreException cause) {
 		if ("memory".equals(cause.chosen())) {
 			return new FailureAnalysis(
-					"distributed-lock.store=memory was chosen, but the module that has this store, lock-test, is not on the"
-							+ " classpath.",
+					"distributed-lock.store is 'memory', but the module that provides" + " this store, lock-test, is not on the classpath.",
 					"""
-							Add it, with the scope test if only tests use it:
+							Add the following dependency, with the scope test if only tests use it:
 
 							    <dependency>
 							        <groupId>io.distributedlock</groupId>
 							        <artifactId>lock-test</artifactId>
 							    </dependency>
 
-							Or, to keep locks on a server, take distributed-lock.store=memory out of the configuration.""",
+							Alternatively, to store locks on a server, remove distributed-lock.store=memory.""",
 					cause);
 		}
 		Optional<String> needs = KnownStore.needs(cause.chosen());
 		if (needs.isPresent()) {
-			return new FailureAnalysis("distributed-lock.store=" + cause.chosen()
-					+ " was chosen, but there is no such store, and no other.", needs.get(), cause);
+			return new FailureAnalysis("distributed-lock.store is '" + cause.chosen() + "', but no lock store is configured.", needs.get(), cause);
 		}
-		return new FailureAnalysis("Distributed locks need a store that keeps them, and there is none.",
+		return new FailureAnalysis("Distributed locks require a lock store, but none is configured.",
 				"""
-						Do one of these:
+						Do one of the following:
 						- For Redis, add the dependency %1$s and point spring.data.redis.* \
-						at your server. (Is it there already? Then see whether distributed-lock.redis.enabled is false, or \
-						whether there is a RedisConnectionFactory bean.)
-						- For a database, add %1$s-jdbc, with a DataSource.
+						at your server. If the dependency is already present, check that distributed-lock.redis.enabled is not false and \
+						that a RedisConnectionFactory bean exists.
+						- For a database, add %1$s-jdbc and configure a DataSource.
 						- For etcd, add io.distributedlock:lock-spring-boot-starter-etcd and set distributed-lock.etcd.endpoints.
 						- For ZooKeeper, add io.distributedlock:lock-spring-boot-starter-zookeeper and set \
 						distributed-lock.zookeeper.connect-string.

@@ -34,14 +34,11 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		}
 		if (major == 3 && !forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"Spring Boot 3.5 has starters of its own: replace lock-spring-boot-starter by"
-							+ " lock-spring-boot-3-starter, and lock-spring-boot-starter-jdbc by"
-							+ " lock-spring-boot-3-starter-jdbc.");
+					"Spring Boot 3.5 requires separate starters." + " Replace lock-spring-boot-starter with lock-spring-boot-3-starter, and" + " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc.");
 		}
 		if (major > 3 && forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"lock-spring-boot-3-starter is for Spring Boot 3.5: replace it by lock-spring-boot-starter, and"
-							+ " lock-spring-boot-3-starter-jdbc by lock-spring-boot-starter-jdbc.");
+					"lock-spring-boot-3-starter is for Spring Boot 3.5. Replace it with" + " lock-spring-boot-starter, and" + " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc.");
 		}
 	}
 

@@ -10,7 +10,7 @@ final class UnsupportedSpringBootException extends IllegalStateException {
 	private final String action;
 
 	UnsupportedSpringBootException(String version, String action) {
-		super("These artifacts of io.distributedlock do not work on Spring Boot " + version + ".");
+		super("The io.distributedlock artifacts on the classpath are not compatible with Spring Boot " + version + ".");
 		this.action = action;
 	}
 

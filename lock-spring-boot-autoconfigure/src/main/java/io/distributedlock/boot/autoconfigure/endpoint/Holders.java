@@ -75,7 +75,7 @@ final class Holders {
 				return holders;
 			}
 			catch (LockStoreException | IllegalArgumentException ex) {
-				logger.debug("The store '{}' did not tell who holds a lock", lock.store(), ex);
+				logger.debug("Failed to query store '{}' for the holder of a lock", lock.store(), ex);
 			}
 		}
 		return heldHere ? holders : null;

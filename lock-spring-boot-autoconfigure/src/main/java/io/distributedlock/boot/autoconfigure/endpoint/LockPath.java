@@ -34,12 +34,11 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 
 	private static final Pattern HASHED_ID = Pattern.compile("(.*:)?~[0-9a-f]{64}");
 
-	private static final String USE_PARTS = " Give the name and the parts of the key as path segments, or the name in"
-			+ " the path and the parts as 'key'.";
+	private static final String USE_PARTS = " Specify the name and the parts of the key as path segments, or the" + " name in the path and the parts in the 'key' parameter.";
 
 	static String name(String[] path) {
 		if (path.length == 0) {
-			throw new InvalidEndpointRequestException("The name of the lock is missing", "Write it into the path.");
+			throw new InvalidEndpointRequestException("The name of the lock is missing", "Specify the lock name in the path.");
 		}
 		return path[0];
 	}
@@ -87,7 +86,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 			List<LockKey> local) {
 		LockKey key = encoded.startsWith("~") ? hashed(name, encoded, local) : LockKey.of(name, decode(encoded));
 		return new LockPath(List.of(key), key,
-				severalSegments ? "The key is given in the path and as 'key'. Use one of them." : null);
+				severalSegments ? "The key is specified both in the path and in the 'key' parameter. Use only one of them." : null);
 	}
 
 	private static Set<LockKey> ids(String text, boolean singleSegment) {
@@ -160,10 +159,7 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		return local.stream()
 			.filter((key) -> key.name().equals(name) && key.id().endsWith(hash))
 			.findFirst()
-			.orElseThrow(() -> new IllegalArgumentException("'" + hash
-					+ "' is the hash of a long key that this instance"
-					+ " neither holds nor waits for. Give the parts of the key in the path, or ask the instance that"
-					+ " shows it."));
+			.orElseThrow(() -> new IllegalArgumentException("'" + hash + "' is the hash of a long key that this instance neither holds nor waits for. Specify the" + " parts of the key in the path, or send the request to the instance that lists the lock."));
 	}
 
 }

@@ -95,7 +95,7 @@ final class LockSearch {
 		List<String> stores = this.inspector.stores();
 		if (store != null && !stores.contains(store)) {
 			throw new IllegalArgumentException(
-					"There is no store '" + store + "'. Use one of " + stores + ", or leave it out.");
+					"There is no store '" + store + "'. Use one of " + stores + ", or omit the 'store' parameter.");
 		}
 		return (store != null) ? List.of(store) : stores;
 	}
@@ -119,7 +119,7 @@ final class LockSearch {
 			this.unavailable.add(store);
 		}
 		catch (IllegalArgumentException ex) {
-			logger.debug("The store {} cannot tell of single locks", store, ex);
+			logger.debug("Store '{}' does not support queries for individual locks", store, ex);
 		}
 		return local;
 	}

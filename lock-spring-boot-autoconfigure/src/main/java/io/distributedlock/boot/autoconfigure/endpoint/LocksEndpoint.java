@@ -146,7 +146,7 @@ public final class LocksEndpoint {
 		}
 		if (this.advisor == null) {
 			return new AdviceDescriptor(this.instance, List.of(),
-					List.of("Everything: only the auto-configured endpoint has an advisor."));
+					List.of("All rules, because the lock advisor is only" + " available in the auto-configured endpoint."));
 		}
 		Findings findings = this.advisor.advise(inspector);
 		return new AdviceDescriptor(this.instance, findings.found().stream().map(this.descriptors::finding).toList(),
@@ -267,14 +267,10 @@ public final class LocksEndpoint {
 					+ Times.text(lock.stored().remaining()) + " and cannot be released by force. Nothing was changed.";
 		}
 		return switch (result) {
-			case RELEASED -> "The lock was taken away from its holder. The holder's code may still run: only a resource"
-					+ " that checks the fencing token refuses its writes.";
-			case TOKEN_MISMATCH -> "The lock is held with another token, so another holder has it than the one you"
-					+ " meant. Nothing was changed. Look at it again and use the token that is shown there.";
-			case NOT_HELD -> "Nobody holds the lock '" + Printable.ofId(lock.id()) + "' in store '" + lock.store()
-					+ "'. Nothing was changed.";
-			case UNKNOWN -> "The store gave no usable answer. The lock may or may not have been released; look at it"
-					+ " again when the store is back.";
+			case RELEASED -> "The lock was released by force. The code of the previous holder may still be running." + " Only a resource that validates the fencing token rejects its writes.";
+			case TOKEN_MISMATCH -> "The lock is held with a different token, so its holder is not the one that you specified." + " Nothing was changed. Query the lock again and use the current token.";
+			case NOT_HELD -> "The lock '" + Printable.ofId(lock.id()) + "' is not held in store '" + lock.store() + "'. Nothing was changed.";
+			case UNKNOWN -> "The store is unavailable or returned an error, so it is unknown whether the lock" + " was released. Query the lock again when the store is available.";
 		};
 	}
 
@@ -287,8 +283,7 @@ public final class LocksEndpoint {
 			.addKeyValue("lock.token", token)
 			.addKeyValue("principal", user)
 			.addKeyValue("result", result)
-			.log("Lock '{}' (token {}, store {}) {} released by force by '{}': {}", Printable.ofId(id), token,
-					Printable.of(store), (result == Result.RELEASED) ? "was" : "was to be", user, result);
+			.log("Force release of lock '{}' (token {}, store {}) requested by '{}': {}", Printable.ofId(id), token, Printable.of(store), user, result);
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("lock", id);
 		data.put("store", store);

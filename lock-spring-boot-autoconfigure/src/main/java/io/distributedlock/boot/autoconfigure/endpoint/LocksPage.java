@@ -46,9 +46,9 @@ final class LocksPage {
 	static String of(LocksDescriptor locks, AdviceDescriptor advice) {
 		LocksPage page = new LocksPage();
 		page.element("h1", "Locks of " + locks.instance());
-		page.element("p", "As this instance saw them at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
+		page.element("p", "State of this instance at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
 		page.table("Findings", advice.findings(), advice.findings().size(),
-				List.of("Rule", "About", "Seen", "Leads to", "What to do"),
+				List.of("Rule", "Subject", "Observation", "Consequence", "Remedy"),
 				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding.subject(), locks),
 						finding.seen(), finding.consequence(), remedy(finding.remedy(), finding.subject())));
 		advice.unchecked().forEach((what) -> page.element("p", "Not checked: " + what));
@@ -68,26 +68,26 @@ final class LocksPage {
 	}
 
 	private void locks(LocksDescriptor locks) {
-		table("Breaches", locks.breaches(), locks.breaches().size(),
-				List.of("Lock", "Noticed", "Owner", "Cause", "Others seen", "Both ran at least"),
+		table("Lock-loss reports", locks.breaches(), locks.breaches().size(),
+				List.of("Lock", "Detected at", "Owner", "Cause", "Other holders", "Minimum overlap"),
 				(breach) -> List.of(Printable.ofId(breach.id()), breach.noticedAt(),
-						breach.owner() + (breach.running() ? ", still runs" : ""),
+						breach.owner() + (breach.running() ? ", still running" : ""),
 						breach.cause() + ": " + breach.explanation(), String.join(", ", breach.otherHolders()),
 						breach.overlap()));
 		table("Waiting", locks.waiting(), locks.waitingCount(), List.of("Lock", "Waiters", "Longest wait", "Holders"),
 				(lock) -> List.of(Printable.ofId(lock.id()), lock.waiters(), lock.longestWait(),
 						(lock.holders() != null)
 								? lock.holders().stream().map(LocksPage::holder).collect(Collectors.joining("\n"))
-								: "not known"));
-		table("Held", locks.held(), locks.heldCount(), List.of("Lock", "Owner", "For", "Token", "Waiters"),
+								: "unknown"));
+		table("Held", locks.held(), locks.heldCount(), List.of("Lock", "Owner", "Held for", "Token", "Waiters"),
 				(lock) -> List.of(Printable.ofId(lock.id()), lock.owner(), lock.held(),
-						lock.degraded() ? "none: this instance only" : lock.token(), lock.waiters()));
+						lock.degraded() ? "none (local to this instance)" : lock.token(), lock.waiters()));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
-				List.of("Lock", "Share of waiting", "Waits", "Longest wait"),
+				List.of("Lock", "Share of wait time", "Waits", "Longest wait"),
 				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(),
 						lock.longestWait()));
-		table("Names", locks.statistics(), locks.statisticsCount(),
-				List.of("Name", "Acquired", "Refused", "Failed", "Lost", "Mean wait", "Mean hold", "Settings"),
+		table("Lock names", locks.statistics(), locks.statisticsCount(),
+				List.of("Name", "Acquired", "Rejected", "Failed", "Lost", "Mean wait", "Mean hold", "Settings"),
 				(name) -> List.of(Printable.of(name.name()), name.acquired(), name.refused(), name.failed(),
 						name.lost(), name.averageWait(), name.averageHold(), settings(name.settings())));
 	}
@@ -97,7 +97,7 @@ final class LocksPage {
 				+ ((holder.owner() != null) ? " (" + holder.owner() + ")" : "")
 				+ ((holder.since() != null) ? " since " + holder.since() : "")
 				+ ((holder.renewedAgo() != null) ? ", renewed " + Times.text(holder.renewedAgo()) + " ago" : "")
-				+ (Boolean.TRUE.equals(holder.overdue()) ? ": OVERDUE, probably dead" : "") + ", "
+				+ (Boolean.TRUE.equals(holder.overdue()) ? ", renewal OVERDUE (the instance is probably down)" : "") + ", "
 				+ Times.text(holder.remaining()) + " left"
 				+ ((holder.token() != null) ? ", token " + holder.token() : "");
 	}

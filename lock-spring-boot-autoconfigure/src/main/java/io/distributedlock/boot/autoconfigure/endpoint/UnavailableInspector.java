@@ -30,7 +30,7 @@ record UnavailableInspector(String error) implements LockInspector {
 			return inspector;
 		}
 		catch (BeansException ex) {
-			return new UnavailableInspector("This instance has no locks: " + reason(ex));
+			return new UnavailableInspector("Locking is not available on this instance: " + reason(ex));
 		}
 	}
 

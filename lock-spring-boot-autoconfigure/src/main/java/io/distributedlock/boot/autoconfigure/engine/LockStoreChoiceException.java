@@ -16,8 +16,8 @@ public final class LockStoreChoiceException extends IllegalStateException {
 	private final transient List<String> stores;
 
 	public LockStoreChoiceException(@Nullable String chosen, List<String> stores) {
-		super((chosen != null) ? "There is no lock store '" + chosen + "', there are " + stores
-				: "There are several lock stores, " + stores + ", and no choice");
+		super((chosen != null) ? "There is no lock store '" + chosen + "'. The available stores are " + stores + "."
+				: "There are several lock stores " + stores + ", but no default store is configured. Set distributed-lock.store.");
 		this.chosen = chosen;
 		this.stores = List.copyOf(stores);
 	}

@@ -69,7 +69,7 @@ final class EtcdClients {
 			builder.sslContext(context.build());
 		}
 		catch (SSLException ex) {
-			throw new IllegalStateException("TLS to etcd cannot be set up: " + ex.getMessage(), ex);
+			throw new IllegalStateException("Failed to configure TLS for etcd: " + ex.getMessage(), ex);
 		}
 	}
 

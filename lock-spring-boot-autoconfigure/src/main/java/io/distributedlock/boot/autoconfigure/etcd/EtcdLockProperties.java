@@ -13,14 +13,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the etcd store.
  *
- * @param enabled Whether there is an etcd store when etcd is configured. If not set,
- * there is none with the store "memory".
- * @param endpoints Members of the etcd cluster, such as "http://etcd-1:2379". "https"
- * means TLS.
- * @param username User, if etcd asks for one.
- * @param password Password of the user.
- * @param prefix What all keys in etcd begin with.
- * @param ssl TLS to etcd.
+ * @param enabled Whether to enable the etcd store when etcd is configured. By default, it
+ * is enabled unless distributed-lock.store is "memory".
+ * @param endpoints Endpoints of the etcd cluster, for example "http://etcd-1:2379". The
+ * "https" scheme enables TLS.
+ * @param username Login user of the etcd cluster, if authentication is enabled.
+ * @param password Login password of the etcd cluster.
+ * @param prefix Prefix of all etcd keys.
+ * @param ssl SSL settings of the etcd connection.
  */
 @ConfigurationProperties("distributed-lock.etcd")
 record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> endpoints, @Nullable String username,
@@ -37,8 +37,7 @@ record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> 
 					"distributed-lock.etcd.endpoints mixes http and https. Use one of them.");
 		}
 		if (ssl.bundle() != null && !tls && !uris.isEmpty()) {
-			throw new IllegalArgumentException("distributed-lock.etcd.ssl.bundle is set, but the endpoints begin with"
-					+ " http://. Write https://, or take the bundle out.");
+			throw new IllegalArgumentException("distributed-lock.etcd.ssl.bundle is set, but the endpoints begin with http://." + " Use https://, or remove the bundle.");
 		}
 		if ((username == null) != (password == null)) {
 			throw new IllegalArgumentException(
@@ -46,7 +45,7 @@ record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> 
 		}
 		if (prefix.isBlank()) {
 			throw new IllegalArgumentException(
-					"distributed-lock.etcd.prefix is blank. Use something like \"/distributed-lock/\".");
+					"distributed-lock.etcd.prefix is blank. Specify a" + " prefix, for example \"/distributed-lock/\".");
 		}
 	}
 
@@ -74,16 +73,14 @@ record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> 
 
 	// Does not repeat the value: it may hold a password.
 	private static IllegalArgumentException notUsable() {
-		return new IllegalArgumentException("distributed-lock.etcd.endpoints has an entry that is not usable. Use"
-				+ " http://host:port or https://host:port, such as http://etcd-1:2379; user and password go into"
-				+ " distributed-lock.etcd.username and .password.");
+		return new IllegalArgumentException("distributed-lock.etcd.endpoints contains an invalid entry." + " Use http://host:port or https://host:port, for example http://etcd-1:2379." + " Specify credentials in distributed-lock.etcd.username and distributed-lock.etcd.password.");
 	}
 
 	/**
 	 * TLS to etcd.
 	 *
-	 * @param bundle Name of the SSL bundle with the certificates. For "https" without a
-	 * bundle, those of the JVM are used.
+	 * @param bundle SSL bundle name. If not set, "https" endpoints use the default
+	 * certificates of the JVM.
 	 */
 	record Ssl(@Nullable String bundle) {
 	}

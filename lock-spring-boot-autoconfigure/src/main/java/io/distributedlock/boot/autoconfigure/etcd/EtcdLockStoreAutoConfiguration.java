@@ -35,7 +35,7 @@ public final class EtcdLockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("etcd", "etcd",
 			"Start etcd, or correct its address (distributed-lock.etcd.endpoints).",
-			"Correct what the message above says (see distributed-lock.etcd.*).");
+			"Correct the problem that is described above (see distributed-lock.etcd.*).");
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 

@@ -17,15 +17,15 @@ public record LockEventsProperties(@DefaultValue("when-listened") Publish publis
 	public enum Publish {
 
 		/**
-		 * Events of a kind that some listener was interested in when the application had
-		 * started, and lost leases in any case.
+		 * Publish the event types that have a listener when the application has started.
+		 * Events for lost leases are always published.
 		 */
 		WHEN_LISTENED,
 
-		/** All events, for listeners that come and go while the application runs. */
+		/** Publish all events. Use this mode if listeners are added at runtime. */
 		ALWAYS,
 
-		/** No events. */
+		/** Do not publish events. */
 		NEVER
 
 	}

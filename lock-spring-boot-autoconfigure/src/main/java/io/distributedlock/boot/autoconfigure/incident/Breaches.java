@@ -142,18 +142,17 @@ public final class Breaches implements LockListener, AutoCloseable {
 	}
 
 	private static void log(LockBreachEvent breach) {
-		String others = breach.otherHolders().isEmpty() ? "No other holder was seen, but one may have come and gone."
-				: Printable.of(String.join(", ", breach.otherHolders())) + " had it meanwhile: both ran for at least "
-						+ Times.text(breach.overlap()) + ".";
+		String others = breach.otherHolders().isEmpty() ? "No other holder was observed, but one may have acquired and released the lock in the meantime."
+				: Printable.of(String.join(", ", breach.otherHolders())) + " acquired the lock in the meantime, and the holders overlapped for at least " + Times.text(breach.overlap()) + ".";
 		logger.atWarn()
 			.addKeyValue("lock.name", Printable.of(breach.key().name()))
 			.addKeyValue("lock.key", breach.key().id())
 			.addKeyValue("lock.store", breach.store())
 			.addKeyValue("lock.cause", breach.cause())
 			.addKeyValue("lock.overlap", breach.overlap())
-			.log("Breach report for lock '{}' (token {}): {}. {} {} The work of {} {}.", breach.key().toDisplayString(),
+			.log("Lock-loss report for lock '{}' (token {}): {}. {} {} The critical section of {} {}.", breach.key().toDisplayString(),
 					breach.fencingToken(), breach.cause(), breach.explanation(), others, breach.owner(),
-					breach.running() ? "still runs" : "has ended");
+					breach.running() ? "is still running" : "has ended");
 	}
 
 	@Override

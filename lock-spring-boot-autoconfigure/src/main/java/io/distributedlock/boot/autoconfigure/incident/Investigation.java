@@ -112,7 +112,7 @@ final class Investigation {
 			}
 		}
 		catch (LockStoreException ex) {
-			logger.debug("The store did not tell about lock '{}'", this.lease.key().toDisplayString(), ex);
+			logger.debug("Failed to query the store for lock '{}'", this.lease.key().toDisplayString(), ex);
 		}
 		catch (IllegalArgumentException cannotTell) {
 			this.answered = true;

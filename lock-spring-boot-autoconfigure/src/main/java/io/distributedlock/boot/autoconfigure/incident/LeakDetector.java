@@ -70,7 +70,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 
 	@Override
 	public void onReleased(Lease lease, Duration held) {
-		ended(lease, "given back", held);
+		ended(lease, "released", held);
 	}
 
 	@Override
@@ -125,8 +125,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 				logger.atWarn()
 					.addKeyValue("lock.name", Printable.of(key.name()))
 					.addKeyValue("lock.key", key.id())
-					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If its work is that long,"
-							+ " raise {}.{} {}It was taken on thread '{}'{}", key.toDisplayString(),
+					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If this" + " hold time is expected, increase {}.{} {}The lock was acquired on thread '{}'{}", key.toDisplayString(),
 							LeaseId.tokenOf(this.lease), this.lease.owner(), Times.text(threshold),
 							LockNames.property(key.name(), "leak-detection-threshold"), LogLimit.more(skipped),
 							whereTheHolderIs(), Printable.of(this.takenOn), lines(this.taken.getStackTrace()));
@@ -139,7 +138,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			}
 			Thread thread = this.lease.owner().thread();
 			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is "
-					+ thread.getState() + lines(thread.getStackTrace()) : "No thread is known to work under it. ";
+					+ thread.getState() + lines(thread.getStackTrace()) : "The holder is not associated with a thread. ";
 		}
 
 		private void reportEnd(String how, Duration held) {

@@ -50,7 +50,7 @@ public final class ServerHistory implements LockListener, AutoCloseable {
 			}
 		}
 		catch (LockStoreException ex) {
-			logger.debug("The servers of store '{}' are asked again in a minute", store, ex);
+			logger.debug("Failed to query the servers of store '{}'. Retrying in one minute.", store, ex);
 		}
 	}
 

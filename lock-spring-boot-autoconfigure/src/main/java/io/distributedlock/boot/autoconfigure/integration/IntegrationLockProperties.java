@@ -8,9 +8,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of Spring Integration over distributed locks.
  *
- * @param enabled Whether Spring Integration gets a lock registry over the stores of
- * distributed locks, if the application has no LockRegistry of its own.
- * @param name What all locks of the registry are called.
+ * @param enabled Whether to provide a Spring Integration LockRegistry that uses the lock
+ * stores. Applies only if the application does not define a LockRegistry.
+ * @param name Lock name of all locks of the registry.
  */
 @ConfigurationProperties("distributed-lock.integration")
 public record IntegrationLockProperties(@DefaultValue("true") boolean enabled,

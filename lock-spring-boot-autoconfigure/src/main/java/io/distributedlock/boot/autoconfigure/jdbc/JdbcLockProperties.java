@@ -14,55 +14,57 @@ import org.springframework.boot.sql.init.DatabaseInitializationMode;
 class JdbcLockProperties {
 
 	/**
-	 * Whether there is a JDBC store when there is a DataSource. If not set, there is none
-	 * with the store "memory".
+	 * Whether to enable the JDBC store when a DataSource is available. By default, it is
+	 * enabled unless distributed-lock.store is "memory".
 	 */
 	private @Nullable Boolean enabled;
 
 	/**
-	 * Name of the table with the locks, with its schema and a dot before it if need be.
-	 * The table of those that wait has the same name with "_waiter" behind it, the one of
-	 * shares and of callers in strict order with "_claim". Stands for "@@table@@" in the
-	 * schema script.
+	 * Name of the lock table, optionally qualified with a schema. The table of waiting
+	 * instances has the same name with the suffix "_waiter". The table of read locks,
+	 * permits and callers of fair locks has the suffix "_claim". Replaces "@@table@@" in
+	 * the schema script.
 	 */
 	private String table = "distributed_lock";
 
 	/**
-	 * How many connections are used at once for commands. Commands that meet share a
-	 * transaction, so a few are enough.
+	 * Maximum number of connections that are used concurrently for commands. Concurrent
+	 * commands share a transaction, so a few connections are sufficient.
 	 */
 	private int parallelism = 4;
 
 	/**
-	 * How long the row of a lock that nobody uses stays in the table.
+	 * Time after which the row of an unused lock is deleted.
 	 */
 	private Duration cleanUpAfter = Duration.ofHours(1);
 
 	/**
-	 * Whether PostgreSQL notifies waiting instances, which takes one connection for each
-	 * of them. If not, the database is polled, as others are.
+	 * Whether to use PostgreSQL notifications to wake up waiting instances. Requires one
+	 * connection per instance. If disabled, PostgreSQL is polled like other databases.
 	 */
 	private boolean listen = true;
 
 	/**
-	 * Whether to make the tables at start-up.
+	 * Database schema initialization mode, which determines whether the lock tables are
+	 * created at startup.
 	 */
 	private DatabaseInitializationMode initializeSchema = DatabaseInitializationMode.EMBEDDED;
 
 	/**
-	 * Path of the script that makes the tables. Statements end with semicolons, or, if
-	 * there is such a line, with lines of a slash.
+	 * Path to the SQL script that creates the lock tables. Statements are separated by
+	 * semicolons. If the script has a line that contains only a slash, such lines are the
+	 * separator instead.
 	 */
 	private String schema = "classpath:io/distributedlock/store/jdbc/schema-@@platform@@.sql";
 
 	/**
-	 * What "@@platform@@" in the path of the script stands for. Found out from the
-	 * database by default.
+	 * Platform to use for the "@@platform@@" placeholder in the path of the schema
+	 * script. Auto-detected by default.
 	 */
 	private @Nullable String platform;
 
 	/**
-	 * Whether to go on when a statement of the script fails.
+	 * Whether to continue when a statement of the schema script fails.
 	 */
 	private boolean continueOnError = true;
 
@@ -81,8 +83,7 @@ class JdbcLockProperties {
 	public void setTable(String table) {
 		// The name goes into statements as it is.
 		if (!table.matches("([A-Za-z0-9_]+\\.)?[A-Za-z0-9_]+")) {
-			throw new IllegalArgumentException("distributed-lock.jdbc.table is '" + table
-					+ "'. Use letters, digits and underscores, with a schema and a dot in front if need be.");
+			throw new IllegalArgumentException("distributed-lock.jdbc.table is '" + table + "'. Use only letters, digits and underscores, optionally preceded by a schema name and a dot.");
 		}
 		this.table = table;
 	}

@@ -118,7 +118,7 @@ final class JdbcLockSchemaInitializer extends DataSourceScriptDatabaseInitialize
 			}
 		}
 		catch (SQLException ex) {
-			throw new UncategorizedScriptException("The script that makes the tables of the locks could not be run",
+			throw new UncategorizedScriptException("Failed to run the script that creates the lock tables",
 					ex);
 		}
 	}

@@ -53,10 +53,7 @@ public final class JdbcLockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("jdbc", "JDBC",
 			"Start the database, or correct its address, user or password (spring.datasource.url, .username, .password).",
-			"If the tables are missing, set distributed-lock.jdbc.initialize-schema=always, for a user who may create"
-					+ " tables (logging.level.org.springframework.jdbc.datasource.init=debug shows why one could not be"
-					+ " made), or run the script schema-<database>.sql from the folder io/distributedlock/store/jdbc of"
-					+ " lock-store-jdbc.jar, with @@table@@ replaced by the table's name (distributed-lock.jdbc.table).");
+			"If the tables are missing, set distributed-lock.jdbc.initialize-schema=always and connect" + " as a user who may create tables. To see why a table could not be created, set" + " logging.level.org.springframework.jdbc.datasource.init=debug. Alternatively, run the" + " script schema-<database>.sql from the directory io/distributedlock/store/jdbc in" + " lock-store-jdbc.jar, with @@table@@ replaced by the" + " table name (distributed-lock.jdbc.table).");
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 
@@ -64,7 +61,7 @@ public final class JdbcLockStoreAutoConfiguration {
 	static MarkedBeanCheck lockDataSourceCheck() {
 		return new MarkedBeanCheck(DataSource.class, LockDataSource.class,
 				List.of("spring.datasource.url", "spring.datasource.jndi-name"), TransactionManager.class,
-				"JPA, JdbcClient, Flyway and the like");
+				"JPA, JdbcClient, Flyway and other components");
 	}
 
 	@Bean
@@ -81,8 +78,7 @@ public final class JdbcLockStoreAutoConfiguration {
 			SQLException cause = sqlException(ex);
 			if (cause != null) {
 				throw new LockStoreSetupException(
-						"The database cannot be asked for its kind, to make the tables of the locks: "
-								+ cause.getMessage(),
+						"Failed to detect the database type, which is" + " required to create the lock tables: " + cause.getMessage(),
 						HELP.outOfReach() + " " + HELP.doWithout(), ex);
 			}
 			if (ex.getCause() != null) {
@@ -137,7 +133,7 @@ public final class JdbcLockStoreAutoConfiguration {
 				throw ex;
 			}
 			throw new StoreException(
-					ex.getMessage() + " The script that makes the tables was run, and the database says: " + reason,
+					ex.getMessage() + " The script that creates the tables failed with this database error: " + reason,
 					ex.mayHaveExecuted(), ex.isRetryable(), ex);
 		}
 	}
@@ -154,7 +150,7 @@ public final class JdbcLockStoreAutoConfiguration {
 		DataSource dataSource = marked.getIfAvailable(all::getIfUnique);
 		if (dataSource == null) {
 			throw new LockStoreSetupException(
-					"There are several DataSource beans, and it is not said which database keeps the locks.",
+					"There are several DataSource beans, but none is selected for the lock store.",
 					"Mark one with @LockDataSource or @Primary. " + HELP.doWithout());
 		}
 		RoutingDataSources.requireDefault(dataSource);

@@ -21,7 +21,7 @@ class OnLockSchemaInitializationCondition extends SpringBootCondition {
 			.bind(PROPERTY, DatabaseInitializationMode.class)
 			.orElse(DatabaseInitializationMode.EMBEDDED);
 		return new ConditionOutcome(mode != DatabaseInitializationMode.NEVER,
-				ConditionMessage.forCondition("Tables of locks").because(PROPERTY + " is " + mode));
+				ConditionMessage.forCondition("Lock schema initialization").because(PROPERTY + " is " + mode));
 	}
 
 }

@@ -29,7 +29,7 @@ final class RoutingDataSources {
 	static void requireDefault(DataSource source) {
 		AbstractRoutingDataSource routing = find(source);
 		if (routing != null && routing.getResolvedDefaultDataSource() == null && !chooses(routing)) {
-			throw refusal("it has no default one", null);
+			throw refusal("it has no default target", null);
 		}
 	}
 
@@ -43,10 +43,10 @@ final class RoutingDataSources {
 			routing.isWrapperFor(RoutingDataSources.class);
 		}
 		catch (SQLException ex) {
-			logger.debug("The chosen DataSource does not tell what it is", ex);
+			logger.debug("Failed to inspect the selected DataSource", ex);
 		}
 		catch (RuntimeException ex) {
-			logger.debug("No DataSource was chosen", ex);
+			logger.debug("The routing DataSource selected no target", ex);
 			return false;
 		}
 		return true;
@@ -58,9 +58,7 @@ final class RoutingDataSources {
 	 */
 	static void tellOfSharedLocks(DataSource source) {
 		if (find(source) != null) {
-			logger.warn("The DataSource chooses a database by the calling thread. All locks are in one of them,"
-					+ " whoever calls: tenants that lock the same key wait for each other, unless the tenant is part of"
-					+ " the key. Mark the DataSource for locks with @LockDataSource to say that this is right.");
+			logger.warn("The DataSource selects a database based on the calling thread, but the locks of all" + " callers are stored in one database. Tenants that lock the same key wait for each" + " other, unless the tenant is part of the key. If this is intended, mark the" + " DataSource for locks with @LockDataSource to suppress this warning.");
 		}
 	}
 
@@ -70,10 +68,8 @@ final class RoutingDataSources {
 	 */
 	static LockStoreSetupException refusal(@Nullable String reason, @Nullable Throwable cause) {
 		return new LockStoreSetupException(
-				"The DataSource gives no connection to the threads that keep locks (" + reason
-						+ "). Does it choose the database by the calling thread, such as by tenant?",
-				"Give it a default database, or make a DataSource for locks alone: @Bean(defaultCandidate = false)"
-						+ " @LockDataSource. Tenants share its locks, unless the tenant is part of the key.",
+				"The DataSource does not provide a connection to the threads of the lock store (" + reason + "). It may select the database based on the calling thread, for example by tenant.",
+				"Configure a default target database, or declare a dedicated DataSource for locks" + " with @Bean(defaultCandidate = false) @LockDataSource." + " Tenants share the locks in that database, unless the tenant is part of the key.",
 				cause);
 	}
 
@@ -83,7 +79,7 @@ final class RoutingDataSources {
 					: null;
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("The DataSource does not tell what it is", ex);
+			logger.debug("Failed to inspect the DataSource", ex);
 			return null;
 		}
 	}

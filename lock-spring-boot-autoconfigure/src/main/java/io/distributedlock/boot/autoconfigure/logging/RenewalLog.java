@@ -50,7 +50,7 @@ final class RenewalLog {
 				this.failing = false;
 				logger.atInfo()
 					.addKeyValue("lock.store", this.store)
-					.log("Store '{}' answers renewals again, after {}ms", this.store,
+					.log("Renewals in store '{}' succeed again after {}ms", this.store,
 							Duration.ofNanos(now - this.since).toMillis());
 			}
 		}
@@ -74,8 +74,7 @@ final class RenewalLog {
 		this.logged = now;
 		logger.atWarn()
 			.addKeyValue("lock.store", this.store)
-			.log("Store '{}' did not answer {} of {} renewals{}. They are repeated; locks that are not"
-					+ " renewed before their deadline are lost. Check that the store can be reached.", this.store,
+			.log("Store '{}' did not respond to {} of {} renewals{}. The renewals are retried." + " A lock that is not renewed before it expires is lost. Check that the store is reachable.", this.store,
 					failed, renewed + failed, failingFor);
 	}
 

@@ -44,7 +44,7 @@ public final class MemoryLockStoreAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean
 	InMemoryLockStore inMemoryLockStore(InMemoryLockServer server, LockInstanceId instanceId) {
-		logger.warn("Locks in the store 'memory' hold within this JVM only.");
+		logger.warn("Locks in the store 'memory' apply within this JVM only. They do not exclude other instances.");
 		return server.connect(instanceId.value());
 	}
 

@@ -32,7 +32,7 @@ public final class LockMetricsAutoConfiguration {
 	LockMetrics lockMetrics(MeterRegistry registry, LockMetricsProperties properties, DistributedLockProperties locks,
 			ObjectProvider<LockInstanceId> instance) {
 		instance.ifAvailable((id) -> Gauge.builder("lock.instance", () -> 1)
-			.description("Tells under which id this instance holds locks")
+			.description("Id under which this instance holds locks")
 			.tag("id", id.value())
 			.register(registry));
 		return new LockMetrics(registry, properties.maxNames(), locks::leakDetectionThresholdOf);

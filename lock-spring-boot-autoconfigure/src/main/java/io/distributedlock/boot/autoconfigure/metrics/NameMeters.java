@@ -57,11 +57,11 @@ final class NameMeters {
 			.tags(this.tags)
 			.register(registry);
 		this.deadlocks = Counter.builder("lock.deadlocks")
-			.description("Callers that gave up since they and others waited for each other")
+			.description("Lock requests that failed because of a deadlock")
 			.tags(this.tags)
 			.register(registry);
 		this.degraded = Counter.builder("lock.degraded")
-			.description("Leases of this instance only, taken because the store was out")
+			.description("Leases that were granted locally because the store was unavailable")
 			.tags(this.tags)
 			.register(registry);
 		this.localHandoffs = handoffs("local");
@@ -69,7 +69,7 @@ final class NameMeters {
 		for (LossReason reason : LossReason.values()) {
 			this.lost.put(reason,
 					Counter.builder("lock.lost")
-						.description("Leases that were gone before their holder gave them back")
+						.description("Leases that were lost before their holder released them")
 						.tags(this.tags)
 						.tag("reason", reason.name().toLowerCase(Locale.ROOT))
 						.register(registry));
@@ -78,7 +78,7 @@ final class NameMeters {
 		gauge("lock.waiting", "Callers of this instance that wait for a lock", this.waiting);
 		this.acquire = Stream.of(AcquireOutcome.values())
 			.map((outcome) -> Timer.builder("lock.acquire")
-				.description("Time from the call for a lock to its outcome")
+				.description("Time from a lock request to its outcome")
 				.tags(this.tags)
 				.tag("outcome", outcome.tag())
 				.register(registry))
@@ -87,7 +87,7 @@ final class NameMeters {
 
 	private Timer hold(String outcome) {
 		return Timer.builder("lock.hold")
-			.description("Time that locks were held")
+			.description("Time for which locks were held")
 			.tags(this.tags)
 			.tag("outcome", outcome)
 			.register(this.registry);
@@ -95,7 +95,7 @@ final class NameMeters {
 
 	private Counter handoffs(String type) {
 		return Counter.builder("lock.handoffs")
-			.description("Locks that went to the next waiter without being free between")
+			.description("Locks that were handed directly to the next waiting caller")
 			.tags(this.tags)
 			.tag("type", type)
 			.register(this.registry);
@@ -118,7 +118,7 @@ final class NameMeters {
 	Counter lost(LossReason reason) {
 		Counter counter = this.lost.get(reason);
 		if (counter == null) {
-			throw new IllegalStateException("Every reason has a counter, but not " + reason);
+			throw new IllegalStateException("No counter is registered for the loss reason " + reason);
 		}
 		return counter;
 	}

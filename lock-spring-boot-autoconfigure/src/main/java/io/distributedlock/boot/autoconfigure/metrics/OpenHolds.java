@@ -46,10 +46,10 @@ final class OpenHolds {
 	void register(String store, String lock) {
 		Name name = new Name(store, lock);
 		this.names.add(name);
-		gauge("lock.held.longest", "Age of the oldest lock that this instance holds now", name, () -> longest(name));
+		gauge("lock.held.longest", "Longest current hold time of the locks that this instance holds", name, () -> longest(name));
 		Duration threshold = this.leakThresholds.apply(lock);
 		if (!threshold.isZero()) {
-			gauge("lock.leak.threshold", "Age from which a held lock is taken for a leak", name, threshold::toNanos);
+			gauge("lock.leak.threshold", "Hold time after which a lock is reported as a possible leak", name, threshold::toNanos);
 		}
 	}
 

@@ -48,17 +48,17 @@ final class StoreMeters {
 		FunctionTimer
 			.builder("lock.store.commands", inspector, (engine) -> activity(engine).answered(),
 					(engine) -> activity(engine).totalTime().toNanos(), TimeUnit.NANOSECONDS)
-			.description("Acquires, renewals and releases that the store has answered")
+			.description("Acquire, renew and release commands that the store responded to")
 			.tag("store", this.store)
 			.register(this.registry);
 		FunctionCounter.builder("lock.store.failures", inspector, (engine) -> activity(engine).failed())
-			.description("Commands that got no usable answer")
+			.description("Store commands that failed or timed out")
 			.tag("store", this.store)
 			.register(this.registry);
 		TimeGauge
 			.builder("lock.store.outage", inspector, TimeUnit.NANOSECONDS,
 					(engine) -> Objects.requireNonNullElse(activity(engine).outage(), Duration.ZERO).toNanos())
-			.description("For how long the store has given no usable answer")
+			.description("Time for which the store has been unavailable")
 			.tag("store", this.store)
 			.register(this.registry);
 	}
@@ -73,7 +73,7 @@ final class StoreMeters {
 
 	private Counter renewals(String outcome) {
 		return Counter.builder("lock.renewals")
-			.description("Renewals of grants, by the store's answer")
+			.description("Renewals of lock records, by outcome")
 			.tag("store", this.store)
 			.tag("outcome", outcome)
 			.register(this.registry);

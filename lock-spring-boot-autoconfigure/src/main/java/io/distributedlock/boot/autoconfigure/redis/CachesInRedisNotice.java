@@ -53,14 +53,11 @@ final class CachesInRedisNotice implements SmartInitializingSingleton {
 			.findFirst();
 		if (local.isPresent()) {
 			logger.warn(
-					"The caches of this application are in Redis, not in {}: Spring Boot prefers Redis as soon as there"
-							+ " is a connection to it, be it for locks alone. Set spring.cache.type={} to keep them in"
-							+ " the JVM, or spring.cache.type=redis if this is right.",
+					"The caches of this application are stored in Redis, not in {}." + " Spring Boot prefers Redis whenever a Redis connection is configured, even if it" + " is only intended for locks. Set spring.cache.type={} to keep the caches in" + " the JVM, or spring.cache.type=redis if Redis is intended.",
 					local.get(), local.get());
 		}
 		else {
-			logger.info("The caches of this application are in Redis. Set spring.cache.type=simple to keep them in the"
-					+ " JVM, or spring.cache.type=redis to say that this is right.");
+			logger.info("The caches of this application are stored in Redis. Set spring.cache.type=simple to" + " keep them in the JVM, or spring.cache.type=redis if Redis is intended.");
 		}
 	}
 

@@ -49,7 +49,7 @@ public final class RedisLockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("redis", "Redis",
 			"Start the server, or correct its address (spring.data.redis.host and .port, or .url).",
-			"Correct what the message above says.");
+			"Correct the problem that is described above.");
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 
@@ -99,7 +99,7 @@ public final class RedisLockStoreAutoConfiguration {
 		RedisConnectionFactory factory = marked.getIfAvailable(all::getIfUnique);
 		if (factory == null) {
 			throw new LockStoreSetupException(
-					"There are several RedisConnectionFactory beans, and it is not said which server keeps the locks.",
+					"There are several RedisConnectionFactory beans, but" + " none is selected for the lock store.",
 					"Mark one with @LockRedisConnectionFactory or @Primary.");
 		}
 		return factory;

@@ -36,14 +36,11 @@ record RedlockNode(String host, int port, int database, @Nullable String usernam
 		List<String> addresses = texts.stream().map(RedlockNode::parse).map(RedlockNode::address).toList();
 		if (addresses.size() < LEAST) {
 			throw new LockStoreSetupException(
-					"distributed-lock.redlock.nodes has " + addresses.size() + " of the " + LEAST
-							+ " nodes that are needed at least.",
-					"Name three or five Redis servers that do not depend on each other, or, for a single server, take"
-							+ " the nodes out and use spring.data.redis.*.");
+					"distributed-lock.redlock.nodes has only " + addresses.size() + " of the " + LEAST + " required nodes.",
+					"Specify three or five independent Redis servers." + " To use a single server, remove the nodes and configure spring.data.redis.* instead.");
 		}
 		if (new HashSet<>(addresses).size() < addresses.size()) {
-			throw new LockStoreSetupException("distributed-lock.redlock.nodes names a server twice, which would count"
-					+ " its vote twice: " + addresses + ".", "Name each server once.");
+			throw new LockStoreSetupException("distributed-lock.redlock.nodes lists a server twice, which would count its vote twice: " + addresses + ".", "List each server once.");
 		}
 	}
 
@@ -81,8 +78,7 @@ record RedlockNode(String host, int port, int database, @Nullable String usernam
 
 	// Does not repeat the value: it may hold a password.
 	private static IllegalArgumentException notUsable() {
-		return new IllegalArgumentException("distributed-lock.redlock.nodes has an entry that is not usable. Use"
-				+ " host:port, or redis://user:password@host:port/database (rediss:// for TLS).");
+		return new IllegalArgumentException("distributed-lock.redlock.nodes contains an invalid entry." + " Use host:port, or redis://user:password@host:port/database (rediss:// for TLS).");
 	}
 
 	String address() {

@@ -12,16 +12,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the Redlock store.
  *
- * @param enabled Whether there is a Redlock store when there are nodes. If not set, there
- * is none with the store "memory".
- * @param nodes Independent Redis servers, at least three and best an odd number:
- * "host:port", or "redis://" or "rediss://" URLs.
- * @param username User of all nodes that bring none in their URL.
- * @param password Password of all nodes that bring none in their URL.
- * @param prefix What all keys in Redis begin with.
- * @param nodeTimeout How long one node may take to answer, before the others decide
- * without it.
- * @param ssl TLS to the nodes.
+ * @param enabled Whether to enable the Redlock store when nodes are configured. By
+ * default, it is enabled unless distributed-lock.store is "memory".
+ * @param nodes Independent Redis servers, each as "host:port" or as a "redis://" or
+ * "rediss://" URL. At least three are required, and an odd number is recommended.
+ * @param username Login user of the nodes whose URL contains no credentials.
+ * @param password Login password of the nodes whose URL contains no credentials.
+ * @param prefix Prefix of all Redis keys.
+ * @param nodeTimeout Maximum time to wait for the response of one node. After this time,
+ * the remaining nodes determine the result.
+ * @param ssl SSL settings of the connections to the nodes.
  */
 @ConfigurationProperties("distributed-lock.redlock")
 record RedlockProperties(@Nullable Boolean enabled, @DefaultValue List<String> nodes, @Nullable String username,
@@ -35,7 +35,7 @@ record RedlockProperties(@Nullable Boolean enabled, @DefaultValue List<String> n
 		}
 		if (nodeTimeout != null && (nodeTimeout.isNegative() || nodeTimeout.isZero())) {
 			throw new IllegalArgumentException(
-					"distributed-lock.redlock.node-timeout is " + nodeTimeout.toMillis() + "ms, it must be above 0.");
+					"distributed-lock.redlock.node-timeout is " + nodeTimeout.toMillis() + "ms. It must be greater than 0.");
 		}
 		RedisPrefix.check("distributed-lock.redlock.prefix", prefix);
 	}
@@ -43,8 +43,8 @@ record RedlockProperties(@Nullable Boolean enabled, @DefaultValue List<String> n
 	/**
 	 * TLS to the nodes.
 	 *
-	 * @param bundle Name of the SSL bundle with the certificates. It switches TLS on for
-	 * all nodes. For "rediss" without a bundle, those of the JVM are used.
+	 * @param bundle SSL bundle name. Enables TLS for all nodes. If not set, "rediss" URLs
+	 * use the default certificates of the JVM.
 	 */
 	record Ssl(@Nullable String bundle) {
 	}

@@ -67,7 +67,7 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 		for (ServerBean bean : all) {
 			if (bean.marked() && !bean.injected()) {
 				throw new LockStoreSetupException(
-						subject(bean) + " is no candidate for injection, and so locks do not get it either.", remedy());
+						subject(bean) + " is not an autowire candidate, so the lock store cannot use it.", remedy());
 			}
 		}
 		List<ServerBean> open = all.stream().filter(ServerBean::open).toList();
@@ -79,7 +79,7 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 			refuseIfMeantForLocks(marked.get());
 		}
 		else if (open.size() == 2 && beans.getBeanNamesForType(this.user, true, false).length == 0) {
-			logger.warn("{} makes two that Spring Boot could use, so that it uses neither, and there is no {}. {}",
+			logger.warn("{} is one of two candidates, so Spring Boot uses neither and does not create a {}. {}",
 					subject(marked.get()), this.user.getSimpleName(), remedy());
 		}
 	}
@@ -91,9 +91,8 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 			.findFirst()
 			.ifPresent((property) -> {
 				throw new LockStoreSetupException(
-						subject(bean) + " is the only one: Spring Boot makes none of its own" + " beside it, although "
-								+ property + " is set. " + this.users + " would use it as well.",
-						remedy() + " If the whole application is meant to use it, add @Primary to it.");
+						subject(bean) + " is the only bean of its type. Spring Boot therefore" + " does not create another one, although " + property + " is set. " + this.users + " would use this bean as well.",
+						remedy() + " If the whole application should use this bean, add @Primary to it instead.");
 			});
 	}
 
@@ -103,7 +102,7 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 	}
 
 	private String remedy() {
-		return "Keep it for locks alone: @Bean(defaultCandidate = false) @" + this.mark.getSimpleName() + ".";
+		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @" + this.mark.getSimpleName() + ".";
 	}
 
 }

@@ -37,7 +37,7 @@ public abstract class OnServerBeanCondition extends SpringBootCondition implemen
 
 	@Override
 	public final ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-		ConditionMessage.Builder message = ConditionMessage.forCondition("Server for locks");
+		ConditionMessage.Builder message = ConditionMessage.forCondition("Lock store connection");
 		List<String> usable = ServerBean.find(Objects.requireNonNull(context.getBeanFactory()), type(), mark())
 			.stream()
 			.filter((bean) -> bean.open() || (bean.marked() && bean.injected()))

@@ -8,9 +8,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of ShedLock over distributed locks.
  *
- * @param enabled Whether ShedLock takes its locks from the stores of distributed locks,
- * if the application has no LockProvider of its own.
- * @param name What all of ShedLock's locks are called; ShedLock's name is their key.
+ * @param enabled Whether to provide a ShedLock LockProvider that uses the lock stores.
+ * Applies only if the application does not define a LockProvider.
+ * @param name Lock name of all ShedLock locks. The name that ShedLock uses becomes the
+ * key.
  */
 @ConfigurationProperties("distributed-lock.shedlock")
 public record ShedLockProperties(@DefaultValue("true") boolean enabled,

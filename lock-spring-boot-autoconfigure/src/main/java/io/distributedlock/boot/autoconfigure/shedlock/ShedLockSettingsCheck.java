@@ -45,8 +45,7 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 			List<String> ignored = ignored(entry);
 			if (!ignored.isEmpty()) {
 				logger.warn(
-						"distributed-lock.locks.{}: {} without effect, since ShedLock says for each of its locks how"
-								+ " long it lasts (lockAtMostFor, lockAtLeastFor), and does not wait. Leave it out.",
+						"The following settings in distributed-lock.locks.{} have no effect: {}." + " ShedLock specifies the duration of each of its locks (lockAtMostFor," + " lockAtLeastFor) and does not wait. Remove these settings.",
 						Printable.of(this.name), String.join(", ", ignored));
 			}
 			if (entry.onOutage() == OnOutage.LOCAL && ANNOTATIONS_PRESENT) {
@@ -79,11 +78,8 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		Set<String> jobs = SchedulerLocks.withLeastTime(this.beanFactory);
 		if (!jobs.isEmpty()) {
 			throw new LockStoreSetupException(
-					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but "
-							+ String.join(", ", jobs)
-							+ " asks with lockAtLeastFor for a lock that stays taken after the work: only the store can"
-							+ " keep it so, and each run would fail.",
-					"Leave out lockAtLeastFor (and defaultLockAtLeastFor), or on-outage.");
+					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but lockAtLeastFor is set for " + String.join(", ", jobs) + ". A minimum-hold period requires the store, so every run would fail.",
+					"Remove either lockAtLeastFor (and defaultLockAtLeastFor) or on-outage.");
 		}
 	}
 

@@ -120,7 +120,7 @@ final class LockEnvironmentCheck {
 		}
 		catch (BindException ex) {
 			// Whoever needs the properties will say so better.
-			logger.debug("Names of locks are not known", ex);
+			logger.debug("Failed to bind the lock names", ex);
 			return Set.of();
 		}
 	}
@@ -130,12 +130,11 @@ final class LockEnvironmentCheck {
 		boolean ofOneLock = words.length > 2 && words[0].equalsIgnoreCase("locks");
 		String meant = ofOneLock ? nearestOfLock(words) : nearest(letters(String.join("", words)));
 		if (meant != null) {
-			logger.warn("The environment variable {} sets nothing. Did you mean {}?", Printable.of(variable), meant);
+			logger.warn("The environment variable {} has no effect. Did you mean {}?", Printable.of(variable), meant);
 		}
 		else if (ofOneLock || Suggestions.among(propertiesOfLock(), String.join("", words)).isPresent()) {
 			logger.warn(
-					"The environment variable {} sets nothing. For a lock 'stock', write {}LOCKS_STOCK_TTL: the name"
-							+ " of the lock and of the property each without dash, dot or underscore.",
+					"The environment variable {} has no effect. Write the lock name and" + " the property name without dashes, dots or underscores, for" + " example {}LOCKS_STOCK_TTL for the lock 'stock'.",
 					Printable.of(variable), ROOT_VARIABLE);
 		}
 	}

@@ -187,7 +187,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			return problem + " Did you mean '" + meant.get() + "'?";
 		}
 		if (unknown.candidates().isEmpty()) {
-			return problem + " '" + parent + "' is a single value.";
+			return problem + " '" + parent + "' is a single value and has no nested properties.";
 		}
 		String last = name.getLastElement(Form.UNIFORM);
 		boolean dotted = LOCKS.isAncestorOf(name) && unknown.index() < name.getNumberOfElements() - 1
@@ -197,7 +197,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			return problem + " If the lock is called '" + lock + "', write '" + LOCKS + "[" + lock + "]."
 					+ name.getLastElement(Form.ORIGINAL) + "'; in YAML the key is \"[" + lock + "]\".";
 		}
-		return problem + " Below '" + parent + "' there are " + String.join(", ", unknown.candidates()) + ".";
+		return problem + " The properties under '" + parent + "' are " + String.join(", ", unknown.candidates()) + ".";
 	}
 
 	/**

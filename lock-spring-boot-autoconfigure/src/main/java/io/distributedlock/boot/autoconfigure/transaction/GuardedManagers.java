@@ -68,7 +68,7 @@ final class GuardedManagers {
 				return (PlatformTransactionManager) factory.getProxy(classLoader);
 			}
 			catch (RuntimeException ex) {
-				logger.debug("Transaction manager {} cannot have a proxy", name, ex);
+				logger.debug("Failed to create a proxy for transaction manager {}", name, ex);
 			}
 		}
 		warn(name, manager);
@@ -81,10 +81,7 @@ final class GuardedManagers {
 	}
 
 	static void warn(String name, PlatformTransactionManager manager) {
-		logger.warn("Transaction manager {} ({}) cannot be guarded: a transaction commits although its lock is known to"
-				+ " be lost, unless the manager only delegates to another bean. Make what it delegates to a bean of this"
-				+ " context, or implement ConfigurableTransactionManager and call the listeners, or let its class not be"
-				+ " final.", name, manager.getClass().getName());
+		logger.warn("Transaction manager {} ({}) does not support the lock check before a commit." + " A transaction can commit although its lock is known to be lost, unless the manager only" + " delegates to another bean. Declare its delegate as a bean of this context, implement" + " ConfigurableTransactionManager and call the listeners, or" + " remove the final modifier from its class.", name, manager.getClass().getName());
 	}
 
 }

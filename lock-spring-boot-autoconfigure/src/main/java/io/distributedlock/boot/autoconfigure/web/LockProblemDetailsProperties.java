@@ -10,8 +10,8 @@ import org.springframework.boot.convert.DurationUnit;
 /**
  * Properties of the HTTP responses for lock exceptions.
  *
- * @param enabled Whether lock exceptions that the application does not handle are
- * converted to ProblemDetail responses.
+ * @param enabled Whether to convert lock exceptions that the application does not handle
+ * to ProblemDetail responses.
  * @param contentionStatus HTTP status for contention, a duplicate request or a deadlock.
  * @param unavailableStatus HTTP status for an outage of the store, load shedding or
  * shutdown.

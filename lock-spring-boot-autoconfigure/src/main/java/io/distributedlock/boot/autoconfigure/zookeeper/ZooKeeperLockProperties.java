@@ -11,14 +11,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the ZooKeeper store.
  *
- * @param enabled Whether there is a ZooKeeper store when ZooKeeper is configured. If not
- * set, there is none with the store "memory".
- * @param connectString Servers of the ensemble, such as "zk-1:2181,zk-2:2181,zk-3:2181".
- * @param namespace Node under which all locks are.
- * @param connectionTimeout How long to wait for the first connection.
- * @param tickTime The "tickTime" of the servers, or a longer time. Sessions live two
- * ticks longer than the ttl.
- * @param auth How to log in. With credentials, only this user may touch the locks.
+ * @param enabled Whether to enable the ZooKeeper store when ZooKeeper is configured. By
+ * default, it is enabled unless distributed-lock.store is "memory".
+ * @param connectString Comma-separated list of the servers of the ensemble, for example
+ * "zk-1:2181,zk-2:2181,zk-3:2181".
+ * @param namespace Path of the parent node of all locks.
+ * @param connectionTimeout Maximum time to wait for the initial connection.
+ * @param tickTime Value of "tickTime" on the servers, or a longer time. The session
+ * timeout is the ttl plus two ticks.
+ * @param auth Authentication settings. If credentials are set, only that user can access
+ * the locks.
  */
 @ConfigurationProperties("distributed-lock.zookeeper")
 record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String connectString,
@@ -27,20 +29,16 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 
 	ZooKeeperLockProperties {
 		if (connectString != null && connectString.isBlank()) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string is blank. Use host:port, more"
-					+ " of them with commas between, such as zk-1:2181,zk-2:2181,zk-3:2181.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string is blank." + " Use a comma-separated list of host:port pairs, for example zk-1:2181,zk-2:2181,zk-3:2181.");
 		}
 		if (connectString != null && connectString.contains("/")) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string has a path. Use"
-					+ " distributed-lock.zookeeper.namespace for it.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains a path." + " Specify the path in distributed-lock.zookeeper.namespace instead.");
 		}
 		if (connectString != null && Stream.of(connectString.split(",")).anyMatch(ZooKeeperLockProperties::hasNoPort)) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string has a port that does not"
-					+ " exist. Use host:port with a port up to 65535, such as zk-1:2181.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains an invalid port." + " Use host:port with a port up to 65535, for example zk-1:2181.");
 		}
 		if (namespace.isBlank() || namespace.startsWith("/") || namespace.endsWith("/") || namespace.contains("//")) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.namespace is '" + namespace
-					+ "'. Use a path without a slash at its ends, such as \"distributed-lock\".");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.namespace is '" + namespace + "'. Use a path without leading, trailing or repeated" + " slashes, for example \"distributed-lock\".");
 		}
 		above("connection-timeout", connectionTimeout);
 		above("tick-time", tickTime);
@@ -59,16 +57,16 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 	private static void above(String name, Duration value) {
 		if (value.isNegative() || value.isZero()) {
 			throw new IllegalArgumentException(
-					"distributed-lock.zookeeper." + name + " is " + value.toMillis() + "ms, it must be above 0.");
+					"distributed-lock.zookeeper." + name + " is " + value.toMillis() + "ms. It must be greater than 0.");
 		}
 	}
 
 	/**
 	 * How to log in.
 	 *
-	 * @param scheme Scheme of the credentials.
-	 * @param credentials What the scheme asks for: "user:password" for "digest". Nobody
-	 * logs in if it is not set.
+	 * @param scheme Authentication scheme.
+	 * @param credentials Credentials in the format of the scheme, for example
+	 * "user:password" for "digest". If not set, the client does not authenticate.
 	 */
 	record Auth(@DefaultValue("digest") String scheme, @Nullable String credentials) {
 

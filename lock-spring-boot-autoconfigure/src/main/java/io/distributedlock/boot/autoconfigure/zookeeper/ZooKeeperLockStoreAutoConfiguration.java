@@ -38,7 +38,7 @@ public final class ZooKeeperLockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("zookeeper", "ZooKeeper",
 			"Start ZooKeeper, or correct its address (distributed-lock.zookeeper.connect-string).",
-			"Correct what the message above says (see distributed-lock.zookeeper.*).");
+			"Correct the problem that is described above (see distributed-lock.zookeeper.*).");
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 

@@ -171,7 +171,7 @@ class StartupAuditTests {
 		assertThat(heldAtShutdown).containsExactly("job");
 		assertThat(output.getAll().lines().filter((line) -> line.contains("WARN"))).singleElement()
 			.asString()
-			.contains("hold within this JVM only");
+			.contains("apply within this JVM only");
 	}
 
 	static class Job {

@@ -192,10 +192,10 @@ class EtcdLockStoreAutoConfigurationTests {
 	void unusablePropertiesAreErrorsThatSayWhatToType() {
 		assertThat(message("endpoints=ftp://a:1")).contains("Use http://host:port");
 		assertThat(message("endpoints=http://a")).contains("Use http://host:port");
-		assertThat(message("endpoints=http://user:geheim@a:1")).contains("distributed-lock.etcd.username and .password")
+		assertThat(message("endpoints=http://user:geheim@a:1")).contains("distributed-lock.etcd.username and distributed-lock.etcd.password")
 			.doesNotContain("geheim");
 		assertThat(message("endpoints=http://a:1,https://b:1")).contains("mixes http and https");
-		assertThat(message("endpoints=http://a:1", "ssl.bundle=x")).contains("Write https://");
+		assertThat(message("endpoints=http://a:1", "ssl.bundle=x")).contains("Use https://, or remove the bundle");
 		assertThat(message("endpoints=http://a:1", "username=x")).contains("only one of username and password");
 		assertThat(message("endpoints=http://a:1", "prefix=")).contains("distributed-lock.etcd.prefix is blank");
 		assertThat(message("endpoints=https://127.0.0.1:1", "ssl.bundle=nowhere")).contains("nowhere");

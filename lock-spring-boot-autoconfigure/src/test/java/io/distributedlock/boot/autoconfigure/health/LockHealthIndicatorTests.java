@@ -53,7 +53,7 @@ class LockHealthIndicatorTests {
 		this.indicator.onRenewals("redis", 0, 0, 3);
 		this.ticker.advance(Duration.ofSeconds(61));
 		assertThat(health().getStatus()).isEqualTo(Status.UP);
-		assertThat(detail("renewals")).isEqualTo(Map.of("redis", "failed 61s ago, none since"));
+		assertThat(detail("renewals")).isEqualTo(Map.of("redis", "failed 61s ago, not attempted since"));
 	}
 
 	@Test

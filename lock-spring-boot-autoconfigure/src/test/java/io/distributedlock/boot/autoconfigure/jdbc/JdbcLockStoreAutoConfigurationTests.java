@@ -143,7 +143,7 @@ class JdbcLockStoreAutoConfigurationTests {
 			.withPropertyValues("distributed-lock.jdbc.initialize-schema=always", "spring.datasource.username=shop",
 					"spring.datasource.password=secret")
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())
-				.contains("A lock table does not exist", "The script that makes the tables was run", "enough rights"));
+				.contains("A lock table does not exist", "The script that creates the tables failed", "enough rights"));
 	}
 
 	@Test

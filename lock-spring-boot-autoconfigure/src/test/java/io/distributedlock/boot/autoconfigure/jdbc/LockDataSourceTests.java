@@ -91,7 +91,7 @@ class LockDataSourceTests {
 	void markedDataSourceThatNobodyGetsIsRefused() {
 		this.runner.withUserConfiguration(ForNobody.class)
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure())).satisfies(
-					(analysis) -> assertThat(analysis.getDescription()).contains("'locks'", "no candidate"),
+					(analysis) -> assertThat(analysis.getDescription()).contains("'locks'", "not an autowire candidate"),
 					(analysis) -> assertThat(analysis.getAction()).contains("defaultCandidate = false")));
 	}
 
@@ -99,7 +99,7 @@ class LockDataSourceTests {
 	void poolForLocksThatLeavesSpringBootWithoutAChoiceIsWarnedOf(CapturedOutput output) {
 		this.runner.withUserConfiguration(ForAnybody.class, OfTheShop.class)
 			.run((context) -> assertThat(context).doesNotHaveBean(JdbcTemplate.class));
-		assertThat(output).contains("'locks'", "there is no TransactionManager",
+		assertThat(output).contains("'locks'", "does not create a TransactionManager",
 				"@Bean(defaultCandidate = false) @LockDataSource");
 	}
 

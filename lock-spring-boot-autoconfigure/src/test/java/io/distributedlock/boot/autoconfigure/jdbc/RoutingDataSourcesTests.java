@@ -49,7 +49,7 @@ class RoutingDataSourcesTests {
 	void withoutADefaultTheErrorSaysWhatLocksNeed(String initializeSchema) {
 		this.runner.withPropertyValues("distributed-lock.jdbc.initialize-schema=" + initializeSchema)
 			.withBean(DataSource.class, () -> new LazyConnectionDataSourceProxy(routing(null)))
-			.run((context) -> assertRefused(FailureAnalyses.of(context.getStartupFailure()), "no default one"));
+			.run((context) -> assertRefused(FailureAnalyses.of(context.getStartupFailure()), "no default target"));
 	}
 
 	@Test
@@ -68,7 +68,7 @@ class RoutingDataSourcesTests {
 	void withADefaultTheLogSaysThatTenantsShareLocks(CapturedOutput output) {
 		this.runner.withBean(DataSource.class, () -> routing(database()))
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).containsOnlyOnce("tenants that lock the same key wait for each other");
+		assertThat(output).containsOnlyOnce("Tenants that lock the same key wait for each other");
 	}
 
 	@Test
@@ -85,11 +85,11 @@ class RoutingDataSourcesTests {
 	@Test
 	void whoHasMarkedTheSourceKnows(CapturedOutput output) {
 		this.runner.withUserConfiguration(Marked.class).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).doesNotContain("tenants that lock the same key");
+		assertThat(output).doesNotContain("Tenants that lock the same key");
 	}
 
 	private static void assertRefused(FailureAnalysis analysis, String reason) {
-		assertThat(analysis.getDescription()).contains(reason, "by the calling thread");
+		assertThat(analysis.getDescription()).contains(reason, "based on the calling thread");
 		assertThat(analysis.getAction()).contains("@Bean(defaultCandidate = false) @LockDataSource");
 	}
 

@@ -49,7 +49,7 @@ class ControlCharactersTests {
 				holder.start();
 				try {
 					await()
-						.untilAsserted(() -> assertThat(output).contains("Possible leak", "was lost", "Breach report"));
+						.untilAsserted(() -> assertThat(output).contains("Possible leak", "was lost", "Lock-loss report"));
 				}
 				finally {
 					done.complete(null);

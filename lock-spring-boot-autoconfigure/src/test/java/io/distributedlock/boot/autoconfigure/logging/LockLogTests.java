@@ -84,7 +84,7 @@ class LockLogTests {
 		this.ticker.advance(Duration.ofSeconds(31));
 		this.events.lost(this.lease, LossReason.EXPIRED);
 		assertThat(messages()).hasSize(21);
-		assertThat(messages().get(20)).contains("980 more of this kind were not logged");
+		assertThat(messages().get(20)).contains("980 similar messages were suppressed");
 	}
 
 	@Test

@@ -32,7 +32,7 @@ class CachesInRedisNoticeTests {
 	void cachesThatAreInRedisByChanceAreTold(CapturedOutput output) {
 		this.runner.withUserConfiguration(Caching.class).run((context) -> {
 			assertThat(context.getBean(CacheManager.class)).isInstanceOf(RedisCacheManager.class);
-			assertThat(output).contains("The caches of this application are in Redis", "spring.cache.type=");
+			assertThat(output).contains("The caches of this application are stored in Redis", "spring.cache.type=");
 		});
 	}
 

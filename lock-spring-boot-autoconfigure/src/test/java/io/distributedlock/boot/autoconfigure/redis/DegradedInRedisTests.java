@@ -91,7 +91,7 @@ class DegradedInRedisTests {
 					.counter()
 					.count()).isEqualTo(3);
 				assertThat(output).contains("Lock 'Shop.buy:42' is held by")
-					.contains("within this instance ONLY: the store 'redis' is out")
+					.contains("within this instance ONLY, because the store 'redis' is unavailable")
 					.contains("The lock store 'redis' is out: ");
 				redis.restart();
 				await().atMost(Duration.ofSeconds(20)).until(() -> shop.buy("42").startsWith("in the store"));

@@ -165,7 +165,7 @@ class RedisLockStoreAutoConfigurationTests {
 			.run((context) -> assertThat(
 					NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()).getMessage())
 				.isEqualTo(
-						"distributed-lock.redis.wait-replicas is 'some'. Use 0 for none, a number of replicas, or all."));
+						"distributed-lock.redis.wait-replicas is 'some'. Use a number of replicas from 0 to 999, or 'all'."));
 		this.runner
 			.withPropertyValues("distributed-lock.redis.wait-replicas=1", "distributed-lock.redis.replica-timeout=2s")
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())
@@ -236,7 +236,7 @@ class RedisLockStoreAutoConfigurationTests {
 			assertThat(analysis.getAction()).contains("spring.data.redis.host")
 				.contains("distributed-lock.redis.enabled=false")
 				.contains("distributed-lock.store=memory")
-				.contains("Code that uses LockTemplate needs a store all the same");
+				.contains("Code that uses LockTemplate still requires a store");
 		});
 	}
 

@@ -167,7 +167,7 @@ class RedlockStoreAutoConfigurationTests {
 	void tooFewNodesAreAnErrorThatSaysHowMany() {
 		this.bare.withPropertyValues("distributed-lock.redlock.nodes=one:6379,two:6379").run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("distributed-lock.redlock.nodes has 2 of the 3");
+			assertThat(analysis.getDescription()).contains("distributed-lock.redlock.nodes has only 2 of the 3");
 			assertThat(analysis.getAction()).contains("spring.data.redis");
 		});
 	}
@@ -183,7 +183,7 @@ class RedlockStoreAutoConfigurationTests {
 	@Test
 	void oneServerNamedTwiceIsAnError() {
 		assertThat(message("distributed-lock.redlock.nodes=one:6379,two:6379,redis://:geheim@one"))
-			.contains("names a server twice")
+			.contains("lists a server twice")
 			.doesNotContain("geheim");
 	}
 

@@ -60,7 +60,7 @@ class ShedLockSettingsCheckTests {
 				.satisfies((held) -> assertThat(held.remaining()).isGreaterThan(Duration.ofMinutes(12)));
 			lock.unlock();
 		});
-		assertThat(output).contains("distributed-lock.locks.shedlock: adaptive-ttl without effect");
+		assertThat(output).contains("distributed-lock.locks.shedlock have no effect: adaptive-ttl.");
 	}
 
 	@Test
@@ -83,8 +83,8 @@ class ShedLockSettingsCheckTests {
 			.withBean(KeptJob.class)
 			.withPropertyValues(LOCAL, "job.least=20s")
 			.run((context) -> assertThat(context.getStartupFailure()).isInstanceOf(LockStoreSetupException.class)
-				.hasMessageContaining(KeptJob.class.getName() + ".run asks with lockAtLeastFor")
-				.hasMessageContaining("Leave out lockAtLeastFor"));
+				.hasMessageContaining("lockAtLeastFor is set for " + KeptJob.class.getName() + ".run")
+				.hasMessageContaining("Remove either lockAtLeastFor"));
 	}
 
 	@Test
@@ -115,7 +115,7 @@ class ShedLockSettingsCheckTests {
 			.withPropertyValues("distributed-lock.shedlock.name=jobs", "distributed-lock.locks.jobs.ttl=20s",
 					"distributed-lock.locks.jobs.wait-time=2s")
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("distributed-lock.locks.jobs: ttl, wait-time without effect");
+		assertThat(output).contains("distributed-lock.locks.jobs have no effect: ttl, wait-time.");
 	}
 
 	@Configuration(proxyBeanMethods = false)

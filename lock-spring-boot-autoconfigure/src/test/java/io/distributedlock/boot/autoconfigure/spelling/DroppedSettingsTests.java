@@ -198,7 +198,7 @@ class DroppedSettingsTests {
 			"DISTRIBUTEDLOCK_LOCKS_PAY_MAX_HOLD, DISTRIBUTEDLOCK_LOCKS_PAY_MAXHOLD" })
 	void variableIsReportedWithTheOneThatMeansTheSame(String variable, String meant, CapturedOutput output) {
 		withVariables(Map.of(variable, "10s")).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains(variable + " sets nothing. Did you mean " + meant + "?");
+		assertThat(output).contains(variable + " has no effect. Did you mean " + meant + "?");
 	}
 
 	@Test

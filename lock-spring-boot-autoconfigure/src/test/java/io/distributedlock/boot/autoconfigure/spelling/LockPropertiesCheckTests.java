@@ -91,10 +91,10 @@ class LockPropertiesCheckTests {
 	void whatResemblesNothingBelowALockIsAnErrorWithAllThatThereIs() {
 		this.memory.withPropertyValues("distributed-lock.locks.stock.colour=red")
 			.run((context) -> assertThat(context.getStartupFailure()).hasMessageContaining(
-					"Below 'distributed-lock.locks.stock' there are adaptive-ttl, background-release, fair, keep,"));
+					"The properties under 'distributed-lock.locks.stock' are adaptive-ttl, background-release, fair, keep,"));
 		this.memory.withPropertyValues("distributed-lock.locks.stock.ttl.min=1s")
 			.run((context) -> assertThat(context.getStartupFailure())
-				.hasMessageContaining("'distributed-lock.locks.stock.ttl' is a single value."));
+				.hasMessageContaining("'distributed-lock.locks.stock.ttl' is a single value and has no nested properties."));
 	}
 
 	@Test
@@ -132,7 +132,7 @@ class LockPropertiesCheckTests {
 				assertThat(desk).isNotNull();
 				assertThat(desk.waitTime()).isEqualTo(Duration.ofSeconds(8));
 			});
-		assertThat(output).doesNotContain("sets nothing");
+		assertThat(output).doesNotContain("has no effect");
 	}
 
 	@ParameterizedTest
@@ -148,17 +148,16 @@ class LockPropertiesCheckTests {
 			CapturedOutput output) {
 		withEnvironment(this.memory, Map.of(variable, value)).run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output)
-			.contains("The environment variable " + variable + " sets nothing. Did you mean " + meant + "?");
+			.contains("The environment variable " + variable + " has no effect. Did you mean " + meant + "?");
 		withEnvironment(this.memory, Map.of(meant, value)).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).containsOnlyOnce("sets nothing");
+		assertThat(output).containsOnlyOnce("has no effect");
 	}
 
 	@Test
 	void anEnvironmentVariableOfALockThatResemblesNothingIsAWarning(CapturedOutput output) {
 		withEnvironment(this.memory, Map.of("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR", "red"))
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR sets nothing. For a lock 'stock', write"
-				+ " DISTRIBUTEDLOCK_LOCKS_STOCK_TTL:");
+		assertThat(output).contains("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR has no effect.", "DISTRIBUTEDLOCK_LOCKS_STOCK_TTL for the lock 'stock'");
 	}
 
 	@Test

@@ -52,7 +52,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @Tag("E15")
 class OwnTransactionManagerTests {
 
-	private static final String WARNING = "cannot be guarded";
+	private static final String WARNING = "does not support the lock check before a commit";
 
 	private final ApplicationContextRunner database = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class, JdbcTemplateAutoConfiguration.class,
@@ -89,7 +89,7 @@ class OwnTransactionManagerTests {
 	void managerThatCannotBeGuardedIsToldAtTheStart(CapturedOutput output) {
 		this.runner.withUserConfiguration(FinalByClass.class)
 			.run((context) -> assertThat(context).hasSingleBean(FinalManager.class));
-		assertThat(output).containsOnlyOnce(WARNING).contains("Transaction manager 'mine'").contains("Make what it");
+		assertThat(output).containsOnlyOnce(WARNING).contains("Transaction manager 'mine'").contains("Declare its delegate");
 	}
 
 	@Test

@@ -75,7 +75,7 @@ class AdvisorTests {
 	void aKeyWithMoreDemandThanItCanServeIsNotAdvisedToWaitLonger() {
 		callers(12, 25,
 				() -> shop.work(LockRequest.of("hot", 1).withWaitTime(Duration.ofMillis(60)), Duration.ofMillis(80)));
-		assertThat(shop.findings("DEMAND_ABOVE_CAPACITY")).contains("hot:1", "split the key", "hot.shed=true");
+		assertThat(shop.findings("DEMAND_ABOVE_CAPACITY")).contains("hot:1", "finer-grained key", "hot.shed=true");
 		assertThat(shop.findings("WAIT_BELOW_HOLD")).doesNotContain("hot");
 	}
 
@@ -169,13 +169,13 @@ class AdvisorTests {
 	@Test
 	void keysInNamesAreFound() {
 		IntStream.range(0, 21).forEach((i) -> shop.hold(LockRequest.of("order-" + i)).close());
-		assertThat(shop.findings("TOO_MANY_NAMES")).contains("20 get meters");
+		assertThat(shop.findings("TOO_MANY_NAMES")).contains("20 have separate metrics");
 	}
 
 	@Test
 	void aKeyThatDiffersForEachCallIsFound() {
 		callers(20, 500, () -> shop.hold(LockRequest.of("request", UUID.randomUUID())).close());
-		assertThat(shop.findings("NEVER_CONTENDED")).contains("None of 10000");
+		assertThat(shop.findings("NEVER_CONTENDED")).contains("acquired 10000");
 	}
 
 	@Test

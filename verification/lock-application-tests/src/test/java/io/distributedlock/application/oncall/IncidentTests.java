@@ -130,7 +130,7 @@ class IncidentTests {
 			Instance.shows("leak, threshold 1 s", SOON, () -> log.getOut().contains("beginExport"));
 			assertThat(log.getOut())
 				.containsSubsequence("Possible leak: lock 'export:7'", "'exporter' is WAITING", "callPartner",
-						"It was taken", "beginExport")
+						"The lock was acquired", "beginExport")
 				.doesNotContain("export:quick");
 			assertThat(meter("lock.held.longest?tag=lock.name:export")).isGreaterThanOrEqualTo(1);
 			assertThat(here.findings("HOLDER_HANGS")).contains("export:7", "exporter");
@@ -138,7 +138,7 @@ class IncidentTests {
 		finally {
 			partner.complete(null);
 		}
-		await().until(() -> log.getOut().contains("reported as a possible leak, was given back"));
+		await().until(() -> log.getOut().contains("reported as a possible leak, was released"));
 		await().until(() -> meter("lock.held.longest?tag=lock.name:export") == 0);
 	}
 
