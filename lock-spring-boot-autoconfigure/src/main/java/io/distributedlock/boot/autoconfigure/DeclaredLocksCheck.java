@@ -87,9 +87,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		}
 		if (!this.properties.enabled()) {
 			if (!locks.isEmpty()) {
-				logger.warn(
-						"distributed-lock.enabled is false, so {} methods with" + " @DistributedLock run WITHOUT their lock.",
-						locks.size());
+				logger.warn("distributed-lock.enabled is false, so {} methods with"
+						+ " @DistributedLock run WITHOUT their lock.", locks.size());
 			}
 			return;
 		}
@@ -109,7 +108,9 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		for (String entry : new TreeSet<>(this.properties.locks().keySet())) {
 			if (names.stream().noneMatch((name) -> LockNames.matches(name, entry))) {
 				logger.warn(
-						"distributed-lock.locks.{} does not match the name of any" + " @DistributedLock.{} Ignore this warning if the lock is only" + " acquired through LockTemplate, with exactly this name.",
+						"distributed-lock.locks.{} does not match the name of any"
+								+ " @DistributedLock.{} Ignore this warning if the lock is only"
+								+ " acquired through LockTemplate, with exactly this name.",
 						Printable.of(entry), Printable.of(hint(entry, locks, names)));
 			}
 			else {
@@ -181,8 +182,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				.check(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode()).asDeclared());
 		}
 		catch (IllegalArgumentException ex) {
-			throw new InvalidDistributedLockException(lock.method(), "its lock cannot be acquired with the declared settings.",
-					String.valueOf(ex.getMessage()), ex);
+			throw new InvalidDistributedLockException(lock.method(),
+					"its lock cannot be acquired with the declared settings.", String.valueOf(ex.getMessage()), ex);
 		}
 	}
 
@@ -191,7 +192,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private static String useOneOf(List<String> stores, @Nullable String store) {
-		return "Use one of " + stores + ", or remove the store setting." + KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
+		return "Use one of " + stores + ", or remove the store setting."
+				+ KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
 	}
 
 	private void warnOfShortTtls(List<DeclaredLock> locks) {
@@ -214,17 +216,23 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null
 					&& Boolean.TRUE.equals(settings.renew()) && ttl != null && ttl.compareTo(LONG_TTL) > 0) {
 				logger.warn(
-						"Lock '{}' on {} is kept for its ttl of {}s. If an instance crashes while the" + " method runs, the call cannot be retried until that ttl expires. Set keepFor =" + " \"{}s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl.",
+						"Lock '{}' on {} is kept for its ttl of {}s. If an instance crashes while the"
+								+ " method runs, the call cannot be retried until that ttl expires. Set keepFor ="
+								+ " \"{}s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl.",
 						Printable.of(lock.name()), lock.method(), ttl.toSeconds(), ttl.toSeconds());
 			}
 		}
 	}
 
 	private void warnOfShortTtl(String what, Duration ttl, Duration least) {
-		logger
-			.warn("{} is {}ms, which is shorter than three command timeouts ({}ms). A command is limited to a" + " sixth of the ttl, in this case {}ms instead of {}ms. The lock is lost if the store" + " responds more slowly. Increase the ttl, which only delays recovery" + " after an instance fails. Alternatively, if the store is always that" + " fast, reduce distributed-lock.command-timeout to {}ms.", what, ttl.toMillis(), least.toMillis(),
-					ttl.dividedBy(6).toMillis(), this.properties.commandTimeout().toMillis(),
-					ttl.dividedBy(6).toMillis());
+		logger.warn(
+				"{} is {}ms, which is shorter than three command timeouts ({}ms). A command is limited to a"
+						+ " sixth of the ttl, in this case {}ms instead of {}ms. The lock is lost if the store"
+						+ " responds more slowly. Increase the ttl, which only delays recovery"
+						+ " after an instance fails. Alternatively, if the store is always that"
+						+ " fast, reduce distributed-lock.command-timeout to {}ms.",
+				what, ttl.toMillis(), least.toMillis(), ttl.dividedBy(6).toMillis(),
+				this.properties.commandTimeout().toMillis(), ttl.dividedBy(6).toMillis());
 	}
 
 }

@@ -98,7 +98,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 					"distributed-lock.max-waiters is " + maxWaiters + ". Use 1 or more; the default is 200000.");
 		}
 		if (recheck.multipliedBy(2).compareTo(reservation) > 0) {
-			throw new IllegalArgumentException("distributed-lock.recheck is " + recheck.toMillis() + "ms, which is more than half of distributed-lock.reservation (" + reservation.toMillis() + "ms). A waiting instance could miss its reservation if a notification is lost." + " Reduce recheck or increase reservation.");
+			throw new IllegalArgumentException("distributed-lock.recheck is " + recheck.toMillis()
+					+ "ms, which is more than half of distributed-lock.reservation (" + reservation.toMillis()
+					+ "ms). A waiting instance could miss its reservation if a notification is lost."
+					+ " Reduce recheck or increase reservation.");
 		}
 		LockSettings defaults = settings("distributed-lock", () -> settings(ttl, waitTime, renew, minHold, maxHold));
 		locks.forEach((name, lock) -> settings("distributed-lock.locks." + Printable.of(name),
@@ -120,7 +123,9 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 
 	private static void checkLeakThreshold(String where, @Nullable Duration threshold) {
 		if (threshold != null && (threshold.isNegative() || threshold.compareTo(LockSettings.MAX_DURATION) > 0)) {
-			throw new IllegalArgumentException(where + ".leak-detection-threshold is " + threshold + ". It must be between 0 and " + LockSettings.MAX_DURATION.toDays() + " days. Use 0 to disable leak detection.");
+			throw new IllegalArgumentException(
+					where + ".leak-detection-threshold is " + threshold + ". It must be between 0 and "
+							+ LockSettings.MAX_DURATION.toDays() + " days. Use 0 to disable leak detection.");
 		}
 	}
 
@@ -129,7 +134,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			throw new IllegalArgumentException(name + " is " + value.toMillis() + "ms. It must be greater than 0.");
 		}
 		if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
-			throw new IllegalArgumentException(name + " is " + value + ". It must not exceed " + LockSettings.MAX_DURATION.toDays() + " days.");
+			throw new IllegalArgumentException(
+					name + " is " + value + ". It must not exceed " + LockSettings.MAX_DURATION.toDays() + " days.");
 		}
 	}
 
@@ -268,16 +274,23 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		LockSettings checked() {
 			if (toPolicy().adaptiveTtl() != null) {
 				if (Boolean.TRUE.equals(this.renew)) {
-					throw new IllegalArgumentException("adaptive-ttl only applies to locks that are not renewed, but renew is true." + " Set renew to false, or remove adaptive-ttl." + " A renewed lock does not need a longer ttl, regardless of how long it is held.");
+					throw new IllegalArgumentException(
+							"adaptive-ttl only applies to locks that are not renewed, but renew is true."
+									+ " Set renew to false, or remove adaptive-ttl."
+									+ " A renewed lock does not need a longer ttl, regardless of how long it is held.");
 				}
 				if (Boolean.TRUE.equals(this.keep) && this.keepFor == null) {
-					throw new IllegalArgumentException("keep and adaptive-ttl cannot be combined, because the ttl determines how long" + " the key is kept. Set keep-for, or remove one of the two settings.");
+					throw new IllegalArgumentException(
+							"keep and adaptive-ttl cannot be combined, because the ttl determines how long"
+									+ " the key is kept. Set keep-for, or remove one of the two settings.");
 				}
 			}
 			boolean needsStore = Boolean.TRUE.equals(toSettings().keep()) || Boolean.TRUE.equals(this.fair)
 					|| (this.permits != null && this.permits > 1) || (this.minHold != null && !this.minHold.isZero());
 			if (this.onOutage == OnOutage.LOCAL && needsStore) {
-				throw new IllegalArgumentException("on-outage is local, which cannot be combined with keep, keep-for, fair, permits or" + " min-hold, because they require the store. Remove either on-outage or those settings.");
+				throw new IllegalArgumentException(
+						"on-outage is local, which cannot be combined with keep, keep-for, fair, permits or"
+								+ " min-hold, because they require the store. Remove either on-outage or those settings.");
 			}
 			return toSettings();
 		}
@@ -355,7 +368,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 */
 		public Handoff {
 			if (leases < 1) {
-				throw new IllegalArgumentException("distributed-lock.handoff.leases is " + leases + ". It must be at least 1. Use 1 to disable local handoff.");
+				throw new IllegalArgumentException("distributed-lock.handoff.leases is " + leases
+						+ ". It must be at least 1. Use 1 to disable local handoff.");
 			}
 			above("distributed-lock.handoff.time", time);
 		}
@@ -378,7 +392,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 */
 		public DeadlockDetection {
 			if (threshold.compareTo(Duration.ofMillis(1)) < 0 || threshold.compareTo(LockSettings.MAX_DURATION) > 0) {
-				throw new IllegalArgumentException("distributed-lock.deadlock-detection.threshold is " + threshold + ". It must be between 1ms and " + LockSettings.MAX_DURATION.toDays() + " days. The default is 50ms." + " To disable deadlock detection, set distributed-lock.deadlock-detection.enabled=false.");
+				throw new IllegalArgumentException("distributed-lock.deadlock-detection.threshold is " + threshold
+						+ ". It must be between 1ms and " + LockSettings.MAX_DURATION.toDays()
+						+ " days. The default is 50ms."
+						+ " To disable deadlock detection, set distributed-lock.deadlock-detection.enabled=false.");
 			}
 		}
 
@@ -399,8 +416,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 */
 		public Shutdown {
 			if (timeout.isNegative()) {
-				throw new IllegalArgumentException(
-						"distributed-lock.shutdown.timeout is " + timeout + ". It must not be negative. Use 0 to shut down without waiting.");
+				throw new IllegalArgumentException("distributed-lock.shutdown.timeout is " + timeout
+						+ ". It must not be negative. Use 0 to shut down without waiting.");
 			}
 		}
 
@@ -431,7 +448,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		public Transaction {
 			if (commitMargin.isNegative() || commitMargin.compareTo(LockSettings.MIN_TTL.dividedBy(2)) > 0) {
 				throw new IllegalArgumentException(
-						"distributed-lock.transaction.commit-margin is " + commitMargin.toMillis() + "ms. It must be between 0 and " + LockSettings.MIN_TTL.dividedBy(2).toMillis() + "ms. With a larger margin, transactions under a lock" + " with a short ttl could never commit.");
+						"distributed-lock.transaction.commit-margin is " + commitMargin.toMillis()
+								+ "ms. It must be between 0 and " + LockSettings.MIN_TTL.dividedBy(2).toMillis()
+								+ "ms. With a larger margin, transactions under a lock"
+								+ " with a short ttl could never commit.");
 			}
 		}
 
@@ -471,7 +491,9 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			RedisPrefix.check("distributed-lock.redis.prefix", prefix);
 			waitReplicas = waitReplicas.trim().toLowerCase(Locale.ROOT);
 			if (!waitReplicas.equals(ALL) && !waitReplicas.matches("\\d{1,3}")) {
-				throw new IllegalArgumentException("distributed-lock.redis.wait-replicas is '" + waitReplicas + "'. Use a number of replicas from 0 to 999, or 'all'." + " With 0, the store does not wait for replicas.");
+				throw new IllegalArgumentException("distributed-lock.redis.wait-replicas is '" + waitReplicas
+						+ "'. Use a number of replicas from 0 to 999, or 'all'."
+						+ " With 0, the store does not wait for replicas.");
 			}
 			above("distributed-lock.redis.replica-timeout", replicaTimeout);
 		}

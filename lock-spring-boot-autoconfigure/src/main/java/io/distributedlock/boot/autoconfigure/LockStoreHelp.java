@@ -47,7 +47,8 @@ public record LockStoreHelp(String name, String label, String outOfReach, String
 					(ex.isRetryable() ? this.outOfReach : this.refused) + " " + doWithout(), ex);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new LockStoreSetupException("The " + this.label + " lock store could not be created: " + ex.getMessage(),
+			throw new LockStoreSetupException(
+					"The " + this.label + " lock store could not be created: " + ex.getMessage(),
 					"Correct distributed-lock." + this.name + ".*. " + doWithout(), ex);
 		}
 	}

@@ -34,9 +34,11 @@ final class MissingDataSource {
 				&& ClassUtils.isPresent(STORE, loader) && ClassUtils.isPresent(R2DBC, loader)
 				&& has(beans, ClassUtils.resolveClassName(R2DBC, loader)) && !has(beans, DataSource.class)) {
 			throw new LockStoreSetupException(
-					"The JDBC lock store requires a DataSource, but none exists." + " Spring Boot does not create a DataSource when an R2DBC" + " ConnectionFactory is present, even if spring.datasource.url is set.",
+					"The JDBC lock store requires a DataSource, but none exists."
+							+ " Spring Boot does not create a DataSource when an R2DBC"
+							+ " ConnectionFactory is present, even if spring.datasource.url is set.",
 					"""
-							Add the JDBC driver of your database to the classpath, and declare a dedicated DataSource for locks:
+							Add the JDBC driver of your database to the classpath, and declare a DataSource for locks:
 
 							    @Bean(defaultCandidate = false)
 							    @LockDataSource

@@ -16,7 +16,9 @@ public final class RedisPrefix {
 	 */
 	public static void check(String property, String prefix) {
 		if (prefix.isEmpty() || !prefix.chars().allMatch((c) -> c > ' ' && c < 127 && "{}*?[]\\".indexOf(c) < 0)) {
-			throw new IllegalArgumentException(property + " is '" + prefix + "'. Use one or more printable ASCII characters other than the" + " space and {}*?[]\\, for example \"lock:\".");
+			throw new IllegalArgumentException(
+					property + " is '" + prefix + "'. Use one or more printable ASCII characters other than the"
+							+ " space and {}*?[]\\, for example \"lock:\".");
 		}
 	}
 

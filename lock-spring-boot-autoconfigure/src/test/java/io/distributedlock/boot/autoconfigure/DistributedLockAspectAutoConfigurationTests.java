@@ -172,8 +172,8 @@ class DistributedLockAspectAutoConfigurationTests {
 		this.runner.withPropertyValues("distributed-lock.locks.stcok.ttl=7s", "distributed-lock.locks.elephant.ttl=7s")
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output)
-			.contains("distributed-lock.locks.stcok does not match the name of any @DistributedLock. Did you mean 'stock'?")
+		assertThat(output).contains(
+				"distributed-lock.locks.stcok does not match the name of any @DistributedLock. Did you mean 'stock'?")
 			.contains("distributed-lock.locks.elephant does not match the name of any @DistributedLock.");
 	}
 

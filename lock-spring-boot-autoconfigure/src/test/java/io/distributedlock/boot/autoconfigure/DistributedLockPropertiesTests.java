@@ -144,7 +144,8 @@ class DistributedLockPropertiesTests {
 		assertRefused("distributed-lock.deadlock-detection.threshold", "0",
 				"distributed-lock.deadlock-detection.threshold is PT0S. It must be between 1ms and");
 		assertRefused("distributed-lock.shutdown.timeout", "-1s", "Use 0 to shut down without waiting");
-		assertRefused("distributed-lock.redis.prefix", "", "distributed-lock.redis.prefix is ''. Use one or more printable ASCII");
+		assertRefused("distributed-lock.redis.prefix", "",
+				"distributed-lock.redis.prefix is ''. Use one or more printable ASCII");
 		assertRefused("distributed-lock.redis.prefix", "  ", "distributed-lock.redis.prefix is");
 		assertRefused("distributed-lock.redis.prefix", "a b:", "distributed-lock.redis.prefix is 'a b:'");
 		assertRefused("distributed-lock.redis.prefix", "{lock}:", "distributed-lock.redis.prefix is '{lock}:'");

@@ -91,18 +91,21 @@ final class LoadRules {
 		boolean mayShed = !Boolean.TRUE.equals(settings.shed()) && !Boolean.TRUE.equals(settings.fair())
 				&& Objects.equals(settings.permits(), 1);
 		this.findings.add(Rule.DEMAND_ABOVE_CAPACITY, key, String.format(Locale.ROOT,
-				"%d callers requested the lock within %s, and the average hold time is %s. The demand" + " from this instance is %.1f times the capacity%s. %d callers did not acquire the lock.",
+				"%d callers requested the lock within %s, and the average hold time is %s. The demand"
+						+ " from this instance is %.1f times the capacity%s. %d callers did not acquire the lock.",
 				crowd.served() + crowd.refused(), Times.text(crowd.length()), Times.text(crowd.meanHold()), demand,
 				(demand > 1) ? "" : ", and other instances hold the lock for the rest of the time", crowd.refused()),
 				"Shorten the critical section, or use a finer-grained key." + (mayShed
-						? " Until then, load shedding can reject the excess callers immediately. " + remedies.shed() : ""));
+						? " Until then, load shedding can reject the excess callers immediately. " + remedies.shed()
+						: ""));
 	}
 
 	private void checkWaitTime(String name, Duration wait, Remedies.OfLock remedies) {
 		NameUsage used = this.usage.of(name);
 		if (!wait.isZero() && used.timeouts() > 0 && used.holds() >= ENOUGH && wait.compareTo(used.meanHold()) < 0) {
 			this.findings.add(Rule.WAIT_BELOW_HOLD, name,
-					"The wait time is " + Times.text(wait) + ", but the average hold time is " + Times.text(used.meanHold()) + ". " + used.timeouts() + " callers timed out.",
+					"The wait time is " + Times.text(wait) + ", but the average hold time is "
+							+ Times.text(used.meanHold()) + ". " + used.timeouts() + " callers timed out.",
 					remedies.waitTime(used.meanHold().multipliedBy(3)));
 		}
 	}
@@ -114,8 +117,11 @@ final class LoadRules {
 			this.usage.of(name)
 				.holdNearItsTtl()
 				.ifPresent((hold) -> this.findings.add(Rule.TTL_BELOW_HOLD, name,
-						"The lock is not renewed, and a critical section that ran for at least " + Times.text(hold) + " used most or all of its ttl.",
-						remedies.ttl(hold.multipliedBy(2)) + " Alternatively, renewal protects a critical section of any length. " + remedies.renew()));
+						"The lock is not renewed, and a critical section that ran for at least " + Times.text(hold)
+								+ " used most or all of its ttl.",
+						remedies.ttl(hold.multipliedBy(2))
+								+ " Alternatively, renewal protects a critical section of any length. "
+								+ remedies.renew()));
 			return;
 		}
 		if (pause.multipliedBy(3).compareTo(ttl) > 0) {
@@ -136,8 +142,13 @@ final class LoadRules {
 		for (HeldLock lock : held) {
 			if (names.add(lock.key().name()) && hangs(lock)) {
 				this.findings.add(Rule.HOLDER_HANGS, lock.key(),
-						lock.owner() + " of this instance has held the lock for " + Times.text(lock.held()) + " with token " + lock.fencingToken() + ".",
-						"Find the holder's stack trace in the 'Possible leak' log" + " entry, if leak detection is enabled, or with jcmd " + ProcessHandle.current().pid() + " Thread.print. Restart this instance or force release the lock, and add a" + " timeout to the blocking call. If this hold time is expected, increase " + LockNames.property(lock.key().name(), "leak-detection-threshold") + ".");
+						lock.owner() + " of this instance has held the lock for " + Times.text(lock.held())
+								+ " with token " + lock.fencingToken() + ".",
+						"Find the holder's stack trace in the 'Possible leak' log"
+								+ " entry, if leak detection is enabled, or with jcmd " + ProcessHandle.current().pid()
+								+ " Thread.print. Restart this instance or force release the lock, and add a"
+								+ " timeout to the blocking call. If this hold time is expected, increase "
+								+ LockNames.property(lock.key().name(), "leak-detection-threshold") + ".");
 			}
 		}
 	}
@@ -158,8 +169,12 @@ final class LoadRules {
 			if (awaited.contains(key)
 					|| (queries++ < MAX_QUERIES && isHeld(inspector, key, entry.getValue().store()))) {
 				this.findings.add(Rule.NOBODY_SERVED, key,
-						"For " + Times.text(unserved) + ", all callers of this instance have failed to acquire the lock.",
-						"/actuator/locks?id=<subject> shows the holder. If that instance is down, wait" + " until the ttl expires or force release the lock. Otherwise, check that" + " instance. If the lock is used for leader election, increase " + LockNames.property(key.name(), "leak-detection-threshold") + ".");
+						"For " + Times.text(unserved)
+								+ ", all callers of this instance have failed to acquire the lock.",
+						"/actuator/locks?id=<subject> shows the holder. If that instance is down, wait"
+								+ " until the ttl expires or force release the lock. Otherwise, check that"
+								+ " instance. If the lock is used for leader election, increase "
+								+ LockNames.property(key.name(), "leak-detection-threshold") + ".");
 			}
 		}
 	}
@@ -196,8 +211,10 @@ final class LoadRules {
 	void checkNames(List<LockStatistics> names, int mostNames) {
 		if (names.size() > mostNames) {
 			this.findings.add(Rule.TOO_MANY_NAMES, "names",
-					"At least " + names.size() + " lock names are in use, but only " + mostNames + " have separate metrics.",
-					"Move the variable part of the name into the key, for example" + " LockRequest.of(\"order\", id), or increase distributed-lock.metrics.max-names.");
+					"At least " + names.size() + " lock names are in use, but only " + mostNames
+							+ " have separate metrics.",
+					"Move the variable part of the name into the key, for example"
+							+ " LockRequest.of(\"order\", id), or increase distributed-lock.metrics.max-names.");
 		}
 		for (LockStatistics name : names) {
 			boolean critical = this.properties.entryFor(name.name())
@@ -206,7 +223,8 @@ final class LoadRules {
 			if (name.acquired() >= MANY_CALLS && !critical && !this.usage.of(name.name()).wasEverContended()) {
 				this.findings.add(Rule.NEVER_CONTENDED, name.name(),
 						"The lock was acquired " + name.acquired() + " times without any contention.",
-						"Check that the key identifies the protected resource, not the request." + " If it does, set " + LockNames.property(name.name(), "needs.critical=true") + ".");
+						"Check that the key identifies the protected resource, not the request. If it does, set "
+								+ LockNames.property(name.name(), "needs.critical=true") + ".");
 			}
 		}
 	}

@@ -48,11 +48,13 @@ final class NeedRules {
 		boolean critical = this.entry.needs().critical();
 		boolean local = this.entry.onOutage() == OnOutage.LOCAL;
 		if (critical && mustSurvive(StoreFailure.OUTAGE)) {
-			notMet("The lock is declared as critical and must survive an outage." + " No lock can meet both requirements while its store is unavailable.",
+			notMet("The lock is declared as critical and must survive an outage."
+					+ " No lock can meet both requirements while its store is unavailable.",
 					"Remove outage from " + LockNames.property(this.name, "needs.survive") + ".");
 		}
 		else if (critical && local) {
-			notMet("The lock is declared as critical, but each instance grants" + " it locally while the store is unavailable.", set("on-outage=fail"));
+			notMet("The lock is declared as critical, but each instance grants"
+					+ " it locally while the store is unavailable.", set("on-outage=fail"));
 		}
 		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
 			notMet("The lock must survive an outage, but callers fail while the store is unavailable.",
@@ -62,37 +64,42 @@ final class NeedRules {
 							: set("on-outage=local"));
 		}
 		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
-			notMet("The lock is declared as critical, but it expires after its ttl" + " even if the critical section is still running.", this.remedies.renew());
+			notMet("The lock is declared as critical, but it expires after its ttl"
+					+ " even if the critical section is still running.", this.remedies.renew());
 		}
 		Duration most = this.entry.needs().maxWait();
 		Duration wait = Objects.requireNonNull(this.settings.waitTime());
 		if (most != null && wait.compareTo(most) > 0) {
-			notMet("The declared maximum wait is " + Times.text(most) + ", but the wait time is " + Times.text(wait) + ".",
-					this.remedies.waitTime(most));
+			notMet("The declared maximum wait is " + Times.text(most) + ", but the wait time is " + Times.text(wait)
+					+ ".", this.remedies.waitTime(most));
 		}
 	}
 
 	private void checkServers(List<StoreServer> servers) {
 		if ("memory".equals(this.settings.store())) {
-			notMet("The lock is stored in this JVM only.", "Specify another store in " + LockNames.property(this.name, "store") + ", or with withStore if the request in the code specifies one.");
+			notMet("The lock is stored in this JVM only.",
+					"Specify another store in " + LockNames.property(this.name, "store")
+							+ ", or with withStore if the request in the code specifies one.");
 		}
 		else if (servers.isEmpty()) {
-			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' retains lock '" + this.name + "' after a restart or failover. See docs/stores.md.");
+			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' retains lock '" + this.name
+					+ "' after a restart or failover. See docs/stores.md.");
 		}
 		if (mustSurvive(StoreFailure.RESTART) && !servers.stream().allMatch(StoreServer::persistent)) {
 			notMet("The lock must survive a restart, but its server has no append-only file.",
-					"Set appendonly yes and appendfsync always in" + " redis.conf, or store the lock in a database.");
+					"Set appendonly yes and appendfsync always in redis.conf, or store the lock in a database.");
 		}
 		if (mustSurvive(StoreFailure.FAILOVER) && servers.stream().anyMatch((server) -> server.replicas() == 0)) {
-			notMet("The lock must survive a failover, but its server has no replica.",
-					"Add a replica and set" + " distributed-lock.redis.wait-replicas=all, or store the lock in etcd or ZooKeeper.");
+			notMet("The lock must survive a failover, but its server has no replica.", "Add a replica and set"
+					+ " distributed-lock.redis.wait-replicas=all, or store the lock in etcd or ZooKeeper.");
 		}
 		if (this.entry.needs().critical() || mustSurvive(StoreFailure.FAILOVER)) {
 			servers.stream()
 				.filter((server) -> server.awaitedReplicas() < server.replicas())
 				.findFirst()
-				.ifPresent((server) -> this.findings.add(Rule.REPLICAS_NOT_AWAITED, this.name,
-						"An acquisition waits for " + server.awaitedReplicas() + " of " + server.replicas() + " replicas.",
+				.ifPresent((server) -> this.findings.add(
+						Rule.REPLICAS_NOT_AWAITED, this.name, "An acquisition waits for " + server.awaitedReplicas()
+								+ " of " + server.replicas() + " replicas.",
 						"Set distributed-lock.redis.wait-replicas=all."));
 		}
 	}

@@ -71,7 +71,10 @@ final class Pools {
 		this.shortages.forEach((name, shortage) -> findings.add(Rule.POOL_EXHAUSTED, name,
 				"All " + shortage.size + " connections were in use while " + shortage.waiters
 						+ " callers waited for locks.",
-				"Acquire the lock before the transaction begins, by placing" + " @DistributedLock on the outermost @Transactional method." + " Alternatively, set spring.datasource.hikari.maximum-pool-size=" + (shortage.waiters + shortage.size) + "."));
+				"Acquire the lock before the transaction begins, by placing"
+						+ " @DistributedLock on the outermost @Transactional method."
+						+ " Alternatively, set spring.datasource.hikari.maximum-pool-size="
+						+ (shortage.waiters + shortage.size) + "."));
 	}
 
 	private record Shortage(long at, int size, long waiters) {

@@ -51,7 +51,8 @@ final class ScheduleRule {
 				.min(Comparator.naturalOrder())
 				.filter((gap) -> minHold.compareTo(gap) > 0)
 				.ifPresent((gap) -> findings.add(Rule.MIN_HOLD_ABOVE_SCHEDULE, lock.name(),
-						lock.method() + " is scheduled every " + Times.text(gap) + ", but its min-hold is " + Times.text(minHold) + ".",
+						lock.method() + " is scheduled every " + Times.text(gap) + ", but its min-hold is "
+								+ Times.text(minHold) + ".",
 						"Set " + LockNames.property(lock.name(),
 								"min-hold=" + Times.text(gap.multipliedBy(9).dividedBy(10))) + "."));
 		}

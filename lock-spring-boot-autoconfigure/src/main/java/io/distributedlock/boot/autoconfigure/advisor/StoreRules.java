@@ -39,7 +39,9 @@ final class StoreRules {
 		if (commands >= ENOUGH && mean.compareTo(SLOW) > 0) {
 			this.findings.add(Rule.SLOW_STORE, now.store(),
 					"The last " + commands + " commands took " + Times.text(mean) + " on average.",
-					"Check the other load on the store's server (for Redis, with SLOWLOG" + " GET), the network, and the CPU of this instance." + " Use a dedicated server for locks in the same availability zone.");
+					"Check the other load on the store's server (for Redis, with SLOWLOG"
+							+ " GET), the network, and the CPU of this instance."
+							+ " Use a dedicated server for locks in the same availability zone.");
 		}
 	}
 
@@ -52,13 +54,16 @@ final class StoreRules {
 		if (activity.outage() != null) {
 			this.findings.add(Rule.STORE_OUT, store,
 					"The store has been unavailable for " + Times.text(activity.outage()) + ".",
-					"Check that the server is running and reachable from this instance." + " The LockStoreException that callers receive contains the address and the error." + " This instance does not need a restart.");
+					"Check that the server is running and reachable from this instance."
+							+ " The LockStoreException that callers receive contains the address and the error."
+							+ " This instance does not need a restart.");
 			return List.of();
 		}
 		try {
 			List<StoreServer> servers = this.inspector.servers(store, null);
 			if (servers.isEmpty()) {
-				this.findings.couldNotCheck("The server settings of store '" + store + "', because the store does not report them.");
+				this.findings.couldNotCheck(
+						"The server settings of store '" + store + "', because the store does not report them.");
 			}
 			checkSettings(store, servers);
 			this.history.before(store, Duration.ofHours(1))
@@ -80,8 +85,9 @@ final class StoreRules {
 					"The store's server has maxmemory-policy " + policy + ".",
 					"Run CONFIG SET maxmemory-policy noeviction, or use a dedicated server for locks."));
 		if (servers.stream().anyMatch((server) -> !server.persistent() && server.replicas() == 0)) {
-			this.findings.add(Rule.NO_PERSISTENCE, store, "The store's server has neither an append-only file nor a replica.",
-					"Set appendonly yes in redis.conf, or validate the" + " fencing token where the data is written.");
+			this.findings.add(Rule.NO_PERSISTENCE, store,
+					"The store's server has neither an append-only file nor a replica.",
+					"Set appendonly yes in redis.conf, or validate the fencing token where the data is written.");
 		}
 	}
 
@@ -91,15 +97,18 @@ final class StoreRules {
 			if (before.precedesStartOf(server)) {
 				evicted += server.evictedKeys();
 				this.findings.add(Rule.SERVER_RESTARTED, store,
-						"The store's server was restarted " + server.uptime().toSeconds() + "s ago, while this instance was running.",
-						"Check the server log for the cause, and 'breaches' in /actuator/locks for the" + " locks that were lost. Set appendonly yes and appendfsync always in redis.conf.");
+						"The store's server was restarted " + server.uptime().toSeconds()
+								+ "s ago, while this instance was running.",
+						"Check the server log for the cause, and 'breaches' in /actuator/locks for the"
+								+ " locks that were lost. Set appendonly yes and appendfsync always in redis.conf.");
 			}
 			evicted += server.evictedKeys() - before.of(server).orElse(server).evictedKeys();
 		}
 		if (evicted > 0) {
 			this.findings.add(Rule.KEYS_EVICTED, store,
 					evicted + " keys were evicted in the last " + Times.text(before.age()) + ".",
-					"Increase maxmemory and run CONFIG SET maxmemory-policy noeviction." + " Check 'breaches' in /actuator/locks for the locks that were lost.");
+					"Increase maxmemory and run CONFIG SET maxmemory-policy noeviction."
+							+ " Check 'breaches' in /actuator/locks for the locks that were lost.");
 		}
 	}
 

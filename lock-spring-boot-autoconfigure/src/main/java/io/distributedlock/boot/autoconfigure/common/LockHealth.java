@@ -135,7 +135,8 @@ public final class LockHealth implements LockListener {
 		if (failing) {
 			return "failing for " + Duration.ofNanos(now - state.since).toSeconds() + "s";
 		}
-		return state.failing ? "failed " + Duration.ofNanos(now - state.latest).toSeconds() + "s ago, not attempted since"
+		return state.failing
+				? "failed " + Duration.ofNanos(now - state.latest).toSeconds() + "s ago, not attempted since"
 				: "answered";
 	}
 

@@ -14,9 +14,17 @@ final class LockStoreChoiceFailureAnalyzer extends AbstractFailureAnalyzer<LockS
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, LockStoreChoiceException cause) {
 		String description = (cause.chosen() != null)
-				? "distributed-lock.store is '" + cause.chosen() + "', but there is no such lock store. The available stores are: " + String.join(", ", cause.stores()) + "."
-				: "There are several lock stores (" + String.join(", ", cause.stores()) + "), but no default store is configured.";
-		return new FailureAnalysis(description, "Set distributed-lock.store to one of: " + String.join(", ", cause.stores()) + ". To use another store for an individual lock, set" + " distributed-lock.locks.<name>.store, or store = \"...\" in the annotation." + KnownStore.needs(cause.chosen()).map((needs) -> " " + needs).orElse(""), cause);
+				? "distributed-lock.store is '" + cause.chosen()
+						+ "', but there is no such lock store. The available stores are: "
+						+ String.join(", ", cause.stores()) + "."
+				: "There are several lock stores (" + String.join(", ", cause.stores())
+						+ "), but no default store is configured.";
+		return new FailureAnalysis(description,
+				"Set distributed-lock.store to one of: " + String.join(", ", cause.stores())
+						+ ". To use another store for an individual lock, set"
+						+ " distributed-lock.locks.<name>.store, or store = \"...\" in the annotation."
+						+ KnownStore.needs(cause.chosen()).map((needs) -> " " + needs).orElse(""),
+				cause);
 	}
 
 }

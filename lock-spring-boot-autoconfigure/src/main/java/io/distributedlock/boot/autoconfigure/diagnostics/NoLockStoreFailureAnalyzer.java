@@ -17,7 +17,8 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 	protected FailureAnalysis analyze(Throwable rootFailure, NoLockStoreException cause) {
 		if ("memory".equals(cause.chosen())) {
 			return new FailureAnalysis(
-					"distributed-lock.store is 'memory', but the module that provides" + " this store, lock-test, is not on the classpath.",
+					"distributed-lock.store is 'memory', but the module that provides"
+							+ " this store, lock-test, is not on the classpath.",
 					"""
 							Add the following dependency, with the scope test if only tests use it:
 
@@ -26,19 +27,20 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 							        <artifactId>lock-test</artifactId>
 							    </dependency>
 
-							Alternatively, to store locks on a server, remove distributed-lock.store=memory.""",
-					cause);
+							Alternatively, to store locks on a server, remove distributed-lock.store=memory.""", cause);
 		}
 		Optional<String> needs = KnownStore.needs(cause.chosen());
 		if (needs.isPresent()) {
-			return new FailureAnalysis("distributed-lock.store is '" + cause.chosen() + "', but no lock store is configured.", needs.get(), cause);
+			return new FailureAnalysis(
+					"distributed-lock.store is '" + cause.chosen() + "', but no lock store is configured.", needs.get(),
+					cause);
 		}
 		return new FailureAnalysis("Distributed locks require a lock store, but none is configured.",
 				"""
 						Do one of the following:
 						- For Redis, add the dependency %1$s and point spring.data.redis.* \
-						at your server. If the dependency is already present, check that distributed-lock.redis.enabled is not false and \
-						that a RedisConnectionFactory bean exists.
+						at your server. If the dependency is already present, check that \
+						distributed-lock.redis.enabled is not false and that a RedisConnectionFactory bean exists.
 						- For a database, add %1$s-jdbc and configure a DataSource.
 						- For etcd, add io.distributedlock:lock-spring-boot-starter-etcd and set distributed-lock.etcd.endpoints.
 						- For ZooKeeper, add io.distributedlock:lock-spring-boot-starter-zookeeper and set \

@@ -34,11 +34,15 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		}
 		if (major == 3 && !forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"Spring Boot 3.5 requires separate starters." + " Replace lock-spring-boot-starter with lock-spring-boot-3-starter, and" + " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc.");
+					"Spring Boot 3.5 requires separate starters."
+							+ " Replace lock-spring-boot-starter with lock-spring-boot-3-starter, and"
+							+ " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc.");
 		}
 		if (major > 3 && forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"lock-spring-boot-3-starter is for Spring Boot 3.5. Replace it with" + " lock-spring-boot-starter, and" + " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc.");
+					"lock-spring-boot-3-starter is for Spring Boot 3.5. Replace it with"
+							+ " lock-spring-boot-starter, and"
+							+ " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc.");
 		}
 	}
 

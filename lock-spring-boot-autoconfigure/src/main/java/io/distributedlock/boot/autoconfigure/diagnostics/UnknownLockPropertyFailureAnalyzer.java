@@ -13,7 +13,8 @@ final class UnknownLockPropertyFailureAnalyzer extends AbstractFailureAnalyzer<U
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, UnknownLockPropertyException cause) {
 		return new FailureAnalysis(String.join(System.lineSeparator(), cause.problems()),
-				"Correct the names, or remove the properties. Unknown properties have no" + " effect, so the locks would not behave as configured.",
+				"Correct the names, or remove the properties. Unknown properties have no"
+						+ " effect, so the locks would not behave as configured.",
 				cause);
 	}
 

@@ -34,11 +34,13 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 
 	private static final Pattern HASHED_ID = Pattern.compile("(.*:)?~[0-9a-f]{64}");
 
-	private static final String USE_PARTS = " Specify the name and the parts of the key as path segments, or the" + " name in the path and the parts in the 'key' parameter.";
+	private static final String USE_PARTS = " Specify the name and the parts of the key as path segments, or the"
+			+ " name in the path and the parts in the 'key' parameter.";
 
 	static String name(String[] path) {
 		if (path.length == 0) {
-			throw new InvalidEndpointRequestException("The name of the lock is missing", "Specify the lock name in the path.");
+			throw new InvalidEndpointRequestException("The name of the lock is missing",
+					"Specify the lock name in the path.");
 		}
 		return path[0];
 	}
@@ -85,8 +87,8 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 	private static LockPath withKeyParameter(String name, boolean severalSegments, String encoded,
 			List<LockKey> local) {
 		LockKey key = encoded.startsWith("~") ? hashed(name, encoded, local) : LockKey.of(name, decode(encoded));
-		return new LockPath(List.of(key), key,
-				severalSegments ? "The key is specified both in the path and in the 'key' parameter. Use only one of them." : null);
+		return new LockPath(List.of(key), key, severalSegments
+				? "The key is specified both in the path and in the 'key' parameter. Use only one of them." : null);
 	}
 
 	private static Set<LockKey> ids(String text, boolean singleSegment) {
@@ -159,7 +161,9 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		return local.stream()
 			.filter((key) -> key.name().equals(name) && key.id().endsWith(hash))
 			.findFirst()
-			.orElseThrow(() -> new IllegalArgumentException("'" + hash + "' is the hash of a long key that this instance neither holds nor waits for. Specify the" + " parts of the key in the path, or send the request to the instance that lists the lock."));
+			.orElseThrow(() -> new IllegalArgumentException("'" + hash
+					+ "' is the hash of a long key that this instance neither holds nor waits for. Specify the"
+					+ " parts of the key in the path, or send the request to the instance that lists the lock."));
 	}
 
 }

@@ -146,7 +146,7 @@ public final class LocksEndpoint {
 		}
 		if (this.advisor == null) {
 			return new AdviceDescriptor(this.instance, List.of(),
-					List.of("All rules, because the lock advisor is only" + " available in the auto-configured endpoint."));
+					List.of("All rules, because the lock advisor is only available in the auto-configured endpoint."));
 		}
 		Findings findings = this.advisor.advise(inspector);
 		return new AdviceDescriptor(this.instance, findings.found().stream().map(this.descriptors::finding).toList(),
@@ -267,10 +267,15 @@ public final class LocksEndpoint {
 					+ Times.text(lock.stored().remaining()) + " and cannot be released by force. Nothing was changed.";
 		}
 		return switch (result) {
-			case RELEASED -> "The lock was released by force. The code of the previous holder may still be running." + " Only a resource that validates the fencing token rejects its writes.";
-			case TOKEN_MISMATCH -> "The lock is held with a different token, so its holder is not the one that you specified." + " Nothing was changed. Query the lock again and use the current token.";
-			case NOT_HELD -> "The lock '" + Printable.ofId(lock.id()) + "' is not held in store '" + lock.store() + "'. Nothing was changed.";
-			case UNKNOWN -> "The store is unavailable or returned an error, so it is unknown whether the lock" + " was released. Query the lock again when the store is available.";
+			case RELEASED -> "The lock was released by force. The code of the previous holder may still be running."
+					+ " Only a resource that validates the fencing token rejects its writes.";
+			case TOKEN_MISMATCH ->
+				"The lock is held with a different token, so its holder is not the one that you specified."
+						+ " Nothing was changed. Query the lock again and use the current token.";
+			case NOT_HELD -> "The lock '" + Printable.ofId(lock.id()) + "' is not held in store '" + lock.store()
+					+ "'. Nothing was changed.";
+			case UNKNOWN -> "The store is unavailable or returned an error, so it is unknown whether the lock"
+					+ " was released. Query the lock again when the store is available.";
 		};
 	}
 
@@ -283,7 +288,8 @@ public final class LocksEndpoint {
 			.addKeyValue("lock.token", token)
 			.addKeyValue("principal", user)
 			.addKeyValue("result", result)
-			.log("Force release of lock '{}' (token {}, store {}) requested by '{}': {}", Printable.ofId(id), token, Printable.of(store), user, result);
+			.log("Force release of lock '{}' (token {}, store {}) requested by '{}': {}", Printable.ofId(id), token,
+					Printable.of(store), user, result);
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("lock", id);
 		data.put("store", store);

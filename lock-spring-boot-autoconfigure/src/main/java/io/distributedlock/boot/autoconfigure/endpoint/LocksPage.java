@@ -97,8 +97,8 @@ final class LocksPage {
 				+ ((holder.owner() != null) ? " (" + holder.owner() + ")" : "")
 				+ ((holder.since() != null) ? " since " + holder.since() : "")
 				+ ((holder.renewedAgo() != null) ? ", renewed " + Times.text(holder.renewedAgo()) + " ago" : "")
-				+ (Boolean.TRUE.equals(holder.overdue()) ? ", renewal OVERDUE (the instance is probably down)" : "") + ", "
-				+ Times.text(holder.remaining()) + " left"
+				+ (Boolean.TRUE.equals(holder.overdue()) ? ", renewal OVERDUE (the instance is probably down)" : "")
+				+ ", " + Times.text(holder.remaining()) + " left"
 				+ ((holder.token() != null) ? ", token " + holder.token() : "");
 	}
 

@@ -14,13 +14,16 @@ import org.springframework.boot.SpringBootVersion;
 public enum KnownStore {
 
 	/** A Redis server, Sentinel or Cluster. */
-	REDIS("the dependency " + starter() + ", and the spring.data.redis.* properties of your server." + " If distributed-lock.redlock.nodes is set, it also requires distributed-lock.redis.enabled=true"),
+	REDIS("the dependency " + starter() + ", and the spring.data.redis.* properties of your server."
+			+ " If distributed-lock.redlock.nodes is set, it also requires distributed-lock.redis.enabled=true"),
 
 	/** A quorum of Redis servers. */
 	REDLOCK("the dependency " + starter() + ", and distributed-lock.redlock.nodes with at" + " least three servers"),
 
 	/** A database. */
-	JDBC("the dependency " + starter() + "-jdbc, and a DataSource, for example from spring.datasource.url. With R2DBC, Spring Boot does" + " not create a DataSource, so declare one with @Bean(defaultCandidate = false) @LockDataSource"),
+	JDBC("the dependency " + starter()
+			+ "-jdbc, and a DataSource, for example from spring.datasource.url. With R2DBC, Spring Boot does"
+			+ " not create a DataSource, so declare one with @Bean(defaultCandidate = false) @LockDataSource"),
 
 	/** An etcd cluster. */
 	ETCD("the dependency io.distributedlock:lock-spring-boot-starter-etcd, and distributed-lock.etcd.endpoints"),
@@ -55,7 +58,8 @@ public enum KnownStore {
 	public static Optional<String> needs(@Nullable String name) {
 		return Arrays.stream(values())
 			.filter((store) -> store.name().toLowerCase(Locale.ROOT).equals(name))
-			.map((store) -> "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock." + name + ".enabled must not be false.")
+			.map((store) -> "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock."
+					+ name + ".enabled must not be false.")
 			.findFirst();
 	}
 

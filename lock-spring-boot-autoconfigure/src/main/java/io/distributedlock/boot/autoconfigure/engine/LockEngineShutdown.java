@@ -91,7 +91,11 @@ public final class LockEngineShutdown
 		Duration ignored = this.ignoredTimeout;
 		this.ignoredTimeout = null;
 		if (ignored != null) {
-			logger.warn("distributed-lock.shutdown.timeout ({}ms) is not shorter than" + " spring.lifecycle.timeout-per-shutdown-phase ({}ms), which limits how long the shutdown" + " waits for held locks. Reduce the first property or increase the second.", ignored.toMillis(), this.timeout.toMillis());
+			logger.warn(
+					"distributed-lock.shutdown.timeout ({}ms) is not shorter than"
+							+ " spring.lifecycle.timeout-per-shutdown-phase ({}ms), which limits how long the shutdown"
+							+ " waits for held locks. Reduce the first property or increase the second.",
+					ignored.toMillis(), this.timeout.toMillis());
 		}
 	}
 
@@ -150,7 +154,10 @@ public final class LockEngineShutdown
 		if (!engine.finish(Collections.max(List.of(this.remaining, least)), LockContext.owner())
 				&& !engine.isRunning()) {
 			logger.warn(
-					"Locks were still held {}ms after shutdown began: {}." + " They are not released, because their critical sections may still be running, and" + " they expire after their ttl. Increase distributed-lock.shutdown.timeout (and" + " spring.lifecycle.timeout-per-shutdown-phase) if these methods need more time.",
+					"Locks were still held {}ms after shutdown began: {}."
+							+ " They are not released, because their critical sections may still be running, and"
+							+ " they expire after their ttl. Increase distributed-lock.shutdown.timeout (and"
+							+ " spring.lifecycle.timeout-per-shutdown-phase) if these methods need more time.",
 					this.timeout.toMillis(),
 					engine.held().stream().map((held) -> held.key().toDisplayString()).toList());
 		}

@@ -17,7 +17,8 @@ public final class LockStoreChoiceException extends IllegalStateException {
 
 	public LockStoreChoiceException(@Nullable String chosen, List<String> stores) {
 		super((chosen != null) ? "There is no lock store '" + chosen + "'. The available stores are " + stores + "."
-				: "There are several lock stores " + stores + ", but no default store is configured. Set distributed-lock.store.");
+				: "There are several lock stores " + stores
+						+ ", but no default store is configured. Set distributed-lock.store.");
 		this.chosen = chosen;
 		this.stores = List.copyOf(stores);
 	}

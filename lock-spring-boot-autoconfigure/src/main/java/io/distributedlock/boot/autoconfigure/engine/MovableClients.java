@@ -33,9 +33,11 @@ public final class MovableClients {
 
 	private static final List<Kind> KINDS = List.of(
 			new Kind("org.springframework.data.redis.connection.RedisConnectionFactory", "Redis connection factory",
-					"Declare a dedicated singleton connection factory for locks with" + " @Bean(defaultCandidate = false) @LockRedisConnectionFactory"),
+					"Declare a dedicated singleton connection factory for locks with"
+							+ " @Bean(defaultCandidate = false) @LockRedisConnectionFactory"),
 			new Kind("javax.sql.DataSource", "DataSource",
-					"Declare a dedicated singleton DataSource for locks with" + " @Bean(defaultCandidate = false) @LockDataSource"),
+					"Declare a dedicated singleton DataSource for locks with"
+							+ " @Bean(defaultCandidate = false) @LockDataSource"),
 			new Kind("io.etcd.jetcd.Client", "etcd client", UNSCOPED),
 			new Kind(PACKAGE + "etcd.EtcdConnectionDetails", "etcd connection details bean", UNSCOPED),
 			new Kind(PACKAGE + "redlock.RedlockConnections", "Redlock connections bean", UNSCOPED),

@@ -37,15 +37,17 @@ record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> 
 					"distributed-lock.etcd.endpoints mixes http and https. Use one of them.");
 		}
 		if (ssl.bundle() != null && !tls && !uris.isEmpty()) {
-			throw new IllegalArgumentException("distributed-lock.etcd.ssl.bundle is set, but the endpoints begin with http://." + " Use https://, or remove the bundle.");
+			throw new IllegalArgumentException(
+					"distributed-lock.etcd.ssl.bundle is set, but the endpoints begin with http://."
+							+ " Use https://, or remove the bundle.");
 		}
 		if ((username == null) != (password == null)) {
 			throw new IllegalArgumentException(
 					"distributed-lock.etcd has only one of username and password. Set both, or neither.");
 		}
 		if (prefix.isBlank()) {
-			throw new IllegalArgumentException(
-					"distributed-lock.etcd.prefix is blank. Specify a" + " prefix, for example \"/distributed-lock/\".");
+			throw new IllegalArgumentException("distributed-lock.etcd.prefix is blank. Specify a"
+					+ " prefix, for example \"/distributed-lock/\".");
 		}
 	}
 
@@ -73,7 +75,9 @@ record EtcdLockProperties(@Nullable Boolean enabled, @DefaultValue List<String> 
 
 	// Does not repeat the value: it may hold a password.
 	private static IllegalArgumentException notUsable() {
-		return new IllegalArgumentException("distributed-lock.etcd.endpoints contains an invalid entry." + " Use http://host:port or https://host:port, for example http://etcd-1:2379." + " Specify credentials in distributed-lock.etcd.username and distributed-lock.etcd.password.");
+		return new IllegalArgumentException("distributed-lock.etcd.endpoints contains an invalid entry."
+				+ " Use http://host:port or https://host:port, for example http://etcd-1:2379."
+				+ " Specify credentials in distributed-lock.etcd.username and distributed-lock.etcd.password.");
 	}
 
 	/**

@@ -44,7 +44,8 @@ final class PropertiesEtcdConnectionDetails implements EtcdConnectionDetails {
 			return null;
 		}
 		if (this.sslBundles == null) {
-			throw new IllegalStateException("distributed-lock.etcd.ssl.bundle is '" + name + "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
+			throw new IllegalStateException("distributed-lock.etcd.ssl.bundle is '" + name
+					+ "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
 		}
 		return this.sslBundles.getBundle(name);
 	}

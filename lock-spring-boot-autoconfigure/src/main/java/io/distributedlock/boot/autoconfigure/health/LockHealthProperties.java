@@ -16,7 +16,9 @@ public record LockHealthProperties(@DefaultValue("1m") Duration window) {
 
 	public LockHealthProperties {
 		if (window.isNegative() || window.isZero()) {
-			throw new IllegalArgumentException("distributed-lock.health.window is " + window + ". It must be greater than 0. To disable the health" + " indicator, set management.health.lock.enabled=false.");
+			throw new IllegalArgumentException(
+					"distributed-lock.health.window is " + window + ". It must be greater than 0. To disable the health"
+							+ " indicator, set management.health.lock.enabled=false.");
 		}
 	}
 

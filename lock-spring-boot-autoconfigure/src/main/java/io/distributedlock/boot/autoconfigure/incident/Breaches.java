@@ -142,17 +142,20 @@ public final class Breaches implements LockListener, AutoCloseable {
 	}
 
 	private static void log(LockBreachEvent breach) {
-		String others = breach.otherHolders().isEmpty() ? "No other holder was observed, but one may have acquired and released the lock in the meantime."
-				: Printable.of(String.join(", ", breach.otherHolders())) + " acquired the lock in the meantime, and the holders overlapped for at least " + Times.text(breach.overlap()) + ".";
+		String others = breach.otherHolders().isEmpty()
+				? "No other holder was observed, but one may have acquired and released the lock in the meantime."
+				: Printable.of(String.join(", ", breach.otherHolders()))
+						+ " acquired the lock in the meantime, and the holders overlapped for at least "
+						+ Times.text(breach.overlap()) + ".";
 		logger.atWarn()
 			.addKeyValue("lock.name", Printable.of(breach.key().name()))
 			.addKeyValue("lock.key", breach.key().id())
 			.addKeyValue("lock.store", breach.store())
 			.addKeyValue("lock.cause", breach.cause())
 			.addKeyValue("lock.overlap", breach.overlap())
-			.log("Lock-loss report for lock '{}' (token {}): {}. {} {} The critical section of {} {}.", breach.key().toDisplayString(),
-					breach.fencingToken(), breach.cause(), breach.explanation(), others, breach.owner(),
-					breach.running() ? "is still running" : "has ended");
+			.log("Lock-loss report for lock '{}' (token {}): {}. {} {} The critical section of {} {}.",
+					breach.key().toDisplayString(), breach.fencingToken(), breach.cause(), breach.explanation(), others,
+					breach.owner(), breach.running() ? "is still running" : "has ended");
 	}
 
 	@Override

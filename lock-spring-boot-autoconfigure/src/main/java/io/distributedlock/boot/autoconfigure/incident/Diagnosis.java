@@ -26,23 +26,32 @@ record Diagnosis(Cause cause, String explanation) {
 	static Diagnosis of(LossReason reason, Remedies.OfLock lock, Duration held, boolean outage) {
 		return switch (reason) {
 			case EXPIRED, OWNER_GONE -> new Diagnosis(Cause.EXPIRED, expiry(lock, outage));
-			case MAX_HOLD ->
-				new Diagnosis(Cause.MAX_HOLD, "The lock was held for longer than its max-hold." + " Add a timeout to the critical section, or allow more time. " + lock.maxHold(held.multipliedBy(2)));
+			case MAX_HOLD -> new Diagnosis(Cause.MAX_HOLD,
+					"The lock was held for longer than its max-hold."
+							+ " Add a timeout to the critical section, or allow more time. "
+							+ lock.maxHold(held.multipliedBy(2)));
 			case FORCE_RELEASED -> new Diagnosis(Cause.FORCE_RELEASED,
-					"The lock was released by force. The audit event" + " LOCK_FORCE_RELEASE identifies the user.");
+					"The lock was released by force. The audit event LOCK_FORCE_RELEASE identifies the user.");
 			case NOT_OWNER -> new Diagnosis(Cause.UNKNOWN,
-					"The store no longer has the lock, and the cause could not be" + " determined (on Redis, this requires the INFO command)." + " Check the server log for a restart, a failover or a deletion.");
+					"The store no longer has the lock, and the cause could not be"
+							+ " determined (on Redis, this requires the INFO command)."
+							+ " Check the server log for a restart, a failover or a deletion.");
 		};
 	}
 
 	private static String expiry(Remedies.OfLock lock, boolean outage) {
 		if (!Boolean.TRUE.equals(lock.inForce().renew())) {
-			return "Renewal is disabled, and the critical section took longer than the ttl." + " /actuator/locks/advice shows how long it took. " + lock.renew();
+			return "Renewal is disabled, and the critical section took longer than the ttl."
+					+ " /actuator/locks/advice shows how long it took. " + lock.renew();
 		}
 		if (outage) {
-			return "The lock could not be renewed because of an outage of the store." + " Check the availability of the store and of the network." + " A lock survives only an outage that is shorter than its remaining ttl.";
+			return "The lock could not be renewed because of an outage of the store."
+					+ " Check the availability of the store and of the network."
+					+ " A lock survives only an outage that is shorter than its remaining ttl.";
 		}
-		return "The lock was not renewed within its ttl. /actuator/locks/advice reports pauses" + " of this JVM and a slow store. A longer ttl tolerates both. " + lock.ttl(Objects.requireNonNull(lock.inForce().ttl()).multipliedBy(2));
+		return "The lock was not renewed within its ttl. /actuator/locks/advice reports pauses"
+				+ " of this JVM and a slow store. A longer ttl tolerates both. "
+				+ lock.ttl(Objects.requireNonNull(lock.inForce().ttl()).multipliedBy(2));
 	}
 
 	/**
@@ -54,24 +63,34 @@ record Diagnosis(Cause cause, String explanation) {
 	static Diagnosis of(StoreServer now, Reading before, Duration sinceKnown) {
 		StoreServer then = before.of(now).orElse(null);
 		if (then == null && now.uptime().compareTo(sinceKnown.plusSeconds(1)) <= 0) {
-			return new Diagnosis(Cause.RESTART, "The server was restarted " + now.uptime().toSeconds() + "s earlier and lost the lock. Set appendonly yes and appendfsync always in redis.conf.");
+			return new Diagnosis(Cause.RESTART, "The server was restarted " + now.uptime().toSeconds()
+					+ "s earlier and lost the lock. Set appendonly yes and appendfsync always in redis.conf.");
 		}
 		if (then == null && now.promoted()) {
-			return new Diagnosis(Cause.FAILOVER, "A replica that had not received the lock was promoted to primary." + " Set distributed-lock.redis.wait-replicas=all.");
+			return new Diagnosis(Cause.FAILOVER, "A replica that had not received the lock was promoted to primary."
+					+ " Set distributed-lock.redis.wait-replicas=all.");
 		}
 		if (then == null) {
-			return new Diagnosis(Cause.UNKNOWN, "The server has been running for " + now.uptime().toSeconds() + "s, but this instance has not observed it before." + " Check whether the address or the key was moved to another server.");
+			return new Diagnosis(Cause.UNKNOWN,
+					"The server has been running for " + now.uptime().toSeconds()
+							+ "s, but this instance has not observed it before."
+							+ " Check whether the address or the key was moved to another server.");
 		}
 		String within = " in the last " + Times.text(before.age());
 		if (now.flushes() > then.flushes()) {
-			return new Diagnosis(Cause.FLUSH, "FLUSHALL or FLUSHDB was executed" + within + ". Deny these commands to the users of the server with ACL SETUSER <user> -flushall -flushdb.");
+			return new Diagnosis(Cause.FLUSH, "FLUSHALL or FLUSHDB was executed" + within
+					+ ". Deny these commands to the users of the server with ACL SETUSER <user> -flushall -flushdb.");
 		}
 		if (now.evictedKeys() > then.evictedKeys()) {
 			return new Diagnosis(Cause.EVICTION,
-					"The server's memory was full, and it evicted " + (now.evictedKeys() - then.evictedKeys()) + " keys" + within + ". Run CONFIG SET maxmemory-policy noeviction, or use a dedicated server for locks.");
+					"The server's memory was full, and it evicted " + (now.evictedKeys() - then.evictedKeys()) + " keys"
+							+ within
+							+ ". Run CONFIG SET maxmemory-policy noeviction, or use a dedicated server for locks.");
 		}
 		return new Diagnosis(Cause.DELETED,
-				"The server had no restart, failover, flush or eviction" + within + ", so the lock's key was deleted or the server's clock jumped forward." + " Check for jobs that delete keys by pattern.");
+				"The server had no restart, failover, flush or eviction" + within
+						+ ", so the lock's key was deleted or the server's clock jumped forward."
+						+ " Check for jobs that delete keys by pattern.");
 	}
 
 }

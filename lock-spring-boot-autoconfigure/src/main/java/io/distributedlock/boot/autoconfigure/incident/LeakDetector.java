@@ -125,10 +125,12 @@ final class LeakDetector implements LockListener, AutoCloseable {
 				logger.atWarn()
 					.addKeyValue("lock.name", Printable.of(key.name()))
 					.addKeyValue("lock.key", key.id())
-					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If this" + " hold time is expected, increase {}.{} {}The lock was acquired on thread '{}'{}", key.toDisplayString(),
-							LeaseId.tokenOf(this.lease), this.lease.owner(), Times.text(threshold),
-							LockNames.property(key.name(), "leak-detection-threshold"), LogLimit.more(skipped),
-							whereTheHolderIs(), Printable.of(this.takenOn), lines(this.taken.getStackTrace()));
+					.log("Possible leak: lock '{}' (token {}) has been held by {} for more than {}. If this"
+							+ " hold time is expected, increase {}.{} {}The lock was acquired on thread '{}'{}",
+							key.toDisplayString(), LeaseId.tokenOf(this.lease), this.lease.owner(),
+							Times.text(threshold), LockNames.property(key.name(), "leak-detection-threshold"),
+							LogLimit.more(skipped), whereTheHolderIs(), Printable.of(this.takenOn),
+							lines(this.taken.getStackTrace()));
 			}
 		}
 
@@ -138,7 +140,8 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			}
 			Thread thread = this.lease.owner().thread();
 			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is "
-					+ thread.getState() + lines(thread.getStackTrace()) : "The holder is not associated with a thread. ";
+					+ thread.getState() + lines(thread.getStackTrace())
+					: "The holder is not associated with a thread. ";
 		}
 
 		private void reportEnd(String how, Duration held) {

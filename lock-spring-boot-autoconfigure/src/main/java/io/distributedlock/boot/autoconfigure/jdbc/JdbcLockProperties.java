@@ -83,7 +83,8 @@ class JdbcLockProperties {
 	public void setTable(String table) {
 		// The name goes into statements as it is.
 		if (!table.matches("([A-Za-z0-9_]+\\.)?[A-Za-z0-9_]+")) {
-			throw new IllegalArgumentException("distributed-lock.jdbc.table is '" + table + "'. Use only letters, digits and underscores, optionally preceded by a schema name and a dot.");
+			throw new IllegalArgumentException("distributed-lock.jdbc.table is '" + table
+					+ "'. Use only letters, digits and underscores, optionally preceded by a schema name and a dot.");
 		}
 		this.table = table;
 	}

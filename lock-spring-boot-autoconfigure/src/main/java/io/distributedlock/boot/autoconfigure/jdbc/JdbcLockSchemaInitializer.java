@@ -118,8 +118,7 @@ final class JdbcLockSchemaInitializer extends DataSourceScriptDatabaseInitialize
 			}
 		}
 		catch (SQLException ex) {
-			throw new UncategorizedScriptException("Failed to run the script that creates the lock tables",
-					ex);
+			throw new UncategorizedScriptException("Failed to run the script that creates the lock tables", ex);
 		}
 	}
 

@@ -53,7 +53,12 @@ public final class JdbcLockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("jdbc", "JDBC",
 			"Start the database, or correct its address, user or password (spring.datasource.url, .username, .password).",
-			"If the tables are missing, set distributed-lock.jdbc.initialize-schema=always and connect" + " as a user who may create tables. To see why a table could not be created, set" + " logging.level.org.springframework.jdbc.datasource.init=debug. Alternatively, run the" + " script schema-<database>.sql from the directory io/distributedlock/store/jdbc in" + " lock-store-jdbc.jar, with @@table@@ replaced by the" + " table name (distributed-lock.jdbc.table).");
+			"If the tables are missing, set distributed-lock.jdbc.initialize-schema=always and connect"
+					+ " as a user who may create tables. To see why a table could not be created, set"
+					+ " logging.level.org.springframework.jdbc.datasource.init=debug. Alternatively, run the"
+					+ " script schema-<database>.sql from the directory io/distributedlock/store/jdbc in"
+					+ " lock-store-jdbc.jar, with @@table@@ replaced by the"
+					+ " table name (distributed-lock.jdbc.table).");
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 
@@ -77,8 +82,8 @@ public final class JdbcLockStoreAutoConfiguration {
 			// It asks the database what it is.
 			SQLException cause = sqlException(ex);
 			if (cause != null) {
-				throw new LockStoreSetupException(
-						"Failed to detect the database type, which is" + " required to create the lock tables: " + cause.getMessage(),
+				throw new LockStoreSetupException("Failed to detect the database type, which is"
+						+ " required to create the lock tables: " + cause.getMessage(),
 						HELP.outOfReach() + " " + HELP.doWithout(), ex);
 			}
 			if (ex.getCause() != null) {

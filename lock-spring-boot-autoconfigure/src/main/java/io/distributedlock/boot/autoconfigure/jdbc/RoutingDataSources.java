@@ -58,7 +58,10 @@ final class RoutingDataSources {
 	 */
 	static void tellOfSharedLocks(DataSource source) {
 		if (find(source) != null) {
-			logger.warn("The DataSource selects a database based on the calling thread, but the locks of all" + " callers are stored in one database. Tenants that lock the same key wait for each" + " other, unless the tenant is part of the key. If this is intended, mark the" + " DataSource for locks with @LockDataSource to suppress this warning.");
+			logger.warn("The DataSource selects a database based on the calling thread, but the locks of all"
+					+ " callers are stored in one database. Tenants that lock the same key wait for each"
+					+ " other, unless the tenant is part of the key. If this is intended, mark the"
+					+ " DataSource for locks with @LockDataSource to suppress this warning.");
 		}
 	}
 
@@ -68,8 +71,11 @@ final class RoutingDataSources {
 	 */
 	static LockStoreSetupException refusal(@Nullable String reason, @Nullable Throwable cause) {
 		return new LockStoreSetupException(
-				"The DataSource does not provide a connection to the threads of the lock store (" + reason + "). It may select the database based on the calling thread, for example by tenant.",
-				"Configure a default target database, or declare a dedicated DataSource for locks" + " with @Bean(defaultCandidate = false) @LockDataSource." + " Tenants share the locks in that database, unless the tenant is part of the key.",
+				"The DataSource does not provide a connection to the threads of the lock store (" + reason
+						+ "). It may select the database based on the calling thread, for example by tenant.",
+				"Configure a default target database, or declare a dedicated DataSource for locks"
+						+ " with @Bean(defaultCandidate = false) @LockDataSource."
+						+ " Tenants share the locks in that database, unless the tenant is part of the key.",
 				cause);
 	}
 

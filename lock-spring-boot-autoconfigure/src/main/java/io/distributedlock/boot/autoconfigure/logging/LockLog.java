@@ -72,9 +72,10 @@ public final class LockLog implements LockListener {
 		long skipped = this.degraded.tryPass();
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.degraded", true)
-				.log("Lock '{}' is held by {} within this instance ONLY, because the store '{}' is" + " unavailable and {} is local. Other instances may hold the lock at the same time.{}", lease.key().toDisplayString(),
-						lease.owner(), lease.store(), LockNames.property(lease.key().name(), "on-outage"),
-						LogLimit.more(skipped));
+				.log("Lock '{}' is held by {} within this instance ONLY, because the store '{}' is"
+						+ " unavailable and {} is local. Other instances may hold the lock at the same time.{}",
+						lease.key().toDisplayString(), lease.owner(), lease.store(),
+						LockNames.property(lease.key().name(), "on-outage"), LogLimit.more(skipped));
 		}
 	}
 
@@ -121,7 +122,9 @@ public final class LockLog implements LockListener {
 		long skipped = this.longHolds.tryPass();
 		if (skipped >= 0) {
 			of(logger.atWarn(), lease).addKeyValue("lock.held", held)
-				.log("Lock '{}' (token {}) has been held by {} for {}s, which is half of its max-hold." + " If the holder is stuck, a thread dump shows where. If this hold time is expected," + " increase {}, or the value of withMaxHold if the request specifies it.{}",
+				.log("Lock '{}' (token {}) has been held by {} for {}s, which is half of its max-hold."
+						+ " If the holder is stuck, a thread dump shows where. If this hold time is expected,"
+						+ " increase {}, or the value of withMaxHold if the request specifies it.{}",
 						lease.key().toDisplayString(), LeaseId.tokenOf(lease), lease.owner(), held.toSeconds(),
 						LockNames.property(lease.key().name(), "max-hold"), LogLimit.more(skipped));
 		}

@@ -74,8 +74,9 @@ final class RenewalLog {
 		this.logged = now;
 		logger.atWarn()
 			.addKeyValue("lock.store", this.store)
-			.log("Store '{}' did not respond to {} of {} renewals{}. The renewals are retried." + " A lock that is not renewed before it expires is lost. Check that the store is reachable.", this.store,
-					failed, renewed + failed, failingFor);
+			.log("Store '{}' did not respond to {} of {} renewals{}. The renewals are retried."
+					+ " A lock that is not renewed before it expires is lost. Check that the store is reachable.",
+					this.store, failed, renewed + failed, failingFor);
 	}
 
 }

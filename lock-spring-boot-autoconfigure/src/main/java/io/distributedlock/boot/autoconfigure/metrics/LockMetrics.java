@@ -214,7 +214,10 @@ public final class LockMetrics implements LockListener {
 			if (this.names.size() >= this.maxNames) {
 				if (!this.full) {
 					this.full = true;
-					logger.warn("There are more than {} lock names, so the metrics of '{}' and of further new" + " names are recorded as '{}'. Move the variable part of the name into" + " the key, or increase distributed-lock.metrics.max-names.",
+					logger.warn(
+							"There are more than {} lock names, so the metrics of '{}' and of further new"
+									+ " names are recorded as '{}'. Move the variable part of the name into"
+									+ " the key, or increase distributed-lock.metrics.max-names.",
 							this.maxNames, Printable.of(name), OTHER);
 				}
 				return false;

@@ -14,7 +14,9 @@ public record LockMetricsProperties(@DefaultValue("200") int maxNames) {
 
 	public LockMetricsProperties {
 		if (maxNames < 1) {
-			throw new IllegalArgumentException("distributed-lock.metrics.max-names is " + maxNames + ". It must be at least 1. To disable the lock metrics," + " set management.metrics.enable.lock=false.");
+			throw new IllegalArgumentException("distributed-lock.metrics.max-names is " + maxNames
+					+ ". It must be at least 1. To disable the lock metrics,"
+					+ " set management.metrics.enable.lock=false.");
 		}
 	}
 

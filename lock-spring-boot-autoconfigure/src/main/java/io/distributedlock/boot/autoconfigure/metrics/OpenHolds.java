@@ -46,10 +46,12 @@ final class OpenHolds {
 	void register(String store, String lock) {
 		Name name = new Name(store, lock);
 		this.names.add(name);
-		gauge("lock.held.longest", "Longest current hold time of the locks that this instance holds", name, () -> longest(name));
+		gauge("lock.held.longest", "Longest current hold time of the locks that this instance holds", name,
+				() -> longest(name));
 		Duration threshold = this.leakThresholds.apply(lock);
 		if (!threshold.isZero()) {
-			gauge("lock.leak.threshold", "Hold time after which a lock is reported as a possible leak", name, threshold::toNanos);
+			gauge("lock.leak.threshold", "Hold time after which a lock is reported as a possible leak", name,
+					threshold::toNanos);
 		}
 	}
 

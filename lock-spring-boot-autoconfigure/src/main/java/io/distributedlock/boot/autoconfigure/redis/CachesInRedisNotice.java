@@ -52,12 +52,14 @@ final class CachesInRedisNotice implements SmartInitializingSingleton {
 			.map(Map.Entry::getValue)
 			.findFirst();
 		if (local.isPresent()) {
-			logger.warn(
-					"The caches of this application are stored in Redis, not in {}." + " Spring Boot prefers Redis whenever a Redis connection is configured, even if it" + " is only intended for locks. Set spring.cache.type={} to keep the caches in" + " the JVM, or spring.cache.type=redis if Redis is intended.",
-					local.get(), local.get());
+			logger.warn("The caches of this application are stored in Redis, not in {}."
+					+ " Spring Boot prefers Redis whenever a Redis connection is configured, even if it"
+					+ " is only intended for locks. Set spring.cache.type={} to keep the caches in"
+					+ " the JVM, or spring.cache.type=redis if Redis is intended.", local.get(), local.get());
 		}
 		else {
-			logger.info("The caches of this application are stored in Redis. Set spring.cache.type=simple to" + " keep them in the JVM, or spring.cache.type=redis if Redis is intended.");
+			logger.info("The caches of this application are stored in Redis. Set spring.cache.type=simple to"
+					+ " keep them in the JVM, or spring.cache.type=redis if Redis is intended.");
 		}
 	}
 

@@ -99,7 +99,7 @@ public final class RedisLockStoreAutoConfiguration {
 		RedisConnectionFactory factory = marked.getIfAvailable(all::getIfUnique);
 		if (factory == null) {
 			throw new LockStoreSetupException(
-					"There are several RedisConnectionFactory beans, but" + " none is selected for the lock store.",
+					"There are several RedisConnectionFactory beans, but none is selected for the lock store.",
 					"Mark one with @LockRedisConnectionFactory or @Primary.");
 		}
 		return factory;

@@ -43,7 +43,8 @@ final class PropertiesRedlockConnectionDetails implements RedlockConnectionDetai
 			return null;
 		}
 		if (this.sslBundles == null) {
-			throw new IllegalStateException("distributed-lock.redlock.ssl.bundle is '" + name + "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
+			throw new IllegalStateException("distributed-lock.redlock.ssl.bundle is '" + name
+					+ "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
 		}
 		return this.sslBundles.getBundle(name);
 	}

@@ -36,11 +36,16 @@ record RedlockNode(String host, int port, int database, @Nullable String usernam
 		List<String> addresses = texts.stream().map(RedlockNode::parse).map(RedlockNode::address).toList();
 		if (addresses.size() < LEAST) {
 			throw new LockStoreSetupException(
-					"distributed-lock.redlock.nodes has only " + addresses.size() + " of the " + LEAST + " required nodes.",
-					"Specify three or five independent Redis servers." + " To use a single server, remove the nodes and configure spring.data.redis.* instead.");
+					"distributed-lock.redlock.nodes has only " + addresses.size() + " of the " + LEAST
+							+ " required nodes.",
+					"Specify three or five independent Redis servers."
+							+ " To use a single server, remove the nodes and configure spring.data.redis.* instead.");
 		}
 		if (new HashSet<>(addresses).size() < addresses.size()) {
-			throw new LockStoreSetupException("distributed-lock.redlock.nodes lists a server twice, which would count its vote twice: " + addresses + ".", "List each server once.");
+			throw new LockStoreSetupException(
+					"distributed-lock.redlock.nodes lists a server twice, which would count its vote twice: "
+							+ addresses + ".",
+					"List each server once.");
 		}
 	}
 
@@ -78,7 +83,8 @@ record RedlockNode(String host, int port, int database, @Nullable String usernam
 
 	// Does not repeat the value: it may hold a password.
 	private static IllegalArgumentException notUsable() {
-		return new IllegalArgumentException("distributed-lock.redlock.nodes contains an invalid entry." + " Use host:port, or redis://user:password@host:port/database (rediss:// for TLS).");
+		return new IllegalArgumentException("distributed-lock.redlock.nodes contains an invalid entry."
+				+ " Use host:port, or redis://user:password@host:port/database (rediss:// for TLS).");
 	}
 
 	String address() {

@@ -34,8 +34,8 @@ record RedlockProperties(@Nullable Boolean enabled, @DefaultValue List<String> n
 			RedlockNode.check(nodes);
 		}
 		if (nodeTimeout != null && (nodeTimeout.isNegative() || nodeTimeout.isZero())) {
-			throw new IllegalArgumentException(
-					"distributed-lock.redlock.node-timeout is " + nodeTimeout.toMillis() + "ms. It must be greater than 0.");
+			throw new IllegalArgumentException("distributed-lock.redlock.node-timeout is " + nodeTimeout.toMillis()
+					+ "ms. It must be greater than 0.");
 		}
 		RedisPrefix.check("distributed-lock.redlock.prefix", prefix);
 	}

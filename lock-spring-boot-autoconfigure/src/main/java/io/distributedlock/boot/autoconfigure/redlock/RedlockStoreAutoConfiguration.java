@@ -33,7 +33,8 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 public final class RedlockStoreAutoConfiguration {
 
 	private static final LockStoreHelp HELP = new LockStoreHelp("redlock", "Redlock",
-			"Start at least a majority of the servers, or correct their" + " addresses (distributed-lock.redlock.nodes).",
+			"Start at least a majority of the servers, or correct their"
+					+ " addresses (distributed-lock.redlock.nodes).",
 			"Correct the problem that is described above (see distributed-lock.redlock.*).");
 
 	@Bean

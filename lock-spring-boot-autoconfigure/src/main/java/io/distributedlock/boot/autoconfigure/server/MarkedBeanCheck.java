@@ -91,7 +91,9 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 			.findFirst()
 			.ifPresent((property) -> {
 				throw new LockStoreSetupException(
-						subject(bean) + " is the only bean of its type. Spring Boot therefore" + " does not create another one, although " + property + " is set. " + this.users + " would use this bean as well.",
+						subject(bean) + " is the only bean of its type. Spring Boot therefore"
+								+ " does not create another one, although " + property + " is set. " + this.users
+								+ " would use this bean as well.",
 						remedy() + " If the whole application should use this bean, add @Primary to it instead.");
 			});
 	}
@@ -102,7 +104,8 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 	}
 
 	private String remedy() {
-		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @" + this.mark.getSimpleName() + ".";
+		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @"
+				+ this.mark.getSimpleName() + ".";
 	}
 
 }

@@ -62,7 +62,8 @@ final class SchedulerLocks {
 			return AutoProxyUtils.determineTargetClass(beanFactory, name);
 		}
 		catch (RuntimeException | LinkageError ex) {
-			logger.debug("The class of bean '{}' could not be determined, so it is not checked for @SchedulerLock", name, ex);
+			logger.debug("The class of bean '{}' could not be determined, so it is not checked for @SchedulerLock",
+					name, ex);
 			return null;
 		}
 	}
@@ -74,7 +75,8 @@ final class SchedulerLocks {
 						.findMergedAnnotation(method, SchedulerLock.class));
 		}
 		catch (RuntimeException | LinkageError ex) {
-			logger.debug("The methods of {} could not be inspected, so they are not checked for @SchedulerLock", type, ex);
+			logger.debug("The methods of {} could not be inspected, so they are not checked for @SchedulerLock", type,
+					ex);
 			return Map.of();
 		}
 	}

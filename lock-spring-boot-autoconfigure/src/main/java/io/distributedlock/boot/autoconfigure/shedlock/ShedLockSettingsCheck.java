@@ -45,7 +45,9 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 			List<String> ignored = ignored(entry);
 			if (!ignored.isEmpty()) {
 				logger.warn(
-						"The following settings in distributed-lock.locks.{} have no effect: {}." + " ShedLock specifies the duration of each of its locks (lockAtMostFor," + " lockAtLeastFor) and does not wait. Remove these settings.",
+						"The following settings in distributed-lock.locks.{} have no effect: {}."
+								+ " ShedLock specifies the duration of each of its locks (lockAtMostFor,"
+								+ " lockAtLeastFor) and does not wait. Remove these settings.",
 						Printable.of(this.name), String.join(", ", ignored));
 			}
 			if (entry.onOutage() == OnOutage.LOCAL && ANNOTATIONS_PRESENT) {
@@ -78,7 +80,9 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		Set<String> jobs = SchedulerLocks.withLeastTime(this.beanFactory);
 		if (!jobs.isEmpty()) {
 			throw new LockStoreSetupException(
-					"distributed-lock.locks." + Printable.of(this.name) + ".on-outage is local, but lockAtLeastFor is set for " + String.join(", ", jobs) + ". A minimum-hold period requires the store, so every run would fail.",
+					"distributed-lock.locks." + Printable.of(this.name)
+							+ ".on-outage is local, but lockAtLeastFor is set for " + String.join(", ", jobs)
+							+ ". A minimum-hold period requires the store, so every run would fail.",
 					"Remove either lockAtLeastFor (and defaultLockAtLeastFor) or on-outage.");
 		}
 	}

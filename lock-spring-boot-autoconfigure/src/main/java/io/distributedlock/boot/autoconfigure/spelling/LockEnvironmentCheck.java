@@ -134,7 +134,9 @@ final class LockEnvironmentCheck {
 		}
 		else if (ofOneLock || Suggestions.among(propertiesOfLock(), String.join("", words)).isPresent()) {
 			logger.warn(
-					"The environment variable {} has no effect. Write the lock name and" + " the property name without dashes, dots or underscores, for" + " example {}LOCKS_STOCK_TTL for the lock 'stock'.",
+					"The environment variable {} has no effect. Write the lock name and"
+							+ " the property name without dashes, dots or underscores, for"
+							+ " example {}LOCKS_STOCK_TTL for the lock 'stock'.",
 					Printable.of(variable), ROOT_VARIABLE);
 		}
 	}

@@ -96,7 +96,8 @@ final class LockPrefixCheck {
 
 	private static String warning(ConfigurationPropertyName name, ConfigurationPropertyName meant, boolean variable) {
 		return variable
-				? "The environment variable " + LockEnvironmentCheck.variable(name) + " has no effect. Did you mean " + LockEnvironmentCheck.variable(meant) + "?"
+				? "The environment variable " + LockEnvironmentCheck.variable(name) + " has no effect. Did you mean "
+						+ LockEnvironmentCheck.variable(meant) + "?"
 				: "The property '" + name + "' is ignored, because the prefix is '" + ROOT + "'. Did you mean '" + meant
 						+ "'?";
 	}

@@ -81,7 +81,11 @@ final class GuardedManagers {
 	}
 
 	static void warn(String name, PlatformTransactionManager manager) {
-		logger.warn("Transaction manager {} ({}) does not support the lock check before a commit." + " A transaction can commit although its lock is known to be lost, unless the manager only" + " delegates to another bean. Declare its delegate as a bean of this context, implement" + " ConfigurableTransactionManager and call the listeners, or" + " remove the final modifier from its class.", name, manager.getClass().getName());
+		logger.warn("Transaction manager {} ({}) does not support the lock check before a commit."
+				+ " A transaction can commit although its lock is known to be lost, unless the manager only"
+				+ " delegates to another bean. Declare its delegate as a bean of this context, implement"
+				+ " ConfigurableTransactionManager and call the listeners, or"
+				+ " remove the final modifier from its class.", name, manager.getClass().getName());
 	}
 
 }

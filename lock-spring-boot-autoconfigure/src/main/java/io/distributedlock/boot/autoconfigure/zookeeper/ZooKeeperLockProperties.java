@@ -29,16 +29,21 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 
 	ZooKeeperLockProperties {
 		if (connectString != null && connectString.isBlank()) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string is blank." + " Use a comma-separated list of host:port pairs, for example zk-1:2181,zk-2:2181,zk-3:2181.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string is blank."
+					+ " Use a comma-separated list of host:port pairs, for example zk-1:2181,zk-2:2181,zk-3:2181.");
 		}
 		if (connectString != null && connectString.contains("/")) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains a path." + " Specify the path in distributed-lock.zookeeper.namespace instead.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains a path."
+					+ " Specify the path in distributed-lock.zookeeper.namespace instead.");
 		}
 		if (connectString != null && Stream.of(connectString.split(",")).anyMatch(ZooKeeperLockProperties::hasNoPort)) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains an invalid port." + " Use host:port with a port up to 65535, for example zk-1:2181.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.connect-string contains an invalid port."
+					+ " Use host:port with a port up to 65535, for example zk-1:2181.");
 		}
 		if (namespace.isBlank() || namespace.startsWith("/") || namespace.endsWith("/") || namespace.contains("//")) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper.namespace is '" + namespace + "'. Use a path without leading, trailing or repeated" + " slashes, for example \"distributed-lock\".");
+			throw new IllegalArgumentException("distributed-lock.zookeeper.namespace is '" + namespace
+					+ "'. Use a path without leading, trailing or repeated"
+					+ " slashes, for example \"distributed-lock\".");
 		}
 		above("connection-timeout", connectionTimeout);
 		above("tick-time", tickTime);
@@ -56,8 +61,8 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 
 	private static void above(String name, Duration value) {
 		if (value.isNegative() || value.isZero()) {
-			throw new IllegalArgumentException(
-					"distributed-lock.zookeeper." + name + " is " + value.toMillis() + "ms. It must be greater than 0.");
+			throw new IllegalArgumentException("distributed-lock.zookeeper." + name + " is " + value.toMillis()
+					+ "ms. It must be greater than 0.");
 		}
 	}
 

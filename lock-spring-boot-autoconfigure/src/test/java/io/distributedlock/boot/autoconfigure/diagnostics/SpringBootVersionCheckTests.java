@@ -33,7 +33,8 @@ class SpringBootVersionCheckTests {
 
 	@Test
 	void whoHasTheStarterOfAnotherVersionIsToldItsName() {
-		assertThat(refusal("3.5.16", false)).contains("Replace lock-spring-boot-starter with lock-spring-boot-3-starter");
+		assertThat(refusal("3.5.16", false))
+			.contains("Replace lock-spring-boot-starter with lock-spring-boot-3-starter");
 		assertThat(refusal("4.2.0", true)).contains("Replace it with lock-spring-boot-starter");
 	}
 

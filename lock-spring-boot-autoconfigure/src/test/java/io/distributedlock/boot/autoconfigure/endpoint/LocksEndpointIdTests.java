@@ -126,7 +126,7 @@ class LocksEndpointIdTests {
 	void freeLockIsReportedWithItsIdAndStore() throws Exception {
 		HttpResponse<String> response = application.delete(LOCKS + "/stock:42?token=15");
 		assertThat(response.statusCode()).isEqualTo(404);
-		assertThat(read(response, "message")).contains("'stock:42' in store 'redis'");
+		assertThat(read(response, "message")).contains("'stock:42' is not held in store 'redis'");
 	}
 
 	@Test

@@ -72,7 +72,8 @@ class LocksEndpointWithoutStoreTests {
 
 	private static void assertUnavailable(HttpResponse<String> response, String path, String why) throws IOException {
 		assertThat(response.statusCode()).isEqualTo(503);
-		assertThat(JsonPath.<String>read(response.body(), path)).startsWith("Locking is not available on this instance: ")
+		assertThat(JsonPath.<String>read(response.body(), path))
+			.startsWith("Locking is not available on this instance: ")
 			.contains(why);
 	}
 

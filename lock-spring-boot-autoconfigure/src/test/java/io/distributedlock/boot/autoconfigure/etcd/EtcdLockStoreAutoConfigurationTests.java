@@ -192,7 +192,8 @@ class EtcdLockStoreAutoConfigurationTests {
 	void unusablePropertiesAreErrorsThatSayWhatToType() {
 		assertThat(message("endpoints=ftp://a:1")).contains("Use http://host:port");
 		assertThat(message("endpoints=http://a")).contains("Use http://host:port");
-		assertThat(message("endpoints=http://user:geheim@a:1")).contains("distributed-lock.etcd.username and distributed-lock.etcd.password")
+		assertThat(message("endpoints=http://user:geheim@a:1"))
+			.contains("distributed-lock.etcd.username and distributed-lock.etcd.password")
 			.doesNotContain("geheim");
 		assertThat(message("endpoints=http://a:1,https://b:1")).contains("mixes http and https");
 		assertThat(message("endpoints=http://a:1", "ssl.bundle=x")).contains("Use https://, or remove the bundle");

@@ -91,7 +91,8 @@ class LockDataSourceTests {
 	void markedDataSourceThatNobodyGetsIsRefused() {
 		this.runner.withUserConfiguration(ForNobody.class)
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure())).satisfies(
-					(analysis) -> assertThat(analysis.getDescription()).contains("'locks'", "not an autowire candidate"),
+					(analysis) -> assertThat(analysis.getDescription()).contains("'locks'",
+							"not an autowire candidate"),
 					(analysis) -> assertThat(analysis.getAction()).contains("defaultCandidate = false")));
 	}
 

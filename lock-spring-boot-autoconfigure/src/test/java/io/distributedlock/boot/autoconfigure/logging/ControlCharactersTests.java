@@ -48,8 +48,8 @@ class ControlCharactersTests {
 				}, RAW);
 				holder.start();
 				try {
-					await()
-						.untilAsserted(() -> assertThat(output).contains("Possible leak", "was lost", "Lock-loss report"));
+					await().untilAsserted(
+							() -> assertThat(output).contains("Possible leak", "was lost", "Lock-loss report"));
 				}
 				finally {
 					done.complete(null);

@@ -164,8 +164,8 @@ class RedisLockStoreAutoConfigurationTests {
 		this.runner.withPropertyValues("distributed-lock.redis.wait-replicas=some")
 			.run((context) -> assertThat(
 					NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()).getMessage())
-				.isEqualTo(
-						"distributed-lock.redis.wait-replicas is 'some'. Use a number of replicas from 0 to 999, or 'all'."));
+				.isEqualTo("distributed-lock.redis.wait-replicas is 'some'. Use a number of replicas from 0 to 999,"
+						+ " or 'all'. With 0, the store does not wait for replicas."));
 		this.runner
 			.withPropertyValues("distributed-lock.redis.wait-replicas=1", "distributed-lock.redis.replica-timeout=2s")
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())

@@ -93,8 +93,8 @@ class LockPropertiesCheckTests {
 			.run((context) -> assertThat(context.getStartupFailure()).hasMessageContaining(
 					"The properties under 'distributed-lock.locks.stock' are adaptive-ttl, background-release, fair, keep,"));
 		this.memory.withPropertyValues("distributed-lock.locks.stock.ttl.min=1s")
-			.run((context) -> assertThat(context.getStartupFailure())
-				.hasMessageContaining("'distributed-lock.locks.stock.ttl' is a single value and has no nested properties."));
+			.run((context) -> assertThat(context.getStartupFailure()).hasMessageContaining(
+					"'distributed-lock.locks.stock.ttl' is a single value and has no nested properties."));
 	}
 
 	@Test
@@ -157,7 +157,8 @@ class LockPropertiesCheckTests {
 	void anEnvironmentVariableOfALockThatResemblesNothingIsAWarning(CapturedOutput output) {
 		withEnvironment(this.memory, Map.of("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR", "red"))
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR has no effect.", "DISTRIBUTEDLOCK_LOCKS_STOCK_TTL for the lock 'stock'");
+		assertThat(output).contains("DISTRIBUTEDLOCK_LOCKS_STOCK_COLOUR has no effect.",
+				"DISTRIBUTEDLOCK_LOCKS_STOCK_TTL for the lock 'stock'");
 	}
 
 	@Test

@@ -89,7 +89,9 @@ class OwnTransactionManagerTests {
 	void managerThatCannotBeGuardedIsToldAtTheStart(CapturedOutput output) {
 		this.runner.withUserConfiguration(FinalByClass.class)
 			.run((context) -> assertThat(context).hasSingleBean(FinalManager.class));
-		assertThat(output).containsOnlyOnce(WARNING).contains("Transaction manager 'mine'").contains("Declare its delegate");
+		assertThat(output).containsOnlyOnce(WARNING)
+			.contains("Transaction manager 'mine'")
+			.contains("Declare its delegate");
 	}
 
 	@Test

@@ -65,7 +65,8 @@ class BreachTests {
 			Duration both = Duration.ofNanos(System.nanoTime() - asked);
 			await().until(() -> log.getOut().contains("has ended."));
 			assertThat(overlap(first)).isLessThanOrEqualTo(both);
-			assertThat(log.getOut()).contains("Lock-loss report for lock 'stock:42'", second.id() + " acquired the lock in the meantime");
+			assertThat(log.getOut()).contains("Lock-loss report for lock 'stock:42'",
+					second.id() + " acquired the lock in the meantime");
 			other.close();
 		}
 	}
