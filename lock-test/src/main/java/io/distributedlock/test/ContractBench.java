@@ -110,7 +110,7 @@ public interface ContractBench {
 			if (question.get() instanceof AcquireReply.Granted) {
 				return;
 			}
-			assertThat(asked).as("time after which it was still refused, which should end after %s", time)
+			assertThat(asked).as("time at which the request was still rejected (expected to succeed after %s)", time)
 				.isLessThanOrEqualTo(latest);
 			pass(Duration.ofMillis(20));
 		}
@@ -138,7 +138,7 @@ public interface ContractBench {
 				assertThat(answered).as("time after which the lock was free").isGreaterThanOrEqualTo(time.minus(drift));
 				return attempt;
 			}
-			assertThat(asked).as("time for which the lock was taken, which should end after %s", time)
+			assertThat(asked).as("time for which the lock was held (expected to end after %s)", time)
 				.isLessThanOrEqualTo(latest);
 			pass(Duration.ofMillis(20));
 		}

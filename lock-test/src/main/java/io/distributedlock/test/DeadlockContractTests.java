@@ -97,7 +97,7 @@ public abstract class DeadlockContractTests {
 		for (int round = 0; round < ROUNDS; round++) {
 			times.add(makeCycle("ring" + round).toMillis());
 		}
-		logger.info("{}: deadlocks over {} JVMs were found after {} ms, counted from the threshold",
+		logger.info("{}: deadlocks across {} instances were detected {} ms after the threshold",
 				getClass().getSimpleName(), JVMS, times);
 		assertThat(this.deadlocks).hasValue(ROUNDS);
 	}
@@ -132,7 +132,7 @@ public abstract class DeadlockContractTests {
 		}
 		Outcome last = outcomes.get(JVMS - 1).get(30, TimeUnit.SECONDS);
 		List<Participant> cycle = (last.deadlock() != null) ? last.deadlock().cycle() : List.of();
-		assertThat(cycle).as("callers in the circle")
+		assertThat(cycle).as("callers in the deadlock cycle")
 			.extracting(Participant::instance)
 			.containsExactly(instance(2), instance(0), instance(1));
 		assertThat(cycle).extracting(Participant::holds).containsExactly(key(name, 2), key(name, 0), key(name, 1));

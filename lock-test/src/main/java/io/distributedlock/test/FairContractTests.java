@@ -223,7 +223,7 @@ public interface FairContractTests extends ContractBench {
 			StoreClient client = arrivals.get(turn);
 			Deque<AttemptId> own = waiting.get(client);
 			List<AcquireReply> replies = client.line(key(), own.toArray(AttemptId[]::new));
-			assertThat(replies.get(0)).as("turn %s", turn).isInstanceOf(Granted.class);
+			assertThat(replies.get(0)).as("acquisition %s", turn).isInstanceOf(Granted.class);
 			assertThat(replies.subList(1, replies.size())).allMatch(Refused.class::isInstance);
 			client.releaseInLine(key(), own.removeFirst());
 		}

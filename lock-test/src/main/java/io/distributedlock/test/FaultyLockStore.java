@@ -352,7 +352,7 @@ public final class FaultyLockStore {
 					.orElse(Duration.ofSeconds(1));
 			}
 		}
-		throw new IllegalArgumentException("Not a command of a store");
+		throw new IllegalArgumentException("Not a store command");
 	}
 
 	@SuppressWarnings("unchecked")

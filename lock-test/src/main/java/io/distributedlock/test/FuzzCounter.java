@@ -74,10 +74,11 @@ public final class FuzzCounter {
 		this.value = read + 1;
 		this.inside = others;
 		if (others != 0) {
-			throw new AssertionError("Two holders at once: token " + token + " came while " + last + " was inside");
+			throw new AssertionError("Two concurrent holders: token " + token
+					+ " entered the critical section while token " + last + " was in it");
 		}
 		if (token <= last) {
-			throw new AssertionError("Token " + token + " came after token " + last);
+			throw new AssertionError("Token " + token + " entered the critical section after token " + last);
 		}
 	}
 
@@ -172,7 +173,8 @@ public final class FuzzCounter {
 				return result;
 			}
 			if (this.value == before) {
-				throw new AssertionError("No caller was served within " + LIMIT + ", after " + before + " were");
+				throw new AssertionError("No caller acquired the lock within " + LIMIT + ", after " + before
+						+ " successful acquisitions");
 			}
 		}
 	}

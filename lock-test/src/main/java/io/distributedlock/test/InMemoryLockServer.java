@@ -220,7 +220,7 @@ public final class InMemoryLockServer {
 
 		private static Duration positive(String name, Duration value) {
 			if (value.isNegative() || value.isZero()) {
-				throw new IllegalArgumentException(name + " is " + value + ", it must be above 0");
+				throw new IllegalArgumentException(name + " is " + value + ", but must be greater than 0");
 			}
 			return value;
 		}

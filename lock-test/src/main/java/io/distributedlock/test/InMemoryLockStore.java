@@ -178,7 +178,8 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 	@Override
 	public CompletionStage<ReleaseReply> releaseAndEnqueue(ReleaseCommand command, Successor successor) {
 		if (!command.keepFor().isZero()) {
-			throw new IllegalArgumentException("A lock that is kept for " + command.keepFor() + " has no successor");
+			throw new IllegalArgumentException(
+					"A release with a minimum-hold period (" + command.keepFor() + ") cannot enqueue a successor");
 		}
 		return sendInTime(command.key(), command.timeout(),
 				(record) -> record.releaseAndEnqueue(this.client, command.attempt(), successor));
@@ -230,7 +231,7 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 	@Override
 	public void subscribe(SignalReceiver receiver) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("This store has a receiver of signals already");
+			throw new IllegalStateException("A notification receiver is already registered.");
 		}
 		this.receiver = receiver;
 	}
@@ -248,7 +249,7 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 	@Override
 	public void receiveMessages(MessageReceiver receiver) {
 		if (this.messages != null) {
-			throw new IllegalStateException("This store has a receiver of messages already");
+			throw new IllegalStateException("A message receiver is already registered.");
 		}
 		this.messages = receiver;
 		this.server.receives(this);
@@ -257,7 +258,8 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 	@Override
 	public void send(String instanceId, String message) {
 		if (message.length() > LONGEST_MESSAGE) {
-			throw new IllegalArgumentException("A message of " + message.length() + " characters is too long");
+			throw new IllegalArgumentException("A message of " + message.length()
+					+ " characters is too long. The maximum is " + LONGEST_MESSAGE + ".");
 		}
 		InMemoryLockStore other = this.server.receiver(instanceId);
 		if (other != null && !this.closed) {
@@ -273,7 +275,7 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 					receiver.message(message);
 				}
 				catch (RuntimeException ex) {
-					logger.warn("The receiver of messages of {} failed", this, ex);
+					logger.warn("The message receiver of {} failed", this, ex);
 				}
 			});
 		}
@@ -302,7 +304,8 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 		long notAfter = this.server.ticker().nanoTime() + timeout.toNanos();
 		return send(key, timeout, (record) -> {
 			if (this.server.ticker().nanoTime() - notAfter > 0) {
-				throw new StoreException("The command came to the server after its time was up", false, true, null);
+				throw new StoreException("The command reached the server after its timeout had expired", false, true,
+						null);
 			}
 			return script.apply(record);
 		});
@@ -329,7 +332,8 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 			signal.accept(receiver);
 		}
 		catch (RuntimeException ex) {
-			logger.warn("The receiver of signals of {} failed; its waiters are served when they ask again", this, ex);
+			logger.warn("The notification receiver of {} failed. Waiting callers acquire the lock when they next poll.",
+					this, ex);
 		}
 	}
 

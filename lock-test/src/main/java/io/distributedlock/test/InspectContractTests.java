@@ -84,7 +84,7 @@ public interface InspectContractTests extends ContractBench {
 		Granted granted = (Granted) client("jvm-1").acquire(key(), attempt, StoreClient.LONG_TTL, 5);
 		assertThat(client("jvm-2").forceRelease(key(), granted.firstToken() + granted.tokens() - 1)).isTrue();
 		client("jvm-1").assertHoldsNothing(key(), attempt);
-		assertThat(client("jvm-2").forceRelease(key(), granted.firstToken())).as("a second time").isFalse();
+		assertThat(client("jvm-2").forceRelease(key(), granted.firstToken())).as("second force release").isFalse();
 		client("jvm-2").hold(key());
 	}
 

@@ -207,7 +207,7 @@ public abstract class KindsContractTests {
 	private void assertRefusedEverywhere(LockRequest request) {
 		LockRequest late = request.withWaitTime(Duration.ZERO).withOwner(LockOwner.create("late"));
 		for (LockEngine jvm : this.engines) {
-			assertThat(jvm.tryAcquire(late)).as("what one who comes late gets").isEmpty();
+			assertThat(jvm.tryAcquire(late)).as("result for a caller that arrives later").isEmpty();
 		}
 	}
 
@@ -241,11 +241,12 @@ public abstract class KindsContractTests {
 				return null;
 			}));
 		}
-		assertThat(in.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("all readers are in at once").isTrue();
+		assertThat(in.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("all readers hold the lock concurrently")
+			.isTrue();
 		assertRefusedEverywhere(write);
 		callers.add(run(() -> {
 			try (Lease lease = jvm(1).acquire(write)) {
-				assertThat(readers).as("readers within the writer").hasValue(0);
+				assertThat(readers).as("readers while the write lock is held").hasValue(0);
 				lease.assertHeld();
 			}
 			return null;
@@ -277,8 +278,9 @@ public abstract class KindsContractTests {
 		}
 		all(callers);
 		assertThat(crowd.violations).isEmpty();
-		assertThat(crowd.leastTurns()).as("turns of each of %s", crowd.turns).isGreaterThanOrEqualTo(Crowd.TURNS);
-		assertThat(crowd.mostReaders.get()).as("readers at once").isGreaterThan(2);
+		assertThat(crowd.leastTurns()).as("fewest acquisitions per caller in %s", crowd.turns)
+			.isGreaterThanOrEqualTo(Crowd.TURNS);
+		assertThat(crowd.mostReaders.get()).as("concurrent readers").isGreaterThan(2);
 	}
 
 	@Test
@@ -316,7 +318,8 @@ public abstract class KindsContractTests {
 		}
 		all(callers);
 		assertThat(crowd.violations).isEmpty();
-		assertThat(crowd.leastTurns()).as("turns of each of %s", crowd.turns).isGreaterThanOrEqualTo(Crowd.TURNS);
+		assertThat(crowd.leastTurns()).as("fewest acquisitions per caller in %s", crowd.turns)
+			.isGreaterThanOrEqualTo(Crowd.TURNS);
 	}
 
 	@Test
@@ -370,7 +373,7 @@ public abstract class KindsContractTests {
 			}));
 		}
 		all(callers);
-		assertThat(most).as("holders at once").hasValue(PERMITS);
+		assertThat(most).as("concurrent holders").hasValue(PERMITS);
 	}
 
 	private static void awaitAll(CyclicBarrier permits) throws InterruptedException {
@@ -378,7 +381,7 @@ public abstract class KindsContractTests {
 			permits.await(PATIENCE.toSeconds() / 2, TimeUnit.SECONDS);
 		}
 		catch (TimeoutException | BrokenBarrierException ex) {
-			throw new AssertionError("The " + PERMITS + " permits could not all be held at once", ex);
+			throw new AssertionError("The " + PERMITS + " permits could not all be held concurrently", ex);
 		}
 	}
 
@@ -406,7 +409,7 @@ public abstract class KindsContractTests {
 		}
 		eventually().until(() -> queued(seat) == JVMS);
 		for (int back = 0; back < PERMITS; back++) {
-			assertThat(in).as("callers that are in after %d permits came back", back).hasValue(back);
+			assertThat(in).as("callers that acquired a permit after %d permits were released", back).hasValue(back);
 			leases.get(back).close();
 			int expected = back + 1;
 			eventually().until(() -> in.get() == expected);
@@ -445,7 +448,7 @@ public abstract class KindsContractTests {
 		assertThat(seen.state()).isEqualTo(StoredLock.State.SHARED);
 		assertThat(seen.shares()).extracting((share) -> share.instance() + " " + share.state())
 			.containsExactlyInAnyOrder("jvm-0 HELD", "jvm-1 HELD", "jvm-2 HELD");
-		assertThatExceptionOfType(AssertionError.class).as("what is left while leases are held")
+		assertThatExceptionOfType(AssertionError.class).as("check for remaining records while leases are held")
 			.isThrownBy(this::assertNothingLeft);
 		leases.forEach(Lease::close);
 		all(List.of());
@@ -485,11 +488,11 @@ public abstract class KindsContractTests {
 			if (mode == LockMode.READ) {
 				this.mostReaders.accumulateAndGet(this.readers.incrementAndGet(), Math::max);
 				if (this.writers.get() > 0) {
-					this.violations.add("a reader within a writer");
+					this.violations.add("a read lock was acquired while the write lock was held");
 				}
 			}
 			else if (this.writers.incrementAndGet() > 1 || this.readers.get() > 0) {
-				this.violations.add("a writer that is not alone");
+				this.violations.add("the write lock was not exclusive");
 			}
 			this.turns.incrementAndGet(number);
 		}

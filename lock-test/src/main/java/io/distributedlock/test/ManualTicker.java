@@ -36,7 +36,7 @@ public final class ManualTicker implements Ticker {
 	 */
 	public void advance(Duration time) {
 		if (time.isNegative()) {
-			throw new IllegalArgumentException("A monotonic clock does not go back (" + time + ")");
+			throw new IllegalArgumentException("A monotonic clock cannot be moved backward (" + time + ")");
 		}
 		this.now.addAndGet(time.toNanos());
 	}

@@ -159,7 +159,7 @@ final class ModelComparison {
 		T expected = send.apply(jvm.model);
 		T actual = send.apply(jvm.client);
 		this.log.append(jvm.client).append(": ").append(command).append(" -> ").append(describe(expected)).append('\n');
-		assertThat(describe(actual)).as("last answer after%n%s", this.log).isEqualTo(describe(expected));
+		assertThat(describe(actual)).as("last reply after%n%s", this.log).isEqualTo(describe(expected));
 		return actual;
 	}
 

@@ -69,8 +69,8 @@ interface Network {
 				deliver(() -> execute(command, reply));
 			}
 			catch (RejectedExecutionException ex) {
-				reply.completeExceptionally(
-						new StoreException("The executor of the imitated network has ended", true, false, ex));
+				reply.completeExceptionally(new StoreException(
+						"The executor of the simulated network has been shut down", true, false, ex));
 			}
 			return reply;
 		}

@@ -111,7 +111,7 @@ public interface OutcomeContractTests extends ContractBench {
 		Optional<AcquireReply> late = Commands.outcome(store.acquire(
 				new AcquireCommand(key(), AttemptId.random(), Duration.ofSeconds(1), 1, false, Duration.ofSeconds(1))),
 				Duration.ofSeconds(1));
-		assertThat(late).as("answer of a store that is closed").isEmpty();
+		assertThat(late).as("reply of a closed store").isEmpty();
 	}
 
 	@ContractTest

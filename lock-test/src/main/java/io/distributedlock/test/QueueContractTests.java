@@ -155,7 +155,7 @@ public interface QueueContractTests extends ContractBench {
 		assertGranted(client("jvm-2"), newer);
 		assertThat(client("jvm-2").release(key(), newer)).isEqualTo(new ReleaseReply.Released(true));
 		assertGranted(client("jvm-3"), other);
-		assertThat(client("jvm-3").release(key(), other)).as("the older attempt has no place any more")
+		assertThat(client("jvm-3").release(key(), other)).as("the older attempt no longer has a queue entry")
 			.isEqualTo(new ReleaseReply.Released(false));
 	}
 
@@ -320,7 +320,7 @@ public interface QueueContractTests extends ContractBench {
 				.acquireOrEnqueue(new AcquireCommand(next, waiter, StoreClient.LONG_TTL, 1, false, scarce)), scarce);
 			pass(scarce.plusMillis(1));
 			client("jvm-2").abandon(next, waiter);
-			assertThat(client("jvm-1").release(next, holder)).as("release with nobody in the queue")
+			assertThat(client("jvm-1").release(next, holder)).as("release with an empty queue")
 				.isEqualTo(new ReleaseReply.Released(false));
 			client("jvm-2").assertHoldsNothing(next, waiter);
 		}
@@ -359,7 +359,8 @@ public interface QueueContractTests extends ContractBench {
 				.isInstanceOf(ReleaseReply.Queued.class);
 			attempts[holder] = next;
 			int served = (i + 1) % 3;
-			assertThat(clients[served].queueAgain(key, attempts[served])).as("turn %s", i).isInstanceOf(Granted.class);
+			assertThat(clients[served].queueAgain(key, attempts[served])).as("acquisition %s", i)
+				.isInstanceOf(Granted.class);
 		}
 	}
 
@@ -368,11 +369,11 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	private void assertGranted(StoreClient client, AttemptId attempt) {
-		assertThat(client.queueAgain(key(), attempt)).as("%s asks again", client).isInstanceOf(Granted.class);
+		assertThat(client.queueAgain(key(), attempt)).as("%s repeats its request", client).isInstanceOf(Granted.class);
 	}
 
 	private void assertRefused(StoreClient client, AttemptId attempt) {
-		assertThat(client.queueAgain(key(), attempt)).as("%s asks again", client).isInstanceOf(Refused.class);
+		assertThat(client.queueAgain(key(), attempt)).as("%s repeats its request", client).isInstanceOf(Refused.class);
 	}
 
 	private void askAgainFor(Duration time, StoreClient client, AttemptId attempt) {

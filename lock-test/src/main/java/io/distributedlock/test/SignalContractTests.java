@@ -82,7 +82,7 @@ public interface SignalContractTests extends QueueContractTests {
 	private static void awaitSignal(StoreClient client, Signal signal) {
 		Awaitility.await()
 			.pollInterval(Duration.ofMillis(2))
-			.untilAsserted(() -> assertThat(client.signals()).as("signals of %s", client).contains(signal));
+			.untilAsserted(() -> assertThat(client.signals()).as("notifications of %s", client).contains(signal));
 	}
 
 }

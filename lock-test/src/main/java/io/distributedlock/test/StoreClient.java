@@ -150,7 +150,7 @@ public final class StoreClient {
 
 	AttemptId hold(LockKey key, Duration ttl) {
 		AttemptId attempt = AttemptId.random();
-		assertThat(acquire(key, attempt, ttl, 1)).as("%s asks for a free lock", this).isInstanceOf(Granted.class);
+		assertThat(acquire(key, attempt, ttl, 1)).as("%s requests a free lock", this).isInstanceOf(Granted.class);
 		return attempt;
 	}
 
@@ -171,9 +171,9 @@ public final class StoreClient {
 	AttemptId enqueue(LockKey key) {
 		AttemptId attempt = AttemptId.random();
 		AcquireReply reply = queue(key, attempt);
-		assertThat(reply).as("%s queues for a lock that is taken", this).isInstanceOf(Refused.class);
+		assertThat(reply).as("%s queues for a held lock", this).isInstanceOf(Refused.class);
 		if (this.store instanceof SignallingLockStore) {
-			assertThat(((Refused) reply).queued()).as("%s has a place in the queue", this).isTrue();
+			assertThat(((Refused) reply).queued()).as("%s has a queue entry", this).isTrue();
 		}
 		return attempt;
 	}
@@ -234,14 +234,14 @@ public final class StoreClient {
 
 	AttemptId holdShare(LockKey key, Share share, Duration ttl) {
 		AttemptId attempt = AttemptId.random();
-		assertThat(share(key, attempt, share, ttl)).as("%s asks for a share that is free", this)
+		assertThat(share(key, attempt, share, ttl)).as("%s requests an available read lock or permit", this)
 			.isInstanceOf(Granted.class);
 		return attempt;
 	}
 
 	AttemptId enqueueForShare(LockKey key, Share share) {
 		AttemptId attempt = AttemptId.random();
-		assertThat(queueForShare(key, attempt, share)).as("%s queues for a share that is taken", this)
+		assertThat(queueForShare(key, attempt, share)).as("%s queues for an unavailable read lock or permit", this)
 			.isInstanceOf(Refused.class);
 		return attempt;
 	}
@@ -271,12 +271,13 @@ public final class StoreClient {
 	}
 
 	void assertHoldsShare(LockKey key, AttemptId attempt) {
-		assertThat(renewShare(key, attempt, LONG_TTL)).as("%s still holds its share", this)
+		assertThat(renewShare(key, attempt, LONG_TTL)).as("%s still holds its read lock or permit", this)
 			.isEqualTo(RenewReply.RENEWED);
 	}
 
 	void assertHoldsNoShare(LockKey key, AttemptId attempt) {
-		assertThat(renewShare(key, attempt, LONG_TTL)).as("%s holds no share", this).isEqualTo(RenewReply.NOT_OWNER);
+		assertThat(renewShare(key, attempt, LONG_TTL)).as("%s holds no read lock or permit", this)
+			.isEqualTo(RenewReply.NOT_OWNER);
 	}
 
 	/**
@@ -308,9 +309,9 @@ public final class StoreClient {
 		long since = System.nanoTime();
 		RenewReply reply = renew(key, AttemptId.random(), LONG_TTL);
 		while (reply instanceof RenewReply.Failed failed) {
-			assertThat(failed.cause()).as("what a command fails with after one that timed out")
+			assertThat(failed.cause()).as("failure of a command that follows a timed-out command")
 				.matches(StoreException::isRetryable);
-			assertThat(Duration.ofNanos(System.nanoTime() - since)).as("time without answers").isLessThan(PATIENCE);
+			assertThat(Duration.ofNanos(System.nanoTime() - since)).as("time without replies").isLessThan(PATIENCE);
 			LockSupport.parkNanos(10_000_000);
 			reply = renew(key, AttemptId.random(), LONG_TTL);
 		}
@@ -325,7 +326,7 @@ public final class StoreClient {
 	}
 
 	void assertHoldsNothing(LockKey key, AttemptId attempt) {
-		assertThat(renew(key, attempt, LONG_TTL)).as("%s holds nothing", this).isEqualTo(RenewReply.NOT_OWNER);
+		assertThat(renew(key, attempt, LONG_TTL)).as("%s does not hold the lock", this).isEqualTo(RenewReply.NOT_OWNER);
 	}
 
 	private QueueingLockStore queueing() {

@@ -46,7 +46,7 @@ public final class Commands {
 			throw new AssertionError("The store failed: " + ex.getCause(), ex.getCause());
 		}
 		catch (TimeoutException ex) {
-			throw new AssertionError("The store neither answered nor failed within the command's timeout", ex);
+			throw new AssertionError("The store neither replied nor failed within the command's timeout", ex);
 		}
 	}
 
@@ -67,11 +67,11 @@ public final class Commands {
 			throw new AssertionError("Interrupted while waiting for a reply", ex);
 		}
 		catch (ExecutionException ex) {
-			assertThat(ex.getCause()).as("what a command fails with").isInstanceOf(StoreException.class);
+			assertThat(ex.getCause()).as("failure of the command").isInstanceOf(StoreException.class);
 			return Optional.empty();
 		}
 		catch (TimeoutException ex) {
-			throw new AssertionError("The store neither answered nor failed within the command's timeout", ex);
+			throw new AssertionError("The store neither replied nor failed within the command's timeout", ex);
 		}
 	}
 

@@ -75,7 +75,7 @@ public final class Encounters {
 	public void hold(LockStore jvm, Duration ttl) {
 		this.begun = this.clock.nanoTime();
 		each(this.all, (pair) -> pair.holder.ask(jvm, pair.key, pair.holding, ttl, false), (pair, reply) -> {
-			assertThat(reply).as("%s, while it is free", pair).isInstanceOf(Granted.class);
+			assertThat(reply).as("%s: the holder acquires the free lock", pair).isInstanceOf(Granted.class);
 			pair.token = ((Granted) reply).firstToken();
 		});
 		this.held = this.clock.nanoTime();
@@ -88,13 +88,14 @@ public final class Encounters {
 	public void insist(LockStore jvm, LockStore others) {
 		for (int round = 0; round < ROUNDS; round++) {
 			ask(this.all, jvm, (pair, reply) -> {
-				assertThat(reply).as("%s, and the holder is there", pair)
+				assertThat(reply).as("%s: reply while the lock is held", pair)
 					.isInstanceOf(pair.isShared() ? Granted.class : Refused.class);
 				pair.answered(reply);
 			});
 			each(this.all.stream().filter((pair) -> !pair.isShared()).toList(),
 					(pair) -> pair.waiter.passBy(others, pair.key, AttemptId.random()),
-					(pair, reply) -> assertThat(reply).as("%s, and one who comes by asks for the same", pair)
+					(pair, reply) -> assertThat(reply)
+						.as("%s: reply to the same request from a non-waiting caller", pair)
 						.isInstanceOf(Refused.class));
 			this.clock.pass(PAUSE);
 		}
@@ -111,7 +112,7 @@ public final class Encounters {
 	public void giveBack(LockStore jvm) {
 		this.begun = this.clock.nanoTime();
 		each(this.all, (pair) -> pair.holder.giveBack(jvm, pair.key, pair.holding),
-				(pair, reply) -> assertThat(reply).as("%s, and the holder gives it back", pair)
+				(pair, reply) -> assertThat(reply).as("%s: the holder releases the lock", pair)
 					.isInstanceOf(ReleaseReply.Released.class));
 		this.held = this.clock.nanoTime();
 	}
@@ -123,7 +124,7 @@ public final class Encounters {
 			DowngradeCommand command = new DowngradeCommand(pair.key, pair.holding, reader, Commands.LONG_TTL,
 					Commands.TIMEOUT);
 			assertThat(Commands.reply(((SharedLockStore) jvm).downgrade(command)))
-				.as("%s, and the holder goes on reading", pair)
+				.as("%s: the holder downgrades to a read lock", pair)
 				.isInstanceOf(Downgraded.class);
 			pair.holding = reader;
 			pair.holder = CallerKind.READER;
@@ -145,13 +146,13 @@ public final class Encounters {
 			ask(now, jvm, (pair, reply) -> {
 				if (reply instanceof Granted) {
 					Duration answered = Duration.ofNanos(this.clock.nanoTime() - this.begun);
-					assertThat(pair.isShared() ? time : answered).as("%s: time after which it got in", pair)
+					assertThat(pair.isShared() ? time : answered).as("%s: time after which the lock was acquired", pair)
 						.isGreaterThanOrEqualTo(time.minus(drift));
 					pair.answered(reply);
 					outside.remove(pair);
 				}
 				else {
-					assertThat(asked).as("%s: time after which it was still refused", pair)
+					assertThat(asked).as("%s: time at which the request was still rejected", pair)
 						.isLessThanOrEqualTo(time.plus(slack));
 				}
 			});
@@ -199,11 +200,11 @@ public final class Encounters {
 				return;
 			}
 			if (this.tokenOfWaiter != 0) {
-				assertThat(granted.firstToken()).as("%s: token of a grant that is asked for again", this)
+				assertThat(granted.firstToken()).as("%s: token returned for a repeated request", this)
 					.isEqualTo(this.tokenOfWaiter);
 			}
 			this.tokenOfWaiter = granted.firstToken();
-			assertThat(this.tokenOfWaiter).as("%s: token after that of the holder", this)
+			assertThat(this.tokenOfWaiter).as("%s: token compared with the holder's token", this)
 				.isGreaterThanOrEqualTo((this.waiter == CallerKind.READER) ? this.token : this.token + 1);
 		}
 
@@ -220,7 +221,7 @@ public final class Encounters {
 
 		@Override
 		public String toString() {
-			return this.waiter + " asks for what " + this.holder + " has";
+			return this.waiter + " requests the lock that " + this.holder + " holds";
 		}
 
 	}

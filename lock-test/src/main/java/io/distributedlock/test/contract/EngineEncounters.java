@@ -118,12 +118,12 @@ public final class EngineEncounters implements AutoCloseable {
 		Awaitility.await().pollDelay(HOLD).atMost(PATIENCE).until(() -> true);
 		for (Encounter pair : this.all) {
 			if (canShare && pair.isShared()) {
-				assertThat(pair.waiting).as("%s, and both can", pair).succeedsWithin(PATIENCE);
+				assertThat(pair.waiting).as("%s: both can hold the lock concurrently", pair).succeedsWithin(PATIENCE);
 			}
 			else {
-				assertThat(pair.waiting).as("%s, and the holder is there", pair).isNotDone();
+				assertThat(pair.waiting).as("%s: acquisition while the lock is held", pair).isNotDone();
 			}
-			assertThat(pair.holding.isHeld()).as("%s, who still has it", pair).isTrue();
+			assertThat(pair.holding.isHeld()).as("%s: the holder still holds the lock", pair).isTrue();
 		}
 	}
 
@@ -155,7 +155,8 @@ public final class EngineEncounters implements AutoCloseable {
 		// Waiters are told, or ask again soon; the machine may be busy.
 		eventually(latest.plusSeconds(10)).untilAsserted(() -> {
 			this.clock.pass(Duration.ofMillis(20));
-			assertThat(this.all).as("pairs of which one waits for nobody").allMatch((pair) -> pair.waiting.isDone());
+			assertThat(this.all).as("every waiting caller has finished after the holders lost their locks")
+				.allMatch((pair) -> pair.waiting.isDone());
 		});
 		assertThat(this.all)
 			.allSatisfy((pair) -> assertThat(pair.waiting).succeedsWithin(PATIENCE).satisfies(Lease::close));
@@ -198,15 +199,17 @@ public final class EngineEncounters implements AutoCloseable {
 		}
 
 		Lease getIn(Lease lease) {
-			assertThat(this.holding.isHeld() && !isShared()).as("%s, got in, and the holder is there", this).isFalse();
-			assertThat(lease.fencingToken()).as("%s: token after that of the holder", this)
+			assertThat(this.holding.isHeld() && !isShared())
+				.as("%s: the lock was acquired while it was still held", this)
+				.isFalse();
+			assertThat(lease.fencingToken()).as("%s: token compared with the holder's token", this)
 				.isGreaterThanOrEqualTo(this.holding.fencingToken() + ((this.waiter == CallerKind.READER) ? 0 : 1));
 			return lease;
 		}
 
 		@Override
 		public String toString() {
-			return this.waiter + " waits for what " + this.holder + " has";
+			return this.waiter + " waits for the lock that " + this.holder + " holds";
 		}
 
 	}

@@ -75,7 +75,8 @@ public final class RandomCallers {
 		}
 		long begun = this.clock.nanoTime();
 		while (this.locks.stream().anyMatch(Lock::isWantedOrHeld)) {
-			assertThat(Duration.ofNanos(this.clock.nanoTime() - begun)).as("time until all have had their turn")
+			assertThat(Duration.ofNanos(this.clock.nanoTime() - begun))
+				.as("time until all callers have acquired the lock")
 				.isLessThan(Duration.ofSeconds(20));
 			for (int i = 0; i < this.locks.get(0).callers.size(); i++) {
 				int number = i;
@@ -217,12 +218,12 @@ public final class RandomCallers {
 		private Runnable ask(boolean again) {
 			CompletionStage<AcquireReply> reply = this.kind.ask(store(), this.lock.key, this.attempt, Commands.LONG_TTL,
 					again);
-			return () -> asked(again ? "asks again" : "asks", Commands.reply(reply), State.WAITING);
+			return () -> asked(again ? "requests again" : "requests", Commands.reply(reply), State.WAITING);
 		}
 
 		private Runnable passBy() {
 			CompletionStage<AcquireReply> reply = this.kind.passBy(store(), this.lock.key, this.attempt);
-			return () -> asked("comes by", Commands.reply(reply), State.AWAY);
+			return () -> asked("requests without waiting", Commands.reply(reply), State.AWAY);
 		}
 
 		private void asked(String what, AcquireReply reply, State otherwise) {
@@ -249,7 +250,7 @@ public final class RandomCallers {
 		private Runnable leave() {
 			CompletionStage<ReleaseReply> reply = this.kind.giveBack(store(), this.lock.key, this.attempt);
 			return () -> {
-				note("gives back", Commands.reply(reply));
+				note("releases", Commands.reply(reply));
 				this.state = State.AWAY;
 				if (Commands.reply(reply) instanceof ReleaseReply.Passed passed) {
 					this.lock.callers.stream()
@@ -280,7 +281,7 @@ public final class RandomCallers {
 			ReleaseReply reply = Commands.reply(this.kind.isShared()
 					? ((SharedLockStore) store()).releaseShared(command) : store().release(command));
 			return () -> {
-				note("gives back and keeps", reply);
+				note("releases with a minimum-hold period", reply);
 				assertThat(reply).as("%s", this.lock).isInstanceOf(ReleaseReply.Released.class);
 				this.state = State.AWAY;
 			};
@@ -292,7 +293,7 @@ public final class RandomCallers {
 					: store().abandon(command);
 			return () -> {
 				Commands.reply(reply);
-				note("gives up", "done");
+				note("abandons", "done");
 				this.state = State.AWAY;
 			};
 		}

@@ -37,7 +37,7 @@ public final class Freezer {
 		for (ProcessHandle process : processes) {
 			while (!standsStill(process)) {
 				if (System.nanoTime() - begun > PATIENCE.toNanos()) {
-					throw new IllegalStateException("Process " + process.pid() + " goes on after SIGSTOP");
+					throw new IllegalStateException("Process " + process.pid() + " is still running after SIGSTOP");
 				}
 				LockSupport.parkNanos(LOOK_AGAIN);
 			}

@@ -86,9 +86,9 @@ class EtcdTlsTests {
 	void aServerThatIsNotTrustedIsAnErrorAtStartUpThatSaysSo() {
 		trusting(SelfSignedCertificate.create(directory, "other")).run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("No TLS connection to etcd")
+			assertThat(analysis.getDescription()).contains("Could not open a TLS connection to etcd")
 				.contains("unable to find valid certification path")
-				.contains("does the client trust the server's certificate (ssl.bundle)?")
+				.contains("check that the client trusts that certificate (ssl.bundle)")
 				.contains(etcd.endpoint())
 				.doesNotContain("secret");
 		});

@@ -78,8 +78,9 @@ final class StartupCheck {
 		try {
 			for (AlarmMember alarm : get(this.client.getMaintenanceClient().listAlarms()).getAlarms()) {
 				if (alarm.getAlarmType() == AlarmType.NOSPACE) {
-					return "A member of etcd has used up its space quota. Compact and defragment it, then"
-							+ " `etcdctl alarm disarm`. [etcd " + this.context.errors().servers() + "]";
+					return "An etcd member has exceeded its space quota."
+							+ " Compact and defragment it, then run `etcdctl alarm disarm`. [etcd "
+							+ this.context.errors().servers() + "]";
 				}
 			}
 		}

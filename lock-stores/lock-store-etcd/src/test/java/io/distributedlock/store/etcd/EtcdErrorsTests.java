@@ -203,7 +203,7 @@ class EtcdErrorsTests {
 		try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(nobody)).build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
 				.withMessageContaining(nobody)
-				.withMessageContaining("Is it up, and are the endpoints right?")
+				.withMessageContaining("Check that it is running and that the endpoints are correct")
 				.satisfies((ex) -> assertThat(ex.mayHaveExecuted()).isFalse())
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 		}
@@ -253,7 +253,7 @@ class EtcdErrorsTests {
 			this.resources.add(client::close);
 			try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(endpoint)).build()) {
 				assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
-					.withMessageContaining("No TLS connection to etcd (Connection reset)")
+					.withMessageContaining("Could not open a TLS connection to etcd (Connection reset)")
 					.withMessageContaining(endpoint)
 					.satisfies((ex) -> assertThat(ex.mayHaveExecuted()).isFalse());
 			}
@@ -285,7 +285,7 @@ class EtcdErrorsTests {
 		this.resources.add(one);
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> one.acquire(KEY, AttemptId.random()))
 			.withMessageContaining("/distributed-lock/l/stock:42")
-			.withMessageContaining("prefix of their own")
+			.withMessageContaining("dedicated prefix")
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse());
 	}
 

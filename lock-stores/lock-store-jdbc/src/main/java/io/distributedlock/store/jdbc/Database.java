@@ -51,9 +51,9 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 		}
 		catch (RuntimeException ex) {
 			throw new StoreException("The DataSource " + source.getClass().getName()
-					+ " gives no connection to a thread of the lock store: " + ex.getMessage()
-					+ ". Does it choose the database by the calling thread, such as by tenant? Locks need one that does"
-					+ " not.", false, false, ex);
+					+ " does not provide a connection to a thread of the lock store: " + ex.getMessage()
+					+ ". Locks require a DataSource that does not select the database by the calling thread,"
+					+ " for example by tenant.", false, false, ex);
 		}
 		try (connection) {
 			boolean autoCommit = Session.settle(connection);

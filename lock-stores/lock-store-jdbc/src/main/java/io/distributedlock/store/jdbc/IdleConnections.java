@@ -108,7 +108,7 @@ final class IdleConnections implements AutoCloseable {
 			return true;
 		}
 		catch (SQLException ex) {
-			throw new IllegalStateException("No connection while nobody needs one", ex);
+			throw new IllegalStateException("Could not check an idle connection", ex);
 		}
 		finally {
 			underWay.set(false);

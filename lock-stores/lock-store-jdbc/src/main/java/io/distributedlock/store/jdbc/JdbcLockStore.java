@@ -371,7 +371,7 @@ public final class JdbcLockStore extends JdbcCommands
 		 */
 		public Builder parallelism(int parallelism) {
 			if (parallelism < 1 || parallelism > MOST_CONNECTIONS) {
-				throw new IllegalArgumentException("The parallelism of " + parallelism + " is not usable. Use 1 to "
+				throw new IllegalArgumentException("The parallelism of " + parallelism + " is out of range. Use 1 to "
 						+ MOST_CONNECTIONS + " connections.");
 			}
 			this.parallelism = parallelism;
@@ -386,8 +386,8 @@ public final class JdbcLockStore extends JdbcCommands
 		 */
 		public Builder cleanUpAfter(Duration cleanUpAfter) {
 			if (cleanUpAfter.compareTo(Duration.ofSeconds(1)) < 0) {
-				throw new IllegalArgumentException(
-						"The clean-up after " + cleanUpAfter.toMillis() + " ms is too early. Use at least 1000 ms.");
+				throw new IllegalArgumentException("The clean-up-after time of " + cleanUpAfter.toMillis()
+						+ " ms is too short. Use at least 1000 ms.");
 			}
 			this.cleanUpAfter = cleanUpAfter;
 			return this;

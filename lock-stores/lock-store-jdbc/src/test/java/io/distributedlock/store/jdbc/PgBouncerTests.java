@@ -127,7 +127,7 @@ class PgBouncerTests {
 	@Test
 	void theStartTellsOfPreparedStatementsThatMayBeLost() {
 		StoreFixture fixture = store(pool(bouncer("transaction").url().replace("&prepareThreshold=0", "")));
-		assertThat(fixture.store.check()).singleElement().asString().contains("put prepareThreshold=0 into the URL");
+		assertThat(fixture.store.check()).singleElement().asString().contains("add prepareThreshold=0 to the JDBC URL");
 	}
 
 	@Test

@@ -113,7 +113,7 @@ class PostgresRightsTests {
 				() -> admin.enqueue(key, AttemptId.random()), () -> admin.release(key, AttemptId.random()),
 				() -> share(admin, key, AttemptId.random(), Share.READERS))) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(command::run)
-				.withMessageContaining("takes no writes")
+				.withMessageContaining("The database is read-only")
 				.matches((ex) -> !ex.mayHaveExecuted() && ex.isRetryable());
 		}
 		assertThat(admin.renew(key, AttemptId.random())).isInstanceOf(RenewReply.Failed.class);

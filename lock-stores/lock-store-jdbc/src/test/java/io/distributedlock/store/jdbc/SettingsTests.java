@@ -48,6 +48,12 @@ class SettingsTests {
 	}
 
 	@Test
+	void tableNameWithALeadingDigitIsRejectedWithThatReason() {
+		assertThatIllegalArgumentException().isThrownBy(() -> JdbcLockStore.builder(this.source).table("1locks"))
+			.withMessageContaining("do not start with a digit");
+	}
+
+	@Test
 	void aTableMayHaveASchemaInFront() {
 		Databases.execute(this.source, "CREATE SCHEMA app");
 		Databases.initialize(this.source, "app.my_locks");
@@ -132,7 +138,7 @@ class SettingsTests {
 		nobody.setUrl("jdbc:postgresql://127.0.0.1:1/none?user=joe&password=secret");
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> JdbcLockStore.builder(nobody).build())
 			.matches((ex) -> ex.isRetryable() && !ex.mayHaveExecuted())
-			.withMessageContaining("no connection to the database")
+			.withMessageContaining("No database connection is available")
 			.withMessageNotContaining("secret");
 	}
 

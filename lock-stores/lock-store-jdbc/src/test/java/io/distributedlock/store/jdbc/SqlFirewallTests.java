@@ -89,7 +89,7 @@ class SqlFirewallTests {
 	void unknownErrorWhileSettingUpADeadConnectionRemainsAnOutage() {
 		try (JdbcLockStore store = JdbcLockStore.builder(failingSetUp(true)).build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
-				.withMessageContaining("no connection")
+				.withMessageContaining("No database connection")
 				.matches(StoreException::isRetryable);
 		}
 	}
@@ -97,7 +97,7 @@ class SqlFirewallTests {
 	private static void assertRejected(Runnable command, String reason) {
 		assertThatExceptionOfType(StoreException.class).isThrownBy(command::run)
 			.withMessageContainingAll("was rejected", "@LockDataSource", reason)
-			.withMessageNotContaining("no connection")
+			.withMessageNotContaining("No database connection")
 			.matches((ex) -> !ex.isRetryable() && !ex.mayHaveExecuted());
 	}
 

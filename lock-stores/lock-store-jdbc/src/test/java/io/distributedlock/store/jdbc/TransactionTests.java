@@ -136,8 +136,8 @@ class TransactionTests {
 				StoreFixture fixture = new StoreFixture(store)) {
 			await().untilAsserted(() -> assertThat(fixture.store.check()).singleElement()
 				.asString()
-				.contains("no connection to spare for LISTEN")
-				.contains("two connections or more"));
+				.contains("no spare connection for LISTEN")
+				.contains("at least two connections"));
 		}
 	}
 

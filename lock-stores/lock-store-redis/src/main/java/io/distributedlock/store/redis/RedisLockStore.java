@@ -343,7 +343,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public void send(String instanceId, String message) {
 		if (message.length() > LONGEST_MESSAGE) {
-			throw new IllegalArgumentException("A message of " + message.length() + " characters is too long");
+			throw new IllegalArgumentException("A message of " + message.length()
+					+ " characters is too long. The maximum is " + LONGEST_MESSAGE + ".");
 		}
 		this.transport.publish(this.layout.channel(instanceId), Ascii.bytes(Signals.MESSAGE + message), () -> {
 		});
@@ -513,7 +514,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		public Builder waitReplicas(int replicas) {
 			if (replicas < 0) {
 				throw new IllegalArgumentException("wait-replicas is " + replicas
-						+ ". Use 0 for none, a number of replicas, or all (waitForAllReplicas()).");
+						+ ", but must not be negative. Use 0 for none, a number of replicas, or all"
+						+ " (waitForAllReplicas()).");
 			}
 			this.waitReplicas = replicas;
 			return this;
@@ -550,8 +552,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			if (this.waitReplicas != 0 && this.replicaTimeout.compareTo(this.options.commandTimeout()) >= 0) {
 				throw new IllegalArgumentException("The replica timeout of " + this.replicaTimeout.toMillis()
 						+ " ms is not below the command timeout of " + this.options.commandTimeout().toMillis()
-						+ " ms, so no answer could come in time. Lower the one (replica-timeout) or raise the other"
-						+ " (command-timeout).");
+						+ " ms, so the reply could not arrive in time."
+						+ " Decrease replica-timeout or increase command-timeout.");
 			}
 			return new ReplicaRule(this.waitReplicas, this.replicaTimeout);
 		}
@@ -580,10 +582,11 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			RedisDialect dialect = new ServerProbe(transport, this.options.instanceId(), this.options.commandTimeout())
 				.findDialect(new KeyLayout(this.prefix, transport.cluster()));
 			if (rule.isOn() && dialect.layout().isCluster() && !transport.cluster()) {
-				throw new StoreException("Redis at " + transport.address() + " has several shards behind one address."
-						+ " There nobody can tell which shard's replicas have a lock, so"
-						+ " distributed-lock.redis.wait-replicas cannot be kept. Leave it out, or let the service"
-						+ " speak the Cluster protocol and set spring.data.redis.cluster.nodes.", false, false, null);
+				throw new StoreException("Redis at " + transport.address()
+						+ " has several shards behind one address. distributed-lock.redis.wait-replicas is not"
+						+ " supported there, because the client cannot determine which shard's replicas have a"
+						+ " lock. Remove the property, or enable the Cluster protocol on the service and set"
+						+ " spring.data.redis.cluster.nodes.", false, false, null);
 			}
 			return dialect;
 		}

@@ -208,17 +208,18 @@ public final class RedlockLockStore implements InspectableLockStore, Suspendable
 
 		private Builder(List<? extends RedisConnectionFactory> servers) {
 			if (servers.size() < FEWEST) {
-				throw new IllegalArgumentException("Redlock has " + servers.size()
-						+ " servers. It needs at least three independent ones: list them in"
-						+ " distributed-lock.redlock.nodes, or use the store \"redis\" with one.");
+				throw new IllegalArgumentException(
+						"Redlock has " + servers.size() + " servers, but requires at least three independent servers."
+								+ " List them in distributed-lock.redlock.nodes, or use the store \"redis\" with a"
+								+ " single server.");
 			}
 			Set<String> addresses = new HashSet<>();
 			for (RedisConnectionFactory server : servers) {
 				String address = Transports.address(server);
 				if (Transports.isCluster(server)) {
-					throw new IllegalArgumentException("The Redlock server " + address + " is a Redis Cluster."
-							+ " Redlock needs single servers that know nothing of each other. Use the store \"redis\""
-							+ " for the Cluster.");
+					throw new IllegalArgumentException("The Redlock server " + address
+							+ " is a Redis Cluster. Redlock requires independent standalone servers."
+							+ " Use the store \"redis\" for the Cluster.");
 				}
 				if (!addresses.add(address)) {
 					throw new IllegalArgumentException("The Redlock server " + address + " is listed twice, and would"

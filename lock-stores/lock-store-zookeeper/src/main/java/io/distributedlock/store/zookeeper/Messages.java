@@ -71,7 +71,7 @@ final class Messages {
 
 	void receiver(MessageReceiver receiver) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("This store has a receiver of messages already");
+			throw new IllegalStateException("A message receiver is already registered.");
 		}
 		this.receiver = receiver;
 	}
@@ -94,7 +94,8 @@ final class Messages {
 
 	void send(String instance, String message) {
 		if (message.length() > LONGEST) {
-			throw new IllegalArgumentException("A message of " + message.length() + " characters is too long");
+			throw new IllegalArgumentException(
+					"A message of " + message.length() + " characters is too long. The maximum is " + LONGEST + ".");
 		}
 		Session current = this.session.get();
 		if (current == null || !current.isConnected() || this.context.isClosed()) {
@@ -127,8 +128,8 @@ final class Messages {
 						}
 						if (rc != Code.OK.intValue() && rc != Code.NONODE.intValue()) {
 							StoreLog.logger()
-								.debug("A message to {} could not be sent ({}); if it searches for a deadlock it is sent"
-										+ " again", instance, Code.get(rc));
+								.debug("A message to {} could not be sent ({})."
+										+ " Deadlock detection resends its messages.", instance, Code.get(rc));
 						}
 					}, null);
 	}
@@ -194,7 +195,7 @@ final class Messages {
 		private void create(String path, CreateMode mode) {
 			this.session.zk()
 				.create(path, Session.NOTHING, Messages.this.context.acl(), mode, (int rc, String asked, Object ctx,
-						String made) -> StoreLog.logger().trace("Made {}: {}", asked, Code.get(rc)), null);
+						String made) -> StoreLog.logger().trace("Created {}: {}", asked, Code.get(rc)), null);
 		}
 
 		private void read() {
@@ -228,7 +229,7 @@ final class Messages {
 				this.receiver.message(message);
 			}
 			catch (RuntimeException ex) {
-				StoreLog.logger().debug("A message of another JVM could not be handled", ex);
+				StoreLog.logger().debug("A message from another instance could not be handled", ex);
 			}
 		}
 

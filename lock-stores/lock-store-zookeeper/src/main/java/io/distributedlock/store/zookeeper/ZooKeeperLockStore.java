@@ -150,9 +150,11 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 		}
 		close();
 		StoreException trouble = main.trouble();
-		throw (trouble != null) ? trouble : this.context.failures()
-			.unknown("ZooKeeper could not be reached within " + this.settings.connectionTimeout().toMillis()
-					+ " ms. See whether its servers run, have a majority, and whether address and port are right.");
+		throw (trouble != null) ? trouble
+				: this.context.failures()
+					.unknown("ZooKeeper could not be reached within " + this.settings.connectionTimeout().toMillis()
+							+ " ms. Check that a majority of its servers is running and that the address and port are"
+							+ " correct.");
 	}
 
 	@Override
@@ -330,10 +332,11 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 			throw this.context.failures().timedOut(false);
 		}
 		if (negotiated.compareTo(main.asked()) > 0) {
-			advice.add("ZooKeeper at " + this.settings.connectString() + " makes sessions last " + negotiated.toMillis()
-					+ " ms at least. Locks of a JVM that dies are kept for so long, not for their ttl of "
+			advice.add("ZooKeeper at " + this.settings.connectString() + " enforces a session timeout of at least "
+					+ negotiated.toMillis()
+					+ " ms. The locks of a crashed instance remain held for that time instead of their ttl of "
 					+ this.settings.ttl().toMillis()
-					+ " ms. Lower minSessionTimeout on the servers if that is too long.");
+					+ " ms. If that is too long, decrease minSessionTimeout on the servers.");
 		}
 		return advice;
 	}
@@ -393,12 +396,13 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 
 		private Builder(String connectString) {
 			if (connectString.isBlank()) {
-				throw new IllegalArgumentException("The connect string is blank. Use hosts and ports of the servers,"
-						+ " such as zk1:2181,zk2:2181,zk3:2181.");
+				throw new IllegalArgumentException(
+						"The connect string is blank. Specify the hosts and ports of the servers, such as"
+								+ " zk1:2181,zk2:2181,zk3:2181.");
 			}
 			if (connectString.contains("/")) {
-				throw new IllegalArgumentException(
-						"The connect string '" + connectString + "' has a path. Give it as the namespace instead.");
+				throw new IllegalArgumentException("The connect string '" + connectString
+						+ "' contains a path. Specify the path as the namespace instead, without the leading slash.");
 			}
 			this.connectString = connectString;
 		}
@@ -435,7 +439,8 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 		public Builder authorization(String scheme, byte[] credentials) {
 			if (scheme.isBlank()) {
 				throw new IllegalArgumentException(
-						"The authorization scheme is blank. Use one that the servers know," + " such as digest.");
+						"The authorization scheme is blank. Use a scheme that the servers support, such as"
+								+ " digest.");
 			}
 			this.scheme = scheme;
 			this.credentials = credentials.clone();

@@ -146,7 +146,7 @@ class FaultTests {
 		}
 		replies
 			.forEach((reply) -> assertThatThrownBy(() -> Cluster.answer(reply)).hasCauseInstanceOf(StoreException.class)
-				.hasMessageContaining("not answered in time"));
+				.hasMessageContaining("did not respond in time"));
 		assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(timeout.plusSeconds(5));
 		server.thaw();
 		await().atMost(Duration.ofSeconds(9)).untilAsserted(() -> {
@@ -225,13 +225,13 @@ class FaultTests {
 			.isThrownBy(() -> cluster.store("jvm-3",
 					(builder) -> builder.authorization("digest", "thief:guess".getBytes())
 						.connectionTimeout(Duration.ofSeconds(2))))
-			.withMessageContaining("no permission")
+			.withMessageContaining("denied access")
 			.withMessageContaining(server.connectString())
 			.withMessageNotContaining("guess")
 			.matches((failure) -> !failure.isRetryable());
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> cluster.store("jvm-4", (builder) -> builder.connectionTimeout(Duration.ofSeconds(2))))
-			.withMessageContaining("no permission");
+			.withMessageContaining("denied access");
 		// Another namespace is open to all.
 		assertThat(Cluster.acquire(cluster.store("jvm-5", (builder) -> builder.namespace("team/locks")), this.key,
 				this.attempt, TTL))

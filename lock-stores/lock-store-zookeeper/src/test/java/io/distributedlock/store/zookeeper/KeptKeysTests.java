@@ -160,7 +160,7 @@ class KeptKeysTests {
 			assertThat(kind.acquire(this.keeper, keys.get(2), AttemptId.random())).failsWithin(Cluster.TIMEOUT)
 				.withThrowableThat()
 				.withCauseInstanceOf(StoreException.class)
-				.withMessageContainingAll("too many kept keys", "jute.maxbuffer");
+				.withMessageContainingAll("too many keys in their minimum-hold period", "jute.maxbuffer");
 		}
 		KeptKind.EXCLUSIVE.release(this.keeper, keys.get(1), holder, DAY).join();
 		assertThat(KeptKind.EXCLUSIVE.isGranted(this.other, keys.get(0))).isFalse();

@@ -212,7 +212,7 @@ class OutageTests {
 		Cluster.answer(store.inspect(LockKey.of("other"), Cluster.TIMEOUT));
 		store.context().buckets().seen(this.key.id(), KeyView.unused(null));
 		for (int i = 0; i < 3; i++) {
-			assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("no permission")
+			assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("denied access")
 				.matches((failure) -> !failure.mayHaveExecuted());
 		}
 		zk.setACL(path, OPEN, -1);
@@ -235,7 +235,7 @@ class OutageTests {
 		String bucket = store.context().layout().waitBucket(Layout.bucket(this.key.id()));
 		zk.setACL(bucket, permissions(Perms.ADMIN | Perms.WRITE), -1);
 		this.wire.free();
-		assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("no permission");
+		assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("denied access");
 		zk.setACL(bucket, OPEN, -1);
 		await().atMost(Duration.ofSeconds(15)).until(() -> zk.exists(path, false) == null);
 		assertThat(Cluster.acquire(store, this.key, this.attempt, TTL)).isInstanceOf(AcquireReply.Granted.class);
@@ -513,7 +513,7 @@ class OutageTests {
 			.answer(store.renew(List.of(new RenewCommand(this.key, this.attempt, TTL, Cluster.TIMEOUT),
 					new RenewCommand(other, another, TTL, Cluster.TIMEOUT))));
 		assertThat(replies.get(0)).isInstanceOfSatisfying(RenewReply.Failed.class,
-				(failed) -> assertThat(failed.cause()).hasMessageContaining("no permission"));
+				(failed) -> assertThat(failed.cause()).hasMessageContaining("denied access"));
 		assertThat(replies.get(1)).isEqualTo(RenewReply.RENEWED);
 	}
 
@@ -539,7 +539,7 @@ class OutageTests {
 				.map((one) -> store.acquire(command(one, Cluster.TIMEOUT)))
 				.toList();
 			this.wire.free();
-			assertThat(failure(replies.get(7))).hasMessageContaining("no permission");
+			assertThat(failure(replies.get(7))).hasMessageContaining("denied access");
 			for (int i = 0; i < replies.size(); i++) {
 				if (i != 7) {
 					assertThat(Cluster.answer(replies.get(i))).isInstanceOf(AcquireReply.Granted.class);

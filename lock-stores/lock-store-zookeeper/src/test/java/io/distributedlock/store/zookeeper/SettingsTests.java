@@ -45,6 +45,15 @@ class SettingsTests {
 	}
 
 	@Test
+	void rejectedNamespaceNamesTheViolatedRule() {
+		ZooKeeperLockStore.Builder builder = ZooKeeperLockStore.builder("127.0.0.1:1");
+		assertThatIllegalArgumentException().isThrownBy(() -> builder.namespace("zookeeper/locks"))
+			.withMessageContaining("the first level cannot be 'zookeeper'");
+		assertThatIllegalArgumentException().isThrownBy(() -> builder.namespace("apps/../locks"))
+			.withMessageContaining("A level cannot be '.' or '..'");
+	}
+
+	@Test
 	void whereNobodyListensBuildingFailsInTimeAndNamesTheServers() throws IOException {
 		int port = ZooKeeperServerProcess.freePort();
 		long start = System.nanoTime();

@@ -143,7 +143,7 @@ public final class TrackedAttempts {
 		}
 		catch (Throwable ex) {
 			// Also an Error: it must not keep the others from ending.
-			logger.error("Something of the etcd lock store could not be ended", ex);
+			logger.error("The etcd lock store could not clean up an expired lock or attempt", ex);
 		}
 	}
 

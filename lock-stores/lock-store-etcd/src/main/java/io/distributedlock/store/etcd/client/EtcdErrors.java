@@ -55,7 +55,7 @@ public final class EtcdErrors {
 	 * @param sent whether a request of it may have been executed, and is being undone
 	 */
 	public StoreException givenUp(boolean sent) {
-		String message = "The attempt was given up while it was asked for. [etcd " + this.servers + "]";
+		String message = "The attempt was abandoned while its request was in progress. [etcd " + this.servers + "]";
 		return sent ? new StoreException(message, true, true, null) : new GivenUpException(message);
 	}
 
@@ -64,11 +64,13 @@ public final class EtcdErrors {
 	 * @param sent whether it was sent, so that it may have been executed
 	 */
 	public StoreException timedOut(boolean sent) {
-		String what = sent ? "etcd has not answered in time."
-				: "etcd has not answered in time, so that the command was not even sent.";
-		return new StoreException(what + " Is a majority of its members up (`etcdctl endpoint status`), are endpoints"
-				+ " and TLS settings right, or is its disk slow (etcd_disk_wal_fsync_duration_seconds)? [etcd "
-				+ this.servers + "]", sent, true, null);
+		String what = sent ? "etcd did not respond in time."
+				: "The command was not sent because etcd did not respond in time.";
+		return new StoreException(
+				what + " Check that a majority of the members is running (`etcdctl endpoint status`) and that the"
+						+ " endpoints and TLS settings are correct. Also check the disk latency"
+						+ " (etcd_disk_wal_fsync_duration_seconds). [etcd " + this.servers + "]",
+				sent, true, null);
 	}
 
 	/**
@@ -122,14 +124,16 @@ public final class EtcdErrors {
 		return switch (status.getCode()) {
 			case UNAVAILABLE -> unavailable(said, write, cause);
 			case DEADLINE_EXCEEDED, CANCELLED, INTERNAL, ABORTED, UNKNOWN ->
-				failure("etcd gave no answer: " + said + ".", write, true, cause);
-			case UNAUTHENTICATED ->
-				failure("etcd wants a user: " + said + ". Set user name and password of the etcd client.", false, true,
-						cause);
+				failure("The etcd request ended without a response: " + said + ".", write, true, cause);
+			case UNAUTHENTICATED -> failure(
+					"etcd requires authentication: " + said + ". Set the user name and password of the etcd client.",
+					false, true, cause);
 			// Also from a connection that was closed under the request.
-			case RESOURCE_EXHAUSTED -> failure("etcd is overloaded: " + said + ". This passes.", write, true, cause);
-			case NOT_FOUND -> failure("The lease of this lock has ended: " + said + ".", false, true, cause);
-			default -> failure("etcd refused the command: " + said + ".", false, false, cause);
+			case RESOURCE_EXHAUSTED ->
+				failure("etcd is overloaded: " + said + ". The error is temporary; retry.", write, true, cause);
+			case NOT_FOUND ->
+				failure("The etcd lease of this lock has expired or was revoked: " + said + ".", false, true, cause);
+			default -> failure("etcd rejected the command: " + said + ".", false, false, cause);
 		};
 	}
 
@@ -138,9 +142,10 @@ public final class EtcdErrors {
 	 * up the last of its space.
 	 */
 	private StoreException noSpace(String said, boolean write, Throwable cause) {
-		String message = "etcd has used up its space quota and takes no writes (" + said
-				+ "). Compact and defragment it (`etcdctl compact`, `etcdctl defrag`), then `etcdctl alarm disarm`;"
-				+ " raise --quota-backend-bytes if it is too small. Locks that are held can be renewed and released.";
+		String message = "etcd has exceeded its space quota and rejects writes (" + said
+				+ "). Compact and defragment it (`etcdctl compact`, `etcdctl defrag`), then run `etcdctl alarm"
+				+ " disarm`. Increase --quota-backend-bytes if the quota is too small."
+				+ " Held locks can still be renewed and released.";
 		return new NoSpaceException(message + " [etcd " + this.servers + "]", write, cause);
 	}
 
@@ -150,31 +155,32 @@ public final class EtcdErrors {
 	 */
 	private @Nullable StoreException known(String said, Throwable cause) {
 		if (said.contains("too many requests")) {
-			return failure("etcd has too many requests under way (" + said
-					+ "); its disk is slower than what is written. This passes.", false, true, cause);
+			return failure(
+					"etcd has too many pending requests (" + said
+							+ "). Its disk cannot keep up with the writes. The error is temporary; retry.",
+					false, true, cause);
 		}
 		if (said.contains("permission denied")) {
 			return failure("The etcd user lacks permissions (" + said
-					+ "). Type `etcdctl role grant-permission ROLE readwrite " + this.prefix + " --prefix=true`.",
-					false, false, cause);
+					+ "). Run `etcdctl role grant-permission ROLE readwrite " + this.prefix + " --prefix=true`.", false,
+					false, cause);
 		}
 		if (said.contains("authentication failed") || said.contains("user name is empty")
 				|| said.contains("authentication is not enabled")) {
-			return failure("etcd refused the user of its client (" + said
-					+ "). Check user name and password of the etcd client.", false, false, cause);
+			return failure("etcd rejected the client's credentials (" + said
+					+ "). Check the user name and password of the etcd client.", false, false, cause);
 		}
 		if (said.contains("invalid auth token") || said.contains("revision of auth store is old")) {
-			return failure(
-					"etcd does not know the client's token any more (" + said
-							+ "). The client fetches a new one; if it goes on, look at the clocks of etcd's members.",
-					false, true, cause);
+			return failure("etcd no longer accepts the client's authentication token (" + said
+					+ "). The client requests a new token. If the error persists, check the clocks of the etcd"
+					+ " members.", false, true, cause);
 		}
 		if (said.contains("too many operations in txn")) {
-			return failure("etcd allows fewer operations in a transaction than its default (" + said
+			return failure("etcd is configured to allow too few operations in a transaction (" + said
 					+ "). Start etcd with --max-txn-ops=128 or more.", false, false, cause);
 		}
 		if (said.contains("corrupt")) {
-			return failure("etcd has found its data corrupt (" + said + "). Look at `etcdctl alarm list`.", false,
+			return failure("etcd has detected data corruption (" + said + "). Check `etcdctl alarm list`.", false,
 					false, cause);
 		}
 		return null;
@@ -184,7 +190,8 @@ public final class EtcdErrors {
 		for (Throwable next = cause; next != null; next = next.getCause()) {
 			if (next instanceof ConnectException) {
 				return failure(
-						"etcd cannot be reached (" + next.getMessage() + "). Is it up, and are the endpoints right?",
+						"etcd cannot be reached (" + next.getMessage()
+								+ "). Check that it is running and that the endpoints are correct.",
 						false, true, cause);
 			}
 			if (next instanceof SSLHandshakeException || next instanceof NotSslRecordException) {
@@ -198,10 +205,10 @@ public final class EtcdErrors {
 		}
 		if (said.contains("leader changed") || said.contains("no leader") || said.contains("leader failure")
 				|| said.contains("not leader") || said.contains("connection lost")) {
-			return failure("etcd is changing its leader (" + said + "). This passes if a majority of members is up.",
-					write, true, cause);
+			return failure("etcd is electing a new leader (" + said
+					+ "). The error is temporary if a majority of the members is running.", write, true, cause);
 		}
-		return failure("The connection to etcd was lost, or it does not answer: " + said + ".", write, true, cause);
+		return failure("The connection to etcd was lost, or etcd does not respond: " + said + ".", write, true, cause);
 	}
 
 	/**
@@ -219,9 +226,9 @@ public final class EtcdErrors {
 	 * Nothing was sent: commands follow when both sides have agreed upon TLS.
 	 */
 	private StoreException noTls(@Nullable String said, Throwable cause) {
-		return failure("No TLS connection to etcd" + ((said != null) ? " (" + said + ")" : "")
-				+ ". Do both sides use TLS (https:// in the endpoints only if the server has a certificate), and"
-				+ " does the client trust the server's certificate (ssl.bundle)?", false, true, cause);
+		return failure("Could not open a TLS connection to etcd" + ((said != null) ? " (" + said + ")" : "")
+				+ ". Use https:// in the endpoints only if the server has a certificate, and check that the"
+				+ " client trusts that certificate (ssl.bundle).", false, true, cause);
 	}
 
 	private StoreException failure(String message, boolean mayHaveExecuted, boolean retryable, Throwable cause) {

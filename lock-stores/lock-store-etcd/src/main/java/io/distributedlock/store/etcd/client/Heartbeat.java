@@ -82,7 +82,7 @@ public final class Heartbeat {
 		ask().whenComplete((answer, failure) -> {
 			this.underWay.decrementAndGet();
 			if (failure != null) {
-				logger.trace("A member of etcd has not answered", failure);
+				logger.trace("An etcd member did not respond", failure);
 				return;
 			}
 			if (this.members.size() >= MOST_MEMBERS) {

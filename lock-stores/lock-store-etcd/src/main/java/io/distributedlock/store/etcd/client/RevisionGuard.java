@@ -29,11 +29,12 @@ public final class RevisionGuard {
 	 */
 	void check(long revision, long atLeast, String servers) {
 		if (revision < atLeast) {
-			throw new StoreException("The revision of etcd has fallen from " + atLeast + " to " + revision
-					+ ", so fencing tokens would not rise any more, and no lock is given. Was a snapshot restored, or is"
-					+ " this another cluster? Restore it again with `etcdutl snapshot restore --bump-revision 1000000000"
-					+ " --mark-compacted`; or, if no protected resource remembers tokens, restart this application."
-					+ " [etcd " + servers + "]", true, false, null);
+			throw new StoreException("The revision of etcd has decreased from " + atLeast + " to " + revision
+					+ ". Locks cannot be acquired, because fencing tokens would no longer increase."
+					+ " Either a snapshot was restored or this is a different cluster."
+					+ " Restore the snapshot again with `etcdutl snapshot restore --bump-revision 1000000000"
+					+ " --mark-compacted`. Alternatively, if no protected resource stores fencing tokens,"
+					+ " restart this application. [etcd " + servers + "]", true, false, null);
 		}
 		if (revision > this.highest.get()) {
 			this.highest.accumulateAndGet(revision, Math::max);

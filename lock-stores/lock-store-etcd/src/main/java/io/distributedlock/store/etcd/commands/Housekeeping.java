@@ -44,7 +44,7 @@ public final class Housekeeping implements Mailbox.Receiver, TrackedAttempt.Remo
 	private Context context() {
 		Context known = this.context;
 		if (known == null) {
-			throw new IllegalStateException("Not started");
+			throw new IllegalStateException("The etcd lock store has not been started");
 		}
 		return known;
 	}

@@ -127,7 +127,9 @@ public final class RenewBatch {
 					return RenewReply.NOT_OWNER;
 				}
 				if (view.lease() != session.lease()) {
-					throw new StoreException("The lease of this lock is being replaced; try again.", false, true, null);
+					throw new StoreException(
+							"The etcd lease of this lock is being replaced. The error is temporary; retry.", false,
+							true, null);
 				}
 				return item.tracked.renewed(view.revision(), end) ? RenewReply.RENEWED : RenewReply.NOT_OWNER;
 			}

@@ -21,7 +21,7 @@ public final class KeyLayout {
 	public KeyLayout(String prefix) {
 		if (prefix.isEmpty() || !prefix.chars().allMatch((c) -> c > ' ' && c < 127)) {
 			throw new IllegalArgumentException("The etcd key prefix '" + prefix
-					+ "' is not usable. Use ASCII characters without blanks, such as \"/distributed-lock/\".");
+					+ "' is not valid. Use ASCII characters without spaces, such as \"/distributed-lock/\".");
 		}
 		this.prefix = prefix;
 	}

@@ -173,10 +173,10 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 
 	static StoreException foreign(KeyValue stored, String text, @Nullable Throwable cause) {
 		return new StoreException("The etcd key '" + KeyLayout.text(stored.getKey())
-				+ "' does not hold what this version of the library writes, but '"
+				+ "' has a value that this version of the library cannot read: '"
 				+ text.substring(0, Math.min(text.length(), 80))
-				+ "'. Does something else use this prefix? Give locks a prefix of their own, or update all instances.",
-				false, false, cause);
+				+ "'. If another application uses this prefix, configure a dedicated prefix for locks."
+				+ " Otherwise, upgrade all instances.", false, false, cause);
 	}
 
 	/**

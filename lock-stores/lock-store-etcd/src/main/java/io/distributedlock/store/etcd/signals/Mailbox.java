@@ -127,8 +127,8 @@ public final class Mailbox {
 			Thread.currentThread().interrupt();
 		}
 		catch (ExecutionException | TimeoutException ex) {
-			logger.warn("etcd has not confirmed the watch for signals of locks within {} ms; waiters ask again by"
-					+ " themselves until it does", timeout.toMillis());
+			logger.warn("etcd did not confirm the watch for lock notifications within {} ms."
+					+ " Waiting callers poll until it is confirmed.", timeout.toMillis());
 		}
 	}
 
@@ -149,7 +149,7 @@ public final class Mailbox {
 
 	public void receiveMessages(MessageReceiver receiver) {
 		if (this.messages != null) {
-			throw new IllegalStateException("There is a receiver of messages already.");
+			throw new IllegalStateException("A message receiver is already registered.");
 		}
 		this.messages = receiver;
 	}
@@ -208,9 +208,9 @@ public final class Mailbox {
 			this.unseen = 0;
 		}
 		if (failure != null) {
-			this.trouble = "Signals of locks do not arrive, so that waiters poll. "
+			this.trouble = "Lock notifications are not arriving, so waiting callers poll. "
 					+ this.errors.translateRead(failure).getMessage();
-			logger.debug("The watch for signals of locks was interrupted", failure);
+			logger.debug("The watch for lock notifications was interrupted", failure);
 		}
 	}
 
@@ -232,7 +232,7 @@ public final class Mailbox {
 				received(event);
 			}
 			catch (RuntimeException ex) {
-				logger.error("A signal from etcd could not be handled: {}", event.getKeyValue().getKey(), ex);
+				logger.error("A notification from etcd could not be handled: {}", event.getKeyValue().getKey(), ex);
 			}
 			this.unseen = event.getKeyValue().getModRevision() + 1;
 		}

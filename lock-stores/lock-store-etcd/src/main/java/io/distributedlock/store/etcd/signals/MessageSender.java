@@ -69,7 +69,8 @@ public final class MessageSender {
 
 	public void send(String receiver, String message) {
 		if (message.length() > LONGEST) {
-			throw new IllegalArgumentException("A message of " + message.length() + " characters is too long");
+			throw new IllegalArgumentException(
+					"A message of " + message.length() + " characters is too long. The maximum is " + LONGEST + ".");
 		}
 		if (this.underWay.incrementAndGet() > MOST) {
 			this.underWay.decrementAndGet();
@@ -79,8 +80,8 @@ public final class MessageSender {
 		this.sessions.any().thenCompose((session) -> put(key, message, session)).whenComplete((done, failure) -> {
 			this.underWay.decrementAndGet();
 			if (failure != null) {
-				logger.debug("A message to {} could not be sent; if it searches for a deadlock it is sent again",
-						receiver, failure);
+				logger.debug("A message to {} could not be sent. Deadlock detection resends its messages.", receiver,
+						failure);
 			}
 			else {
 				this.written.put(key, System.nanoTime());

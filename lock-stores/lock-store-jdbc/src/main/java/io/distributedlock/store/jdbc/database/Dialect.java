@@ -61,8 +61,8 @@ public enum Dialect {
 			known.add(dialect.sql.displayName());
 		}
 		String last = known.remove(known.size() - 1);
-		throw new IllegalArgumentException("The JDBC lock store does not know the database '" + product + "'. Use "
-				+ String.join(", ", known) + " or " + last + ", or another store for locks.");
+		throw new IllegalArgumentException("The JDBC lock store does not support the database '" + product + "'. Use "
+				+ String.join(", ", known) + " or " + last + ", or use another store for locks.");
 	}
 
 	/**

@@ -21,41 +21,47 @@ public enum JdbcErrors {
 
 	/** Two transactions got in each other's way; the next try may pass. */
 	CONFLICT(true,
-			"Transactions on the lock tables kept getting in each other's way."
-					+ " Does something else write to them, or hold rows of them locked?"),
+			"Transactions on the lock tables conflicted repeatedly."
+					+ " Check whether another application writes to these tables or locks their rows."),
 
 	/** A row was not to be had. */
-	BUSY(true, "A row of the lock tables was locked by another transaction for too long. Find it (in PostgreSQL"
-			+ " with pg_blocking_pids, in MySQL with sys.innodb_lock_waits); the lock tables must not be touched in"
-			+ " long transactions."),
+	BUSY(true,
+			"A row of the lock tables was locked by another transaction for too long."
+					+ " Find that transaction (pg_blocking_pids in PostgreSQL, sys.innodb_lock_waits in MySQL)."
+					+ " Do not access the lock tables in long transactions."),
 
 	/** The tables are not there. */
-	NO_TABLE(false, "A lock table does not exist in this database; the driver says which. Run the script %s of"
-			+ " lock-store-jdbc (in the package io/distributedlock/store/jdbc), which makes those that are missing,"
-			+ " also after an upgrade, set distributed-lock.jdbc.initialize-schema=always, or set the right name as"
-			+ " distributed-lock.jdbc.table."),
+	NO_TABLE(false,
+			"A lock table does not exist in this database. The driver's message names the table."
+					+ " Run the script %s of lock-store-jdbc (in the package io/distributedlock/store/jdbc) with"
+					+ " @@table@@ replaced by the table name. It creates the missing tables, also after an upgrade."
+					+ " Alternatively, set distributed-lock.jdbc.initialize-schema=always."
+					+ " If the tables have a different name, set distributed-lock.jdbc.table."),
 
 	/** A right is missing. */
 	DENIED(false,
-			"The database user may not do what locks need. Grant SELECT, INSERT, UPDATE and DELETE on all"
-					+ " three lock tables, and look at user name and password."),
+			"The database user lacks a permission that locks require. Grant SELECT, INSERT, UPDATE and DELETE on all"
+					+ " three lock tables, and check the user name and password."),
 
 	/** The database takes no writes. */
 	READ_ONLY(true,
-			"The database takes no writes; is it a standby? After a failover this passes. If not, point the"
-					+ " DataSource at the primary, or, if this is the primary, let it write (in MySQL and MariaDB"
-					+ " SET GLOBAL read_only = 0)."),
+			"The database is read-only and may be a standby. After a failover, the error is temporary."
+					+ " If it persists, point the DataSource at the primary."
+					+ " If this server is the primary, enable writes (SET GLOBAL read_only = 0 in MySQL and MariaDB)."),
 
 	/** The log for replicas is of a kind that excludes the isolation that locks need. */
-	BINARY_LOG(false, "With binlog_format = STATEMENT the server takes no writes at READ COMMITTED, which locks need."
-			+ " Set it to ROW, the default of MySQL, or to MIXED, that of MariaDB (SET GLOBAL binlog_format = 'ROW', and"
-			+ " in the server's configuration; new connections follow)."),
+	BINARY_LOG(false,
+			"With binlog_format = STATEMENT, the server rejects writes at READ COMMITTED, which locks"
+					+ " require. Set it to ROW (the MySQL default) or MIXED (the MariaDB default)."
+					+ " For example, run SET GLOBAL binlog_format = 'ROW', which applies to new connections, and also"
+					+ " change the server's configuration."),
 
 	/** The session of the server was not the one that the driver knew. */
 	UNPREPARED(false,
-			"The server does not know a statement that the driver has prepared. There seems to be a pooler in front of"
-					+ " it, such as PgBouncer in transaction pooling: put prepareThreshold=0 into the URL, or let"
-					+ " PgBouncer (1.21 or later) keep prepared statements with max_prepared_statements."),
+			"The server does not recognize a statement that the driver prepared."
+					+ " The likely cause is a connection pooler, such as PgBouncer in transaction pooling mode."
+					+ " Add prepareThreshold=0 to the JDBC URL, or set max_prepared_statements in PgBouncer (1.21 or"
+					+ " later)."),
 
 	/** A SQL firewall, a proxy or the database rejected a statement. */
 	REJECTED(false,
@@ -65,13 +71,14 @@ public enum JdbcErrors {
 
 	/** There was no connection to be had. */
 	NO_CONNECTION(true,
-			"There is no connection to the database at the moment. Is it running, and is the pool large" + " enough?"),
+			"No database connection is available. Check that the database is running and that the pool is"
+					+ " large enough."),
 
 	/** The connection broke. */
-	CONNECTION(true, "The connection to the database was lost while the command was under way."),
+	CONNECTION(true, "The connection to the database was lost while the command was running."),
 
 	/** Anything else. */
-	OTHER(false, "The database could not do what the lock store asked for.");
+	OTHER(false, "The database could not execute a statement of the lock store.");
 
 	/** The first one applies if the state and the code of an error disagree. */
 	private static final List<JdbcErrors> PRECEDENCE = List.of(BUSY, CONFLICT, NO_TABLE, READ_ONLY, BINARY_LOG,
@@ -210,12 +217,14 @@ public enum JdbcErrors {
 	 * @param noConnection why there was no connection lately, null if there was one
 	 */
 	public static StoreException timedOut(String address, boolean sent, @Nullable Throwable noConnection) {
-		return new StoreException((sent ? "The database did not answer in time."
-				: "The command waited too long for a connection or for its turn behind others, and has done nothing.")
-				+ " Is the database down, slow or paused, the pool empty, or a row of the lock tables locked by a long"
-				+ " transaction? [database " + address
-				+ ((noConnection != null) ? "; last failure to connect: " + reasons(noConnection) : "") + "]", sent,
-				true, noConnection);
+		return new StoreException(
+				(sent ? "The database did not respond in time."
+						: "The command timed out while waiting for a connection or for earlier commands, and had no"
+								+ " effect.")
+						+ " Check whether the database is down, slow or paused, whether the pool is exhausted, and"
+						+ " whether a long transaction has locked a row of the lock tables. [database " + address
+						+ ((noConnection != null) ? "; last failure to connect: " + reasons(noConnection) : "") + "]",
+				sent, true, noConnection);
 	}
 
 	/**

@@ -63,7 +63,7 @@ public final class OwnThread {
 			return future.get(patience.toNanos(), TimeUnit.NANOSECONDS);
 		}
 		catch (ExecutionException | TimeoutException ex) {
-			logger.debug("{} has found nothing", name, ex);
+			logger.debug("{} returned no result", name, ex);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -85,7 +85,7 @@ public final class OwnThread {
 			return start(name, task);
 		}
 		catch (OutOfMemoryError ex) {
-			logger.debug("There is no new thread for {}", name, ex);
+			logger.debug("Could not start a thread for {}", name, ex);
 			return null;
 		}
 	}

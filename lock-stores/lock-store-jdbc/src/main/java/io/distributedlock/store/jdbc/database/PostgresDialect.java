@@ -139,8 +139,9 @@ public final class PostgresDialect implements SqlDialect {
 	public List<String> checkSettings(Session session, TableNames names, String address) throws SQLException {
 		List<String> advice = new ArrayList<>();
 		if (isFsyncOff(session.connection())) {
-			advice.add("PostgreSQL at " + address + " has fsync = off: after a crash of its host it may have"
-					+ " forgotten locks that are held, and give them to others. Set fsync = on.");
+			advice.add("PostgreSQL at " + address
+					+ " has fsync = off. After a crash of its host, it can lose held locks and grant them to"
+					+ " other callers. Set fsync = on.");
 		}
 		if (session.hadAutoCommit() || names.given().contains(".")) {
 			return advice;
@@ -149,9 +150,10 @@ public final class PostgresDialect implements SqlDialect {
 		List<String> schemas = schemasWithTable(session.connection(), names.given());
 		if (schemas.size() > 1) {
 			advice.add("PostgreSQL at " + address + " has a table " + names.given() + " in each of the schemas "
-					+ String.join(", ", schemas) + ", and the pool has no auto-commit, so that its connections can lose"
-					+ " the schema that it has set. Locks are in " + names.locks()
-					+ ". Let all instances say so: distributed-lock.jdbc.table=" + names.locks());
+					+ String.join(", ", schemas)
+					+ ". The pool has auto-commit disabled, so its connections can lose the schema that the"
+					+ " pool has set. This instance stores locks in " + names.locks()
+					+ ". On all instances, set distributed-lock.jdbc.table=" + names.locks());
 		}
 		return advice;
 	}

@@ -40,7 +40,7 @@ public final class PostgresDriver {
 			return connection.unwrap(PgConnection.class).getPrepareThreshold() < 0;
 		}
 		catch (SQLException | LinkageError ex) {
-			logger.debug("Not the usual driver of PostgreSQL", ex);
+			logger.debug("The driver is not the standard PostgreSQL driver", ex);
 			return false;
 		}
 	}
@@ -76,7 +76,8 @@ public final class PostgresDriver {
 			}
 		}
 		catch (SQLException ex) {
-			logger.debug("Not the usual driver of PostgreSQL: every lock command has to look at its row", ex);
+			logger.debug("The driver is not the standard PostgreSQL driver, so every lock command must read its"
+					+ " row first", ex);
 			return false;
 		}
 		finally {
@@ -112,7 +113,7 @@ public final class PostgresDriver {
 	 */
 	public static ResultSet nextResult(PreparedStatement statement) throws SQLException {
 		if (!statement.getMoreResults()) {
-			throw new SQLException("The driver gave fewer results than there were statements");
+			throw new SQLException("The driver returned fewer results than there were statements");
 		}
 		return statement.getResultSet();
 	}

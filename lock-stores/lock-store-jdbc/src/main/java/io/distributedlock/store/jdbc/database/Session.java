@@ -199,7 +199,7 @@ public final class Session implements AutoCloseable {
 			this.connection.abort(Runnable::run);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("A connection could not be cut", ex);
+			logger.debug("A connection could not be aborted", ex);
 		}
 	}
 
@@ -243,7 +243,7 @@ public final class Session implements AutoCloseable {
 		}
 		catch (SQLException | RuntimeException ex) {
 			this.broken = true;
-			logger.debug("A connection could not be restored and is cut", ex);
+			logger.debug("The settings of a connection could not be restored, so the connection is aborted", ex);
 		}
 	}
 

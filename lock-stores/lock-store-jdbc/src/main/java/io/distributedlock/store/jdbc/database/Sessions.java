@@ -155,8 +155,9 @@ public final class Sessions {
 	private void tell(Throwable reason) {
 		if (!this.told) {
 			this.told = true;
-			logger.info("A connection to the database takes no network timeout; if it dies, it may occupy a thread"
-					+ " of the lock store for longer", reason);
+			logger.info("Could not set a network timeout on a database connection."
+					+ " If the connection fails, it can block a thread of the lock store for longer than the"
+					+ " command timeout.", reason);
 		}
 	}
 

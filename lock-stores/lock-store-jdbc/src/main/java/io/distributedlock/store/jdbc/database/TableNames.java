@@ -20,9 +20,9 @@ public record TableNames(String given, String locks, String key) {
 
 	public TableNames {
 		if (!USABLE.matcher(given).matches()) {
-			throw new IllegalArgumentException("The table name '" + given + "' is not usable. Use up to 53 letters,"
-					+ " digits and underscores, such as \"distributed_lock\", with a schema in front if needed:"
-					+ " \"app.distributed_lock\".");
+			throw new IllegalArgumentException("The table name '" + given
+					+ "' is not valid. Use up to 53 letters, digits and underscores, and do not start with a"
+					+ " digit. An example is \"distributed_lock\" or, with a schema, \"app.distributed_lock\".");
 		}
 	}
 

@@ -168,7 +168,7 @@ public final class Dispatcher implements AutoCloseable {
 				answer.run();
 			}
 			catch (RuntimeException | Error ex) {
-				logger.error("The answer to a lock command could not be delivered", ex);
+				logger.error("The reply to a lock command could not be delivered", ex);
 			}
 		}
 	}

@@ -154,7 +154,7 @@ public final class LockTransaction {
 		private static final long serialVersionUID = 1L;
 
 		TooLateException() {
-			super("Time ran out before the commit", "40001");
+			super("The command timed out before the commit", "40001");
 		}
 
 	}

@@ -113,7 +113,7 @@ public record Claim(Kind kind, State state, String instance, String attempt, int
 					return kind;
 				}
 			}
-			throw new IllegalArgumentException("The table of claims has a kind that is not known: '" + code + "'");
+			throw new IllegalArgumentException("The claims table contains an unknown kind: '" + code + "'");
 		}
 
 	}
@@ -151,7 +151,7 @@ public record Claim(Kind kind, State state, String instance, String attempt, int
 					return state;
 				}
 			}
-			throw new IllegalArgumentException("The table of claims has a state that is not known: '" + code + "'");
+			throw new IllegalArgumentException("The claims table contains an unknown state: '" + code + "'");
 		}
 
 	}

@@ -125,7 +125,7 @@ public final class Messages implements AutoCloseable {
 
 	public void receiver(MessageReceiver receiver) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("There is a receiver of messages already.");
+			throw new IllegalStateException("A message receiver is already registered.");
 		}
 		this.receiver = receiver;
 	}
@@ -139,7 +139,8 @@ public final class Messages implements AutoCloseable {
 
 	public void send(String instance, String text) {
 		if (text.length() > MessageTable.LONGEST) {
-			throw new IllegalArgumentException("A message of " + text.length() + " characters is too long");
+			throw new IllegalArgumentException("A message of " + text.length()
+					+ " characters is too long. The maximum is " + MessageTable.LONGEST + ".");
 		}
 		// A name that does not fit into a row would fail those that are sent with it.
 		if (!text.isEmpty() && instance.length() <= MessageTable.LONGEST_NAME) {
@@ -178,7 +179,7 @@ public final class Messages implements AutoCloseable {
 			current.message(text);
 		}
 		catch (RuntimeException ex) {
-			logger.debug("A message of another JVM could not be handled", ex);
+			logger.debug("A message from another instance could not be handled", ex);
 		}
 	}
 
@@ -259,7 +260,8 @@ public final class Messages implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Messages to other JVMs could not be sent or read; those that search for deadlocks try again",
+			logger.debug(
+					"Messages between instances could not be sent or read. Deadlock detection resends its messages.",
 					ex);
 			rest();
 		}

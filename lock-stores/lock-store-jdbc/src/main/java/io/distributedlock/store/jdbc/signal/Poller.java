@@ -146,7 +146,7 @@ public final class Poller implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Could not ask for reservations; waiters ask for themselves", ex);
+			logger.debug("Could not poll for reservations. Waiting callers retry on their own schedule.", ex);
 			return false;
 		}
 		Set<Reservation> before = this.told;
@@ -165,7 +165,9 @@ public final class Poller implements AutoCloseable {
 			attempts = this.tables.readWord(session.connection(), this.instance);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Could not ask for grants that were ended by force; their renewals will tell", ex);
+			logger.debug(
+					"Could not poll for force-released locks. Their holders detect the loss at the next" + " renewal.",
+					ex);
 			return;
 		}
 		attempts.forEach(this.signals::revoked);

@@ -119,7 +119,8 @@ public final class PostgresListener implements AutoCloseable {
 		this.thread.start();
 		try {
 			if (!this.settled.await(this.timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-				logger.debug("LISTEN takes its time; waiters are polled for until it is confirmed");
+				logger.debug(
+						"LISTEN is not confirmed yet. This instance polls for released locks until it is confirmed.");
 			}
 		}
 		catch (InterruptedException ex) {
@@ -145,7 +146,8 @@ public final class PostgresListener implements AutoCloseable {
 			}
 			catch (SQLException | RuntimeException | LinkageError ex) {
 				if (isWanted()) {
-					this.trouble = "No LISTEN at " + this.address + ": waiters are polled for. " + ex.getMessage();
+					this.trouble = "LISTEN failed at " + this.address + ", so this instance polls for released locks. "
+							+ ex.getMessage();
 					if (!told) {
 						told = true;
 						logger.warn("{}", this.trouble);
@@ -171,8 +173,10 @@ public final class PostgresListener implements AutoCloseable {
 		try {
 			boolean autoCommit = Session.settle(connection);
 			if (!known && !hasAnother()) {
-				return refused("The pool at " + this.address + " has no connection to spare for LISTEN: waiters are"
-						+ " polled for. Give the pool two connections or more, or set distributed-lock.jdbc.listen=false.");
+				return refused("The pool at " + this.address
+						+ " has no spare connection for LISTEN, so this instance polls for released locks."
+						+ " Increase the pool to at least two connections, or set"
+						+ " distributed-lock.jdbc.listen=false.");
 			}
 			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
 			connection.setAutoCommit(true);
@@ -215,13 +219,15 @@ public final class PostgresListener implements AutoCloseable {
 	}
 
 	private String pooled(Connection connection) throws SQLException {
-		return "Notifications do not come through at " + this.address + ": there seems to be a pooler in front of"
-				+ " PostgreSQL, such as PgBouncer in transaction pooling. Locks work, but waiters and deadlocks are"
-				+ " polled for. If that is fine, set distributed-lock.jdbc.listen=false. If not, mark a DataSource"
-				+ " with @LockDataSource that leads to the server itself, or to a pool in session pooling."
+		return "Notifications are not arriving from " + this.address
+				+ ". The likely cause is a connection pooler in front of PostgreSQL, such as PgBouncer in"
+				+ " transaction pooling mode. Locks work, but this instance polls for released locks and"
+				+ " deadlock messages. To accept that, set distributed-lock.jdbc.listen=false."
+				+ " Otherwise, define a @LockDataSource that connects directly to the server or to a pooler in"
+				+ " session pooling mode."
 				+ (PostgresDriver.preparesStatements(connection)
-						? " And put prepareThreshold=0 into the URL, unless the pooler keeps prepared statements"
-								+ " (PgBouncer 1.21 or later with max_prepared_statements)."
+						? " With transaction pooling, also add prepareThreshold=0 to the JDBC URL, unless the pooler"
+								+ " supports prepared statements (PgBouncer 1.21 or later with max_prepared_statements)."
 						: "");
 	}
 
@@ -238,7 +244,7 @@ public final class PostgresListener implements AutoCloseable {
 		String text = AttemptId.random().toString();
 		execute(connection, "LISTEN " + trial);
 		if (!overAnother(this.timeout, (other) -> Notifications.send(other, trial, text))) {
-			throw new SQLException("This JVM could not send a message to itself.");
+			throw new SQLException("This instance could not send a notification to itself.");
 		}
 		long until = System.nanoTime() + this.timeout.toNanos() / 2;
 		boolean came = false;
@@ -268,7 +274,7 @@ public final class PostgresListener implements AutoCloseable {
 				return true;
 			}
 			catch (SQLException ex) {
-				throw new IllegalStateException("No second connection", ex);
+				throw new IllegalStateException("Could not use a second connection", ex);
 			}
 		}) != null;
 	}
@@ -342,7 +348,7 @@ public final class PostgresListener implements AutoCloseable {
 			connection.abort(Runnable::run);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("The connection that listened could not be cut", ex);
+			logger.debug("The LISTEN connection could not be aborted", ex);
 		}
 	}
 

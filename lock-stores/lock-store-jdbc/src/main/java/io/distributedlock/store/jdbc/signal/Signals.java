@@ -66,7 +66,7 @@ public final class Signals {
 
 	public void receiver(SignalReceiver receiver, Runnable wakeUp) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("There is a receiver of signals already.");
+			throw new IllegalStateException("A notification receiver is already registered.");
 		}
 		this.wakeUp = wakeUp;
 		this.receiver = receiver;
@@ -190,7 +190,7 @@ public final class Signals {
 		}
 		catch (SQLException | RuntimeException ex) {
 			session.broken();
-			logger.debug("Other JVMs could not be notified; their waiters ask again", ex);
+			logger.debug("Other instances could not be notified. Their waiting callers poll.", ex);
 		}
 	}
 
@@ -232,8 +232,8 @@ public final class Signals {
 			signal.run();
 		}
 		catch (RuntimeException ex) {
-			logger.warn("A signal of the lock store could not be delivered; waiters are served when they ask again",
-					ex);
+			logger.warn("A notification of the lock store could not be delivered."
+					+ " Waiting callers acquire the lock when they next poll.", ex);
 		}
 	}
 

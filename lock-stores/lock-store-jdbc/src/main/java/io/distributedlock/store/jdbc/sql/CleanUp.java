@@ -90,7 +90,7 @@ public final class CleanUp implements AutoCloseable {
 			while (last >= BATCH && !this.closed);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Could not remove rows of locks that are no longer used; it is tried again later", ex);
+			logger.debug("Could not delete the rows of unused locks. The cleanup is retried later.", ex);
 		}
 		return removed;
 	}
@@ -99,10 +99,10 @@ public final class CleanUp implements AutoCloseable {
 		try (Session session = this.sessions.open(true, System.nanoTime() + this.timeout.toNanos())) {
 			long before = this.tables.now(session.connection()) - TimeUnit.MICROSECONDS.convert(this.after);
 			while (this.old.deleteOldWaiters(session.connection(), before, BATCH) >= BATCH && !this.closed) {
-				logger.trace("There may be more entries of those that wait no longer");
+				logger.trace("More expired queue entries may remain");
 			}
 			while (this.old.deleteOldClaims(session.connection(), before, BATCH) >= BATCH && !this.closed) {
-				logger.trace("There may be more shares that have ended");
+				logger.trace("More expired read locks and permits may remain");
 			}
 			List<String> keys = this.old.oldRows(session.connection(), before, BATCH);
 			return this.old.deleteOldRows(session.connection(), keys.stream().sorted().toList(), before);

@@ -334,7 +334,7 @@ public final class LockTables {
 		private static final long serialVersionUID = 1L;
 
 		ReadOnlyServerException(String server) {
-			super("The server " + server + " calls itself read-only", "25006");
+			super("The server " + server + " reports that it is read-only", "25006");
 		}
 
 	}
@@ -347,7 +347,7 @@ public final class LockTables {
 		private static final long serialVersionUID = 1L;
 
 		ConflictException() {
-			super("Another transaction made or changed the same row first", "40001");
+			super("Another transaction inserted or updated the same row first", "40001");
 		}
 
 	}

@@ -71,8 +71,8 @@ public final class StartupChecks {
 	private void tryTables(Session session) throws SQLException {
 		long now = this.tables.now(session.connection());
 		if (now < TOO_OLD_OR_NEW || now > 6 * TOO_OLD_OR_NEW) {
-			throw new StoreException("The clock of the database at " + this.address + " shows " + now
-					+ " microseconds since 1970, which cannot be. Set it.", false, false, null);
+			throw new StoreException("The clock of the database at " + this.address + " reports an implausible time ("
+					+ now + " microseconds since 1970). Correct the clock.", false, false, null);
 		}
 		String id = LockKey.of("distributed-lock-check", AttemptId.random().toString()).id();
 		List<String> keys = List.of(id);
@@ -82,10 +82,9 @@ public final class StartupChecks {
 		Map<String, LockRow> again = this.tables.rows(session.connection(), keys, true, 0);
 		row = again.get(id);
 		if (row == null) {
-			throw new StoreException(
-					"The table " + this.tables.names().locks() + " at " + this.address
-							+ " does not give back what was written to it. Is there a trigger or a policy on it?",
-					false, false, null);
+			throw new StoreException("The table " + this.tables.names().locks() + " at " + this.address
+					+ " does not return the row that was written to it."
+					+ " Check the table for triggers and row-level security policies.", false, false, null);
 		}
 		this.tables.claims().readQueues(session.connection(), again, keys);
 		this.tables.claims().readClaims(session.connection(), again, keys);

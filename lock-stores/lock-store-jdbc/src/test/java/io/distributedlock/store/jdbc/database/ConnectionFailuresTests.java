@@ -50,10 +50,11 @@ class ConnectionFailuresTests {
 		SQLException failure = new SQLTransientConnectionException("the pool gave up\nafter a while",
 				new SQLException("connection refused"));
 		StoreException known = JdbcErrors.timedOut("jdbc:h2:mem:x", false, failure);
-		assertThat(known).hasMessageContaining("Is the database down, slow or paused")
+		assertThat(known).hasMessageContaining("whether the database is down, slow or paused")
 			.hasMessageContaining("last failure to connect: the pool gave up: connection refused]")
 			.hasCause(failure);
-		assertThat(JdbcErrors.timedOut("jdbc:h2:mem:x", true, null)).hasMessageContaining("Is the database down,")
+		assertThat(JdbcErrors.timedOut("jdbc:h2:mem:x", true, null))
+			.hasMessageContaining("whether the database is down,")
 			.hasMessageEndingWith("[database jdbc:h2:mem:x]")
 			.hasNoCause();
 	}
@@ -73,7 +74,7 @@ class ConnectionFailuresTests {
 						.build()) {
 				locks.acquire(LockRequest.of("stock", "before")).close();
 				outage.begins = true;
-				assertThat(failure(locks, "first")).hasMessageContaining("Is the database down,")
+				assertThat(failure(locks, "first")).hasMessageContaining("whether the database is down,")
 					.hasMessageNotContaining("last failure to connect");
 				outage.gaveUpOnce = true;
 				patience.countDown();

@@ -50,7 +50,7 @@ class ListenerProbeTests {
 			listener.start();
 			await().atMost(Duration.ofSeconds(20)).until(() -> this.away.stream().filter(this::isALook).count() >= 4);
 			assertThat(listener.isListening()).isFalse();
-			assertThat(listener.trouble()).contains("no connection to spare for LISTEN")
+			assertThat(listener.trouble()).contains("no spare connection for LISTEN")
 				.contains("distributed-lock.jdbc.listen=false");
 		}
 		// The first time nobody uses locks yet.

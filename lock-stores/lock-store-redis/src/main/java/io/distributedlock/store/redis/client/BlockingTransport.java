@@ -125,7 +125,7 @@ public final class BlockingTransport implements RedisTransport {
 			ReplicatedAnswer answer) {
 		ReplicaCalls calls = this.replicaCalls;
 		if (calls == null) {
-			throw new IllegalStateException("No replicas are demanded.");
+			throw new IllegalStateException("Waiting for replicas is not enabled.");
 		}
 		calls.run(script, withSource, keys, arguments, answer);
 	}

@@ -86,7 +86,7 @@ final class CommandThreads implements AutoCloseable {
 			execute(null, this::pingNow);
 		}
 		catch (RejectedExecutionException ex) {
-			logger.debug("Nothing is pinged, since the lock store is closed", ex);
+			logger.debug("Skipped the ping because the lock store is closed", ex);
 		}
 	}
 

@@ -25,8 +25,8 @@ public final class ForeignClient implements BlockingClient {
 	public ForeignClient(RedisConnectionFactory connections) {
 		this.connections = connections;
 		logger.warn(
-				"{} is neither Lettuce's nor Jedis's connection factory: locks have to share its connections with"
-						+ " the application. Size its pool for {} more.",
+				"{} is not a Lettuce or Jedis connection factory, so locks share its connections with the"
+						+ " application. Increase its pool by {} connections.",
 				connections.getClass().getName(), PARALLELISM + 1);
 		this.cluster = isCluster(connections);
 	}

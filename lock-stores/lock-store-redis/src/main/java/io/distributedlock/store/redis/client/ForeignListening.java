@@ -60,7 +60,7 @@ final class ForeignListening implements Listening {
 		}
 		try {
 			while (subscription.isAlive() && !this.end.tryAcquire(LOOK_AGAIN.toMillis(), TimeUnit.MILLISECONDS)) {
-				logger.trace("The subscription goes on");
+				logger.trace("The subscription is still active");
 			}
 		}
 		finally {
@@ -78,7 +78,7 @@ final class ForeignListening implements Listening {
 				subscription.unsubscribe();
 			}
 			catch (RuntimeException ex) {
-				logger.debug("The subscription ended before it could be ended", ex);
+				logger.debug("Could not unsubscribe, because the subscription has already ended", ex);
 			}
 		}
 		this.end.release();

@@ -61,7 +61,7 @@ public final class Heartbeat {
 			// If the server has not even taken it, there is more wrong than the
 			// subscription.
 			if (sent.taken && current.signals.areArriving() && current.signals.arrivals() == sent.arrivals) {
-				logger.info("Messages of Redis at {} do not arrive any more. Subscribing anew.",
+				logger.info("Messages from Redis at {} are no longer arriving. Subscribing again.",
 						this.transport.address());
 				current.signals.disconnected();
 				this.transport.resubscribe();

@@ -157,7 +157,7 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 			this.subscriber.message(message);
 		}
 		catch (RuntimeException ex) {
-			logger.error("A message of Redis could not be taken", ex);
+			logger.error("A message from Redis could not be handled", ex);
 		}
 	}
 
@@ -171,7 +171,7 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 			}
 		}
 		catch (RuntimeException ex) {
-			logger.debug("The subscription ended before it could be ended", ex);
+			logger.debug("Could not unsubscribe, because the subscription has already ended", ex);
 		}
 		finally {
 			this.mutex.unlock();

@@ -85,8 +85,7 @@ final class LettuceSilenceGuard extends ChannelDuplexHandler {
 			checkIn(context, left);
 			return;
 		}
-		logger.info("Closed a connection to Redis at {}, which did not answer any more",
-				context.channel().remoteAddress());
+		logger.info("Closed an unresponsive connection to Redis at {}", context.channel().remoteAddress());
 		context.close();
 	}
 

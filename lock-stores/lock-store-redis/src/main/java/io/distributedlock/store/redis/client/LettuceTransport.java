@@ -169,7 +169,7 @@ public final class LettuceTransport implements RedisTransport {
 			ReplicatedAnswer answer) {
 		ReplicaCalls calls = this.replicaCalls;
 		if (calls == null) {
-			throw new IllegalStateException("No replicas are demanded.");
+			throw new IllegalStateException("Waiting for replicas is not enabled.");
 		}
 		calls.run(script, withSource, keys, arguments, answer);
 	}
@@ -267,7 +267,7 @@ public final class LettuceTransport implements RedisTransport {
 			else {
 				StatefulConnection<byte[], byte[]> old = this.connection;
 				this.connection = opened;
-				logger.info("Replaced the connection to Redis at {}, which did not answer any more", address());
+				logger.info("Replaced an unresponsive connection to Redis at {}", address());
 				this.client.later(() -> {
 					old.closeAsync();
 					this.replacing.set(false);

@@ -72,7 +72,7 @@ public interface RedisTransport extends AutoCloseable {
 				future.complete(answer);
 			}
 			else {
-				future.completeExceptionally((error != null) ? error : new IllegalStateException("no answer"));
+				future.completeExceptionally((error != null) ? error : new IllegalStateException("no reply"));
 			}
 		});
 		return future;

@@ -55,14 +55,14 @@ public final class Signals implements RedisTransport.Subscriber {
 
 	public void receiver(SignalReceiver receiver) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("There is a receiver of signals already.");
+			throw new IllegalStateException("A notification receiver is already registered.");
 		}
 		this.receiver = receiver;
 	}
 
 	public void receiver(MessageReceiver receiver) {
 		if (this.messages != null) {
-			throw new IllegalStateException("There is a receiver of messages already.");
+			throw new IllegalStateException("A message receiver is already registered.");
 		}
 		this.messages = receiver;
 	}
@@ -96,7 +96,7 @@ public final class Signals implements RedisTransport.Subscriber {
 	public void awaitSettled(Duration limit) {
 		try {
 			if (!this.settled.await(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-				logger.debug("The subscription takes its time; waiters poll until it is confirmed");
+				logger.debug("The subscription is not confirmed yet. Waiting callers poll until it is confirmed.");
 			}
 		}
 		catch (InterruptedException ex) {
@@ -125,8 +125,9 @@ public final class Signals implements RedisTransport.Subscriber {
 	@Override
 	public void failed(Throwable cause) {
 		this.subscribed = false;
-		String message = "No signals from Redis at " + this.address + ": waiters poll, and take longer to notice that"
-				+ " a lock is free. " + RedisErrors.translate(cause, this.address).getMessage();
+		String message = "Notifications are not arriving from Redis at " + this.address
+				+ ". Waiting callers poll, and take longer to detect that a lock is free. "
+				+ RedisErrors.translate(cause, this.address).getMessage();
 		this.trouble = message;
 		this.settled.countDown();
 		if (!this.told.getAndSet(true)) {
@@ -148,7 +149,7 @@ public final class Signals implements RedisTransport.Subscriber {
 			return;
 		}
 		if (current == null || text.length() <= ID_OFFSET || text.charAt(0) != '1') {
-			logger.debug("Ignored a message that this version does not know: {}", Printable.of(text));
+			logger.debug("Ignored a message that this version does not recognize: {}", Printable.of(text));
 			return;
 		}
 		AttemptId attempt;

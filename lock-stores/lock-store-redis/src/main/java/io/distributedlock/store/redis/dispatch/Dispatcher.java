@@ -293,8 +293,8 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	private static void unreadable(Operation<?> operation, Throwable cause) {
 		operation.fail(new StoreException(
-				"The answer of Redis to the " + operation.script() + " script could not be read: " + cause, true, false,
-				cause));
+				"The reply from Redis to the " + operation.script() + " script could not be read: " + cause, true,
+				false, cause));
 	}
 
 	private void refused(Transmission call, Throwable error) {
@@ -428,7 +428,7 @@ public final class Dispatcher implements AutoCloseable {
 
 	private void suspectConnection(Call call, long now) {
 		if (this.lastAnswer - call.sentAt() < 0) {
-			logger.debug("No answer from Redis for {} ms", (now - this.lastAnswer) / 1_000_000);
+			logger.debug("No reply from Redis for {} ms", (now - this.lastAnswer) / 1_000_000);
 			this.transport.suspect();
 		}
 	}

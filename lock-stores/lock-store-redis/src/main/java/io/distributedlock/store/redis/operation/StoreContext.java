@@ -173,9 +173,10 @@ public final class StoreContext {
 	void checkMark(long ahead) {
 		if (ahead > MARK_AHEAD && !this.warnedOfMark) {
 			this.warnedOfMark = true;
-			logger.warn("The fencing tokens in Redis at {} are {} ms ahead of its clock, which was probably set back."
-					+ " Tokens still rise. Until the clock has caught up, every grant has one token only, so that"
-					+ " locks go from thread to thread through Redis and are slower.", this.address, ahead / 1000);
+			logger.warn("The fencing tokens in Redis at {} are {} ms ahead of its clock, which was probably set"
+					+ " back. Tokens still increase. Until the clock catches up, Redis issues only one token"
+					+ " per acquisition. Locks are slower during that time, because every handoff between"
+					+ " threads requires a call to Redis.", this.address, ahead / 1000);
 		}
 	}
 
@@ -185,17 +186,19 @@ public final class StoreContext {
 	StoreException failure(Answer answer) {
 		return switch (answer.kind()) {
 			case 'E' -> RedisErrors.reported(answer.rest(), this.address);
-			case 'V' -> new StoreException("The lock's record in Redis was written by a newer version of this"
-					+ " library, which this one cannot read. Finish the upgrade of all instances. [server "
-					+ this.address + "]", false, false, null);
-			case 'C' -> new StoreException(
-					"The lock's record in Redis is not one that this library wrote. Find what"
-							+ " else writes under the lock prefix, and delete the key. [server " + this.address + "]",
+			case 'V' -> new StoreException(
+					"The lock record in Redis was written by a newer version of this library and cannot be"
+							+ " read by this version. Finish the upgrade of all instances. [server " + this.address
+							+ "]",
 					false, false, null);
-			case 'M' -> new StoreException("The key " + this.layout.markName() + ", which keeps the highest fencing"
-					+ " token, does not hold a usable number. Find what else writes under the lock prefix; deleting"
-					+ " the key makes tokens start at the server's clock again. [server " + this.address + "]", false,
-					false, null);
+			case 'C' -> new StoreException("The lock record in Redis was not written by this library."
+					+ " Find out what else writes under the lock prefix, and delete the key. [server " + this.address
+					+ "]", false, false, null);
+			case 'M' -> new StoreException("The key " + this.layout.markName()
+					+ ", which stores the highest fencing token, does not contain a valid number."
+					+ " Find out what else writes under the lock prefix."
+					+ " If you delete the key, tokens restart from the server's clock. [server " + this.address + "]",
+					false, false, null);
 			default -> throw new IllegalArgumentException(answer.toString());
 		};
 	}

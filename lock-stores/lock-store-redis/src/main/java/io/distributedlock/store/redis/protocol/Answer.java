@@ -45,7 +45,7 @@ public final class Answer {
 	 */
 	public char kind() {
 		if (this.to <= this.from) {
-			throw new IllegalArgumentException("empty");
+			throw new IllegalArgumentException("The reply is empty");
 		}
 		return (char) (this.bytes[this.from] & 0xff);
 	}
@@ -143,7 +143,7 @@ public final class Answer {
 
 		public Reader(LockScript script, List<byte[]> all) {
 			if (all.isEmpty() || all.get(0) == null) {
-				throw new IllegalArgumentException("empty");
+				throw new IllegalArgumentException("The reply is empty");
 			}
 			this.all = all;
 			this.bytes = all.get(0);
@@ -161,7 +161,7 @@ public final class Answer {
 		public Answer next() {
 			int start = this.next;
 			if (start > this.bytes.length) {
-				throw new IllegalArgumentException("too short: '" + Ascii.text(this.bytes) + "'");
+				throw new IllegalArgumentException("The reply is too short: '" + Ascii.text(this.bytes) + "'");
 			}
 			int end = this.lines ? endOfLine(start) : this.bytes.length;
 			this.next = end + 1;

@@ -30,7 +30,7 @@ public final class KeyLayout {
 	public KeyLayout(String prefix, boolean cluster) {
 		if (prefix.isEmpty() || !prefix.chars().allMatch((c) -> c > ' ' && c < 127 && "{}*?[]\\".indexOf(c) < 0)) {
 			throw new IllegalArgumentException("The Redis key prefix '" + prefix
-					+ "' is not usable. Use ASCII characters without blanks and {}*?[]\\, such as \"lock:\".");
+					+ "' is not valid. Use ASCII characters other than spaces and {}*?[]\\, such as \"lock:\".");
 		}
 		this.prefix = prefix;
 		this.cluster = cluster;

@@ -40,15 +40,15 @@ public record RedisDialect(KeyLayout layout, boolean declaresKeys, ScriptClock c
 	public String reasons() {
 		List<String> reasons = new ArrayList<>();
 		if (this.layout.isCluster()) {
-			reasons.add("it has several shards, so the keys of a lock carry the tag of its bucket");
+			reasons.add("the server has several shards, so the keys of a lock contain the hash tag of its bucket");
 		}
 		if (this.declaresKeys) {
-			reasons.add("scripts are given every key that they may use");
+			reasons.add("scripts declare every key that they may use");
 		}
 		switch (this.clock) {
-			case REPLICATED -> reasons.add("scripts have what they write replicated");
-			case KEY -> reasons
-				.add("scripts may not run TIME, and tell the time by the key " + Ascii.text(this.layout.clock(0)));
+			case REPLICATED -> reasons.add("scripts enable effects replication");
+			case KEY -> reasons.add(
+					"scripts may not run TIME, so they read the time from the key " + Ascii.text(this.layout.clock(0)));
 			case TIME -> {
 			}
 		}

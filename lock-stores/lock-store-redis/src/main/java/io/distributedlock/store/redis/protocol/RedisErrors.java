@@ -16,84 +16,90 @@ import io.distributedlock.spi.StoreException;
  */
 public enum RedisErrors {
 
-	NOSCRIPT(false, true, "Redis does not keep the scripts it is given; is something between that drops EVAL?"),
+	NOSCRIPT(false, true, "Redis does not retain the scripts that it receives. Check whether a proxy drops EVAL."),
 
-	TRYAGAIN(false, true, "The Redis Cluster is moving this lock's slot to another node. This passes."),
+	TRYAGAIN(false, true, "Redis Cluster is migrating this lock's slot. The error is temporary; retry."),
 
 	READONLY(false, true,
-			"The Redis server is a replica and takes no writes; after a failover this passes. If not,"
-					+ " point spring.data.redis at the primary, at Sentinel or at the Cluster."),
+			"The Redis server is a replica and rejects writes. After a failover, the error is temporary."
+					+ " If it persists, point spring.data.redis at the primary, at Sentinel or at the Cluster."),
 
-	LOADING(false, true, "Redis is loading its data after a start. This passes."),
+	LOADING(false, true, "Redis is loading its data after startup. The error is temporary; retry."),
 
-	MASTERDOWN(false, true, "The Redis replica has lost its primary. Wait for the failover, or look at the primary."),
+	MASTERDOWN(false, true,
+			"The Redis replica has lost the connection to its primary."
+					+ " Wait for the failover, or check the primary."),
 
 	BUSY(false, true,
-			"Redis is busy with a long script of somebody else. If it does not pass, find it with"
-					+ " CLIENT LIST and end it with SCRIPT KILL."),
+			"Redis is busy with a long-running script of another client."
+					+ " If the error persists, find the client with CLIENT LIST and stop the script with SCRIPT KILL."),
 
 	OOM(false, true,
-			"Redis has reached maxmemory and refuses new locks; existing ones can be renewed and released."
-					+ " Raise maxmemory, or let other data expire (INFO memory)."),
+			"Redis has reached maxmemory and rejects new locks."
+					+ " Held locks can still be renewed and released. Increase maxmemory, or let other data expire"
+					+ " (see INFO memory)."),
 
 	NOREPLICAS(false, true,
-			"Redis has fewer replicas than min-replicas-to-write and refuses all writes, releases"
-					+ " and renewals too. Bring the replicas back (INFO replication)."),
+			"Redis has fewer replicas than min-replicas-to-write and rejects all writes, including releases"
+					+ " and renewals. Restore the replicas (see INFO replication)."),
 
 	MISCONF(false, true,
-			"Redis cannot save to disk and refuses writes. Look at its log and disk; INFO persistence"
-					+ " shows the failed save."),
+			"Redis cannot save to disk and rejects writes. Check its log and its disk."
+					+ " INFO persistence shows the failed save."),
 
-	NOAUTH(false, false, "Redis asks for a password. Set spring.data.redis.password (and spring.data.redis.username)."),
+	NOAUTH(false, false, "Redis requires a password. Set spring.data.redis.password (and spring.data.redis.username)."),
 
 	WRONGPASS(false, false,
-			"Redis does not accept user name and password. Check spring.data.redis.username and"
+			"Redis rejected the user name or password. Check spring.data.redis.username and"
 					+ " spring.data.redis.password."),
 
 	NOPERM(true, false,
-			"The Redis user may not do what locks need: %s. Grant it as docs/stores.md shows (Redis user)."),
+			"The Redis user lacks a permission that locks require: %s."
+					+ " Grant it as described in docs/stores.md (Redis user)."),
 
 	MAXCLIENTS(false, true,
-			"Redis has as many clients as it accepts. Raise maxclients, or find the application that"
-					+ " leaks connections with CLIENT LIST."),
+			"Redis has reached its maximum number of clients. Increase maxclients, or use CLIENT LIST to"
+					+ " find the application that leaks connections."),
 
 	CLUSTERDOWN(false, true,
-			"The Redis Cluster does not serve this lock's slot. Look at CLUSTER INFO and CLUSTER"
-					+ " NODES for the failed node."),
+			"Redis Cluster does not serve this lock's slot. Use CLUSTER INFO and CLUSTER NODES to find the"
+					+ " failed node."),
 
 	CROSSSLOT(false, false,
-			"Redis spreads keys over several shards, and has those of one lock in different slots: %s. If it"
-					+ " has got its shards since this application started, stop all instances of it, and start"
-					+ " them again. A server of a Redlock must be a single one."),
+			"Redis distributes keys over several shards, and the keys of one lock are in different slots:"
+					+ " %s. If the shards were added after this application started, stop all of its instances and"
+					+ " then start them again. A Redlock server must be a standalone server."),
 
 	MOVED(false, true,
-			"The Redis server is one node of a Cluster, and this lock belongs to another: %s. Set"
-					+ " spring.data.redis.cluster.nodes instead of spring.data.redis.host or .url."),
+			"The Redis server is a Cluster node, and this lock belongs to another node: %s."
+					+ " Set spring.data.redis.cluster.nodes instead of spring.data.redis.host or .url."),
 
 	WRONGTYPE(true, false,
-			"A key under the lock prefix holds something that is no lock: %s. Find what else writes"
-					+ " there, or set another distributed-lock.redis.prefix."),
+			"A key under the lock prefix contains a value that is not a lock: %s."
+					+ " Find out what else writes under that prefix, or change distributed-lock.redis.prefix."),
 
 	UNKNOWN_COMMAND(false, false,
-			"Redis does not know a command that locks need: %s. Redis 6.2 or Valkey 7.2 is the"
-					+ " oldest that works; a renamed command has to be made available again."),
+			"Redis does not support a command that locks require: %s."
+					+ " Use Redis 6.2 or later, or Valkey 7.2 or later. If the command was renamed, restore its"
+					+ " original name."),
 
 	FORBIDDEN(false, false,
-			"Redis does not let scripts do what locks need: %s. Permit it if that is a setting of the server or"
-					+ " service; if not, take another Redis, or another store (docs/stores.md)."),
+			"Redis does not allow a script operation that locks require: %s."
+					+ " Allow it if the server or service has a setting for it."
+					+ " Otherwise, use another Redis server or another store (docs/stores.md)."),
 
-	REJECTED(false, true, "There is no connection to Redis at the moment; it is being restored."),
+	REJECTED(false, true, "There is currently no connection to Redis. The client is reconnecting."),
 
 	CERTIFICATE(false, false,
-			"This side does not trust the certificate of Redis: %s. Add the server's CA to the SSL"
-					+ " bundle, or to the trust store of the JVM."),
+			"The client does not trust the certificate of Redis: %s."
+					+ " Add the server's CA to the SSL bundle or to the trust store of the JVM."),
 
 	/** Nothing was sent, unless the client had lost another connection before. */
-	UNREACHABLE(true, true, "No connection to Redis could be opened."),
+	UNREACHABLE(true, true, "Could not open a connection to Redis."),
 
-	CONNECTION(true, true, "The connection to Redis was lost while the command was under way."),
+	CONNECTION(true, true, "The connection to Redis was lost while the command was running."),
 
-	TIMEOUT(true, true, "Redis did not answer in time."),
+	TIMEOUT(true, true, "Redis did not respond in time."),
 
 	SCRIPT(true, false, "Redis could not run a lock script: %s."),
 
@@ -282,9 +288,10 @@ public enum RedisErrors {
 	 */
 	public static StoreException timedOut(String address, boolean sent, @Nullable TimeoutException cause) {
 		String message = sent ? TIMEOUT.advice
-				: "The command waited too long for its turn behind others and was not sent.";
+				: "The command timed out while waiting for earlier commands and was not sent.";
 		return new StoreException(
-				message + " Server: " + address + ". Is it slow (SLOWLOG GET), paused, or the network overloaded?",
+				message + " Server: " + address
+						+ ". Check whether the server is slow (SLOWLOG GET) or paused, or the network is overloaded.",
 				sent, true, cause);
 	}
 
@@ -294,16 +301,18 @@ public enum RedisErrors {
 	public static StoreException unacknowledged(Throwable error, String address) {
 		StoreException why = translate(error, address);
 		return new StoreException(
-				"Redis could not say whether its replicas have it, so it does not count. " + why.getMessage(), true,
-				why.isRetryable(), error);
+				"Redis could not confirm that its replicas received the write, so the command is treated as"
+						+ " failed. " + why.getMessage(),
+				true, why.isRetryable(), error);
 	}
 
 	/**
 	 * Makes the exception for a command that the server found too late to execute.
 	 */
 	public static StoreException late(String address) {
-		return new StoreException("Redis got the command too late and did not execute it. Is the server's clock being"
-				+ " set, or the network overloaded? [server " + address + "]", false, true, null);
+		return new StoreException("Redis received the command too late and did not execute it."
+				+ " Check whether the server's clock was adjusted or the network is overloaded. [server " + address
+				+ "]", false, true, null);
 	}
 
 	private StoreException exception(String detail, String address, @Nullable Throwable cause) {

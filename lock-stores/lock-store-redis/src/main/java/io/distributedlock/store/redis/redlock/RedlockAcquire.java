@@ -109,7 +109,8 @@ final class RedlockAcquire {
 			settleIfDone();
 			if (RedlockContext.isOver(this.startedAt, ttl())) {
 				fail();
-				giveUp(nodes().outage("The servers agreed too late for the lock's ttl of " + ttl().toMillis() + " ms",
+				giveUp(nodes().outage(
+						"The servers reached a majority too late for the lock's ttl of " + ttl().toMillis() + " ms",
 						failures(), true));
 				return;
 			}

@@ -67,8 +67,8 @@ final class RedlockConnections {
 		}
 		for (RedlockNode node : this.nodes.all()) {
 			if (node.needsConnection()) {
-				logger.warn("A Redlock server cannot be reached and is tried again in the background. Locks go on"
-						+ " without it. {}", node.trouble());
+				logger.warn("A Redlock server cannot be reached. The connection is retried in the background,"
+						+ " and locks use the other servers. {}", node.trouble());
 			}
 		}
 	}
@@ -102,7 +102,7 @@ final class RedlockConnections {
 				}
 				else if (failure instanceof Twice) {
 					node.exclude(String.valueOf(failure.getMessage()));
-					logger.error("A Redlock server is left out for good. {}", failure.getMessage());
+					logger.error("A Redlock server is permanently excluded. {}", failure.getMessage());
 				}
 			}
 		}
@@ -146,8 +146,8 @@ final class RedlockConnections {
 	List<String> check() {
 		List<String> advice = new ArrayList<>();
 		if (this.nodes.size() % 2 == 0) {
-			advice.add("Redlock has " + this.nodes.size() + " servers. That stands no more failures than "
-					+ (this.nodes.size() - 1) + " would; take an odd number.");
+			advice.add("Redlock has " + this.nodes.size() + " servers, which tolerate no more failures than "
+					+ (this.nodes.size() - 1) + " servers. Use an odd number.");
 		}
 		for (RedlockNode node : this.nodes.all()) {
 			advice.addAll(node.check());
@@ -173,8 +173,9 @@ final class RedlockConnections {
 		}
 		if (slowest != null && fastest != null && ahead.get(fastest) - ahead.get(slowest) > CLOCK_TOLERANCE) {
 			advice.add("The clocks of the Redlock servers " + slowest + " and " + fastest + " differ by "
-					+ (ahead.get(fastest) - ahead.get(slowest)) / 1000 + " ms. Fencing tokens follow the fastest clock,"
-					+ " and a server that loses its data falls back to its own. Let NTP keep them together.");
+					+ (ahead.get(fastest) - ahead.get(slowest)) / 1000
+					+ " ms. Fencing tokens follow the clock that is furthest ahead, but a server that loses"
+					+ " its data falls back to its own clock. Synchronize the clocks with NTP.");
 		}
 	}
 
@@ -186,8 +187,9 @@ final class RedlockConnections {
 		private static final long serialVersionUID = 1L;
 
 		Twice(RedlockNode one, RedlockNode other) {
-			super("The Redlock servers " + one + " and " + other + " are the same server, which would have two votes."
-					+ " Redlock needs independent ones: correct distributed-lock.redlock.nodes.", false, false, null);
+			super("The Redlock servers " + one + " and " + other
+					+ " are the same server, which would have two votes. Redlock requires independent servers."
+					+ " Correct distributed-lock.redlock.nodes.", false, false, null);
 		}
 
 	}

@@ -43,8 +43,9 @@ final class RedlockExtend extends RedlockRound {
 				}
 				if (reply instanceof ExtendReply.Yield) {
 					throw new StoreException(
-							"Somebody queues for this lock on one server: is it also used as a store"
-									+ " of its own? Give Redlock a prefix of its own. [server " + node + "]",
+							"One server has a queue for this lock, which Redlock never creates."
+									+ " The server is probably also used as a separate Redis store."
+									+ " Configure a dedicated prefix for Redlock. [server " + node + "]",
 							false, false, null);
 				}
 				return Offer.none(null, ttl());
@@ -59,7 +60,7 @@ final class RedlockExtend extends RedlockRound {
 	@Override
 	void agreed(long first, int tokens) {
 		if (RedlockContext.isOver(this.startedAt, ttl())) {
-			fail("The servers agreed too late for the lock's ttl of " + ttl().toMillis() + " ms");
+			fail("The servers reached a majority too late for the lock's ttl of " + ttl().toMillis() + " ms");
 			return;
 		}
 		then(() -> this.result.complete(new ExtendReply.Extended(first, tokens)));
@@ -74,13 +75,13 @@ final class RedlockExtend extends RedlockRound {
 			});
 		}
 		else {
-			fail("The grant could not be extended");
+			fail("The lock record could not be extended");
 		}
 	}
 
 	@Override
 	void unconfirmed() {
-		fail("The grant's further fencing tokens could not be confirmed");
+		fail("The lock's additional fencing tokens could not be confirmed");
 	}
 
 	private void fail(String what) {

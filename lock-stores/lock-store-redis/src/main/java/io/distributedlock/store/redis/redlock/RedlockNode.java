@@ -147,7 +147,6 @@ final class RedlockNode implements AutoCloseable {
 	 */
 	private static String inOwnWords(String message) {
 		return message.replace("spring.data.redis.*", "distributed-lock.redlock.nodes")
-			.replace("are distributed-lock", "is distributed-lock")
 			.replace("spring.data.redis.", "distributed-lock.redlock.")
 			.replace("spring.data.redis", "distributed-lock.redlock.nodes");
 	}
@@ -229,7 +228,8 @@ final class RedlockNode implements AutoCloseable {
 
 	StoreException leftOut() {
 		return new StoreException(
-				"The server has not answered lately and is left out until it does. [server " + this.address + "]",
+				"The server has not responded recently and is skipped until it responds again. [server " + this.address
+						+ "]",
 				false, true, null);
 	}
 
@@ -350,11 +350,11 @@ final class RedlockNode implements AutoCloseable {
 		}
 		this.failing = failure != null;
 		if (failure != null) {
-			logger.warn("A Redlock server fails. Locks go on as long as a majority of the servers does not. {}",
-					failure.getMessage());
+			logger.warn("A Redlock server is failing. Locks continue to work while a majority of the servers is"
+					+ " available. {}", failure.getMessage());
 		}
 		else {
-			logger.info("The Redlock server {} answers again", this.address);
+			logger.info("The Redlock server {} responds again", this.address);
 		}
 	}
 

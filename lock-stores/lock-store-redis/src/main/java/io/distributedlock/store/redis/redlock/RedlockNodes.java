@@ -101,8 +101,8 @@ record RedlockNodes(List<RedlockNode> all, long nodeTimeout) {
 			.limit(MOST_QUOTED)
 			.collect(Collectors.joining(" | "));
 		return new StoreException(
-				what + ": " + failures.size() + " of the " + size() + " Redlock servers gave no usable answer, and "
-						+ quorum() + " have to agree. " + quoted,
+				what + ": " + failures.size() + " of the " + size() + " Redlock servers returned no usable reply, and "
+						+ quorum() + " must agree. " + quoted,
 				mayHaveExecuted || failures.stream().anyMatch(StoreException::mayHaveExecuted),
 				!preventQuorum((int) forGood), failures.stream().findFirst().orElse(null));
 	}
@@ -114,7 +114,7 @@ record RedlockNodes(List<RedlockNode> all, long nodeTimeout) {
 		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
 				: thrown;
 		return (cause instanceof StoreException known) ? known
-				: new StoreException("A Redlock server could not be asked: " + cause, true, true, cause);
+				: new StoreException("A request to a Redlock server failed: " + cause, true, true, cause);
 	}
 
 	/**

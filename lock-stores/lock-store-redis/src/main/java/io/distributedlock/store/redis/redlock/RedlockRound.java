@@ -160,8 +160,7 @@ abstract class RedlockRound {
 	private void answered(Voter voter, @Nullable Offer offer, @Nullable Throwable thrown) {
 		if (offer == null) {
 			voter.said = Said.FAILED;
-			voter.failure = RedlockNodes
-				.failure((thrown != null) ? thrown : new IllegalStateException("no answer at all"));
+			voter.failure = RedlockNodes.failure((thrown != null) ? thrown : new IllegalStateException("no reply"));
 		}
 		else if (offer.tokens == 0) {
 			voter.said = Said.NO;
@@ -241,7 +240,7 @@ abstract class RedlockRound {
 		else {
 			voter.said = Said.UNCONFIRMED;
 			voter.failure = (thrown != null) ? RedlockNodes.failure(thrown) : new StoreException(
-					"The grant has ended there meanwhile. [server " + voter.node + "]", true, true, null);
+					"The lock record no longer exists on this server. [server " + voter.node + "]", true, true, null);
 		}
 		if (this.state == State.CONFIRMING) {
 			tallyConfirmed();
@@ -409,7 +408,7 @@ abstract class RedlockRound {
 		Offer offer() {
 			Offer made = this.offer;
 			if (made == null) {
-				throw new IllegalStateException(this.node + " has made no offer");
+				throw new IllegalStateException(this.node + " has not offered a fencing token");
 			}
 			return made;
 		}

@@ -95,7 +95,7 @@ final class RedlockSweeper {
 	private void remember(Remains remains) {
 		if (this.size.incrementAndGet() > MOST) {
 			this.size.decrementAndGet();
-			logger.debug("{} has too much to take back; '{}' is left to its ttl", this.node,
+			logger.debug("{} has too many pending cleanups, so '{}' remains there until its ttl expires", this.node,
 					remains.key.toDisplayString());
 			return;
 		}
@@ -117,7 +117,8 @@ final class RedlockSweeper {
 			this.timer.schedule(this::sweepNext, this.pause, TimeUnit.MILLISECONDS);
 		}
 		catch (RejectedExecutionException ex) {
-			logger.debug("The lock store is closed; what is left on {} ends with its ttl", this.node, ex);
+			logger.debug("The lock store is closed. The remaining lock records on {} expire with their ttl.", this.node,
+					ex);
 		}
 	}
 
@@ -156,7 +157,8 @@ final class RedlockSweeper {
 			this.timer.execute(this::sweepNext);
 		}
 		catch (RejectedExecutionException ex) {
-			logger.debug("The lock store is closed; what is left on {} ends with its ttl", this.node, ex);
+			logger.debug("The lock store is closed. The remaining lock records on {} expire with their ttl.", this.node,
+					ex);
 		}
 	}
 

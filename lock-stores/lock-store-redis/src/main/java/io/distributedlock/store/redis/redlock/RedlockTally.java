@@ -77,8 +77,8 @@ final class RedlockTally<V, R> {
 				this.votes.add(said);
 			}
 			else {
-				this.failures.add(RedlockNodes
-					.failure((thrown != null) ? thrown : new IllegalStateException("there is no answer")));
+				this.failures
+					.add(RedlockNodes.failure((thrown != null) ? thrown : new IllegalStateException("no reply")));
 			}
 			if (!this.result.isDone()) {
 				int pending = this.nodes.size() - this.votes.size() - this.failures.size();

@@ -82,7 +82,7 @@ final class RedlockVotes {
 		ReleaseCommand asked = new ReleaseCommand(command.key(), id, command.keepFor(), command.timeout());
 		long deadline = deadline(command.timeout());
 		RedlockTally<ReleaseReply, ReleaseReply> tally = new RedlockTally<>(this.nodes,
-				"The lock could not be given back", (votes, pending) -> {
+				"The lock could not be released", (votes, pending) -> {
 					long released = votes.stream().filter(ReleaseReply.Released.class::isInstance).count();
 					if (isAgreed(released)) {
 						return new ReleaseReply.Released(false);
@@ -110,7 +110,7 @@ final class RedlockVotes {
 		AttemptId id = this.context.attempts().current(command.attempt());
 		this.context.attempts().ended(id);
 		long deadline = deadline(command.timeout());
-		RedlockTally<Boolean, Boolean> tally = new RedlockTally<>(this.nodes, "The attempt could not be taken back",
+		RedlockTally<Boolean, Boolean> tally = new RedlockTally<>(this.nodes, "The attempt could not be abandoned",
 				(votes, pending) -> isAgreed(votes.size()) ? true : null);
 		return tally
 			.ask((node) -> node.abandon(command.key(), id, deadline).thenApply((done) -> true),
@@ -175,7 +175,7 @@ final class RedlockVotes {
 
 	private static RenewReply tooLate(RenewCommand command) {
 		return new RenewReply.Failed(new StoreException(
-				"The servers answered too late for the lock's ttl of " + command.ttl().toMillis() + " ms", true, true,
+				"The servers replied too late for the lock's ttl of " + command.ttl().toMillis() + " ms", true, true,
 				null));
 	}
 
@@ -203,7 +203,7 @@ final class RedlockVotes {
 	CompletableFuture<Optional<StoredLock>> inspect(LockKey key, Duration timeout) {
 		long deadline = deadline(timeout);
 		RedlockTally<Optional<StoredLock>, Optional<StoredLock>> tally = new RedlockTally<>(this.nodes,
-				"The lock could not be looked at",
+				"The lock could not be inspected",
 				(votes, pending) -> (pending == 0 && isAgreed(votes.size())) ? view(votes) : null);
 		return tally.ask((node) -> node.inspect(key, deadline), (node) -> {
 		});
@@ -241,7 +241,7 @@ final class RedlockVotes {
 	 */
 	CompletableFuture<Boolean> forceRelease(LockKey key, long token, Duration timeout) {
 		long deadline = deadline(timeout);
-		RedlockTally<Boolean, Boolean> tally = new RedlockTally<>(this.nodes, "The lock could not be taken away",
+		RedlockTally<Boolean, Boolean> tally = new RedlockTally<>(this.nodes, "The lock could not be force released",
 				(votes, pending) -> {
 					long ended = votes.stream().filter((vote) -> vote).count();
 					if (isAgreed(ended)) {

@@ -199,7 +199,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 				return true;
 			}
 			catch (RuntimeException ex) {
-				logger.debug("Nothing serves the slot of a lock", ex);
+				logger.debug("No node serves the slot of a lock", ex);
 			}
 			finally {
 				this.refreshing.set(false);
@@ -280,7 +280,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 				connection.getOne();
 			}
 			catch (JedisDataException ex) {
-				logger.debug("Refused behind a script that was", ex);
+				logger.debug("Redis also rejected a command that followed a rejected script", ex);
 			}
 			catch (RuntimeException ex) {
 				connection.setBroken();

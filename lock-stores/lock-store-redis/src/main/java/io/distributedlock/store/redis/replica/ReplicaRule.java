@@ -37,15 +37,16 @@ public record ReplicaRule(int replicas, Duration timeout) {
 	 * @param address names the server
 	 */
 	public StoreException tooFew(int acknowledged, int demanded, String key, String address) {
-		String demand = all()
-				? "All replicas that were online before have to be there, and at least one"
-						+ " (distributed-lock.redis.wait-replicas=all). If one is gone for good, SET the key " + key
-						+ " to 0 on the primary; if this Redis is to have none, leave wait-replicas out."
-				: "distributed-lock.redis.wait-replicas=" + demanded + " demands so many.";
-		return new StoreException("Only " + acknowledged + " of " + demanded
-				+ " replicas of Redis have acknowledged the grant within " + this.timeout.toMillis()
-				+ " ms, so it does not count. INFO replication on the primary shows which are missing or lag behind. "
-				+ demand + " [server " + address + "]", true, true, null);
+		String demand = all() ? "At least one replica is required, and so are all replicas that were online before"
+				+ " (distributed-lock.redis.wait-replicas=all). If a replica was removed permanently, SET the" + " key "
+				+ key + " to 0 on the primary. If this Redis is not meant to have replicas, remove wait-replicas."
+				: "The required number is set by distributed-lock.redis.wait-replicas=" + demanded + ".";
+		return new StoreException(
+				"Only " + acknowledged + " of " + demanded + " Redis replicas acknowledged the lock record within "
+						+ this.timeout.toMillis()
+						+ " ms, so the command is treated as failed. INFO replication on the primary shows which"
+						+ " replicas are missing or lagging. " + demand + " [server " + address + "]",
+				true, true, null);
 	}
 
 }

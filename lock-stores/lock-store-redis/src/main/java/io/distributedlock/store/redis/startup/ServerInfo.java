@@ -102,8 +102,8 @@ public final class ServerInfo {
 		}
 		catch (NumberFormatException ex) {
 			throw new StoreException(
-					"INFO of Redis at " + this.transport.address() + " cannot be read: " + ex.getMessage(), false,
-					false, ex);
+					"The INFO output of Redis at " + this.transport.address() + " cannot be read: " + ex.getMessage(),
+					false, false, ex);
 		}
 	}
 
@@ -111,8 +111,9 @@ public final class ServerInfo {
 	private String field(Map<String, String> info, String name) {
 		String value = info.get(name);
 		if (value == null) {
-			throw new StoreException("INFO of Redis at " + this.transport.address() + " has no " + name + ".", false,
-					false, null);
+			throw new StoreException(
+					"The INFO output of Redis at " + this.transport.address() + " does not contain " + name + ".",
+					false, false, null);
 		}
 		return value;
 	}

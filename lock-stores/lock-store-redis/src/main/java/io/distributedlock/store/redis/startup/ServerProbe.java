@@ -126,13 +126,12 @@ public final class ServerProbe {
 		if (mayHaveShards && !dialect.layout().isCluster() && !isTornApart(dialect.onShards())) {
 			return dialect.onShards();
 		}
-		throw new StoreException(
-				"Redis at " + this.transport.address() + " does not keep the keys of a lock together: a"
-						+ " proxy seems to send each key to a server of its own choice. "
-						+ (mayHaveShards ? "Let it look at the part of a key between braces only (hash tags), or "
-								: "A server of a Redlock must be a single one: ")
-						+ "name the server itself.",
-				false, false, null);
+		throw new StoreException("Redis at " + this.transport.address()
+				+ " does not store the keys of a lock on the same server."
+				+ " A proxy appears to route each key separately. "
+				+ (mayHaveShards ? "Enable hash tags (the part of a key between braces) in the proxy, or "
+						: "A Redlock server must be a standalone server, so ")
+				+ "connect directly to the server.", false, false, null);
 	}
 
 	/**

@@ -77,7 +77,7 @@ public final class StartupChecks {
 			return ServerInfo.parse(this.transport.info(section));
 		}
 		catch (StoreException ex) {
-			logger.debug("INFO {} could not be read, so some checks were left out", section, ex);
+			logger.debug("INFO {} could not be read, so some checks were skipped", section, ex);
 			return Map.of();
 		}
 	}
@@ -133,12 +133,12 @@ public final class StartupChecks {
 				.anyMatch((refusal) -> refusal.command().equals("TIME")
 						&& RedisErrors.of(refusal.said()) == RedisErrors.NOPERM)) {
 				advice.add("The Redis user at " + this.transport.address()
-						+ " may not run TIME. Locks work without it, but each command costs Redis a little more. Grant it"
-						+ " as docs/stores.md shows (Redis user).");
+						+ " may not run TIME. Locks work without it, but each command puts slightly more load"
+						+ " on Redis. Grant it as described in docs/stores.md (Redis user).");
 			}
 		}
 		catch (StoreException ex) {
-			logger.debug("Scripts end where they ask for the time", ex);
+			logger.debug("Could not check whether scripts may run TIME", ex);
 		}
 	}
 
@@ -150,15 +150,16 @@ public final class StartupChecks {
 		try {
 			Duration since = this.probe.sinceOthers(this.dialect);
 			if (since != null && since.compareTo(RECENTLY) < 0) {
-				advice.add("Locks were taken in Redis at " + this.transport.address() + " "
-						+ Math.max(0, since.toSeconds()) + " s ago by instances that took it for one "
+				advice.add("Locks were acquired in Redis at " + this.transport.address() + " "
+						+ Math.max(0, since.toSeconds()) + " s ago by instances that treated it as a server "
 						+ (this.layout.isCluster() ? "without" : "with")
-						+ " several shards. They use other keys and do not see the locks of this one. If any of them still"
-						+ " runs, stop it: two callers could hold one lock.");
+						+ " several shards. Those instances use different keys and do not see the locks of"
+						+ " this instance. Stop any of them that are still running, because two callers could"
+						+ " hold the same lock.");
 			}
 		}
 		catch (StoreException ex) {
-			logger.debug("Whether others use other keys could not be found out", ex);
+			logger.debug("Could not check whether other instances use different keys", ex);
 		}
 	}
 
@@ -191,14 +192,14 @@ public final class StartupChecks {
 		try {
 			StoreException tooFew = this.transport.await(probe.outcome(), this.timeout);
 			if (tooFew != null) {
-				advice.add("As it is now, no lock can be taken. " + tooFew.getMessage());
+				advice.add("Locks cannot currently be acquired. " + tooFew.getMessage());
 			}
 		}
 		catch (StoreException ex) {
 			if (!ex.isRetryable()) {
 				throw ex;
 			}
-			advice.add("Whether replicas have what is written could not be found out, so no lock may be taken. "
+			advice.add("Could not check whether the replicas receive writes, so acquiring locks may fail. "
 					+ ex.getMessage());
 		}
 	}
@@ -209,10 +210,11 @@ public final class StartupChecks {
 			return;
 		}
 		String limit = memory.get("maxmemory");
-		String when = isZero(limit) ? "As soon as maxmemory is set, it" : "At maxmemory (" + limit + " bytes) it";
+		String when = isZero(limit) ? "As soon as maxmemory is set, Redis"
+				: "At maxmemory (" + limit + " bytes), Redis";
 		advice.add("Redis at " + this.transport.address() + " has maxmemory-policy " + policy + ". " + when
-				+ " drops locks that are held, and two holders run at once. Use noeviction, or a Redis of its own for"
-				+ " locks.");
+				+ " can evict held locks, so two callers can hold the same lock."
+				+ " Use noeviction, or a dedicated Redis server for locks.");
 	}
 
 	private static boolean isZero(@Nullable String limit) {

@@ -87,17 +87,17 @@ public final class Transports {
 			}
 			if (replicas.isOn()) {
 				throw new StoreException(
-						"Replicas can be waited for only with Lettuce's or Jedis's connection factory," + " not with "
+						"Waiting for replicas requires a Lettuce or Jedis connection factory, but the" + " factory is "
 								+ application.getClass().getName()
-								+ ". Use one of them, or leave distributed-lock.redis.wait-replicas out.",
+								+ ". Use one of those, or remove distributed-lock.redis.wait-replicas.",
 						false, false, null);
 			}
 			return new BlockingTransport(new ForeignClient(application), timeout, null);
 		}
 		catch (StoreException ex) {
 			throw new StoreException(
-					"Cannot use Redis for locks. " + ex.getMessage()
-							+ (ex.isRetryable() ? " Is Redis running there, and are spring.data.redis.* right?" : ""),
+					"Cannot use Redis for locks. " + ex.getMessage() + (ex.isRetryable()
+							? " Check that Redis is running and that spring.data.redis.* is set correctly." : ""),
 					false, ex.isRetryable(), ex.getCause());
 		}
 	}

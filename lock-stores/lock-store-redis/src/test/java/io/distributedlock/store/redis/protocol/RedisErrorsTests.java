@@ -81,7 +81,7 @@ class RedisErrorsTests {
 		assertThat(RedisErrors.of(refused)).isEqualTo(RedisErrors.UNREACHABLE);
 		assertThat(RedisErrors.of(new RuntimeException(new IOException("Unable to connect to redis/127.0.0.1:1"))))
 			.isEqualTo(RedisErrors.UNREACHABLE);
-		assertThat(RedisErrors.translate(refused, "a")).hasMessageContaining("could be opened")
+		assertThat(RedisErrors.translate(refused, "a")).hasMessageContaining("Could not open a connection")
 			.hasMessageNotContaining("lost");
 		assertThat(RedisErrors.UNREACHABLE.isAnswer()).isFalse();
 		assertThat(RedisErrors.of(new IllegalStateException("Unable to connect to a:1",

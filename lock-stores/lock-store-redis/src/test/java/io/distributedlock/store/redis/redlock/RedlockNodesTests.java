@@ -80,7 +80,7 @@ class RedlockNodesTests {
 		assertThat(this.nodes.ask(this.node, (silent) -> silent.abandon(KEY, this.attempt, soon())))
 			.failsWithin(Duration.ZERO)
 			.withThrowableThat()
-			.withMessageContaining("left out");
+			.withMessageContaining("is skipped");
 		this.server.thaw();
 		await().until(probe::isDone);
 		assertThat(this.node.isSilent()).isFalse();

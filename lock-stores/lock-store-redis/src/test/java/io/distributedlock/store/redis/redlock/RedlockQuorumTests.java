@@ -105,7 +105,7 @@ class RedlockQuorumTests {
 		long start = System.nanoTime();
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> RedlockFixture.acquire(this.store, KEY, this.a))
-			.withMessageContaining("3 of the 5 Redlock servers gave no usable answer, and 3 have to agree")
+			.withMessageContaining("3 of the 5 Redlock servers returned no usable reply, and 3 must agree")
 			.withMessageContaining("127.0.0.1:" + this.redlock.server(0).port())
 			.matches(StoreException::isRetryable);
 		assertThat(since(start)).isLessThan(NODE_TIMEOUT.plusSeconds(3));
@@ -241,7 +241,7 @@ class RedlockQuorumTests {
 			.matches(StoreException::mayHaveExecuted);
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> RedlockFixture.release(this.store, KEY, this.a))
-			.withMessageContaining("could not be given back")
+			.withMessageContaining("could not be released")
 			.matches(StoreException::mayHaveExecuted);
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> RedlockFixture.abandon(this.store, KEY, this.a));

@@ -120,7 +120,7 @@ class RedlockStartTests {
 		RedlockFixture redlock = servers(5);
 		redlock.servers().subList(0, 3).forEach(RedisServerProcess::kill);
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> redlock.builder().build())
-			.withMessageContaining("Cannot use Redlock: 3 of the 5 Redlock servers gave no usable answer")
+			.withMessageContaining("Cannot use Redlock: 3 of the 5 Redlock servers returned no usable reply")
 			.withMessageContaining("127.0.0.1:" + redlock.server(0).port())
 			.matches(StoreException::isRetryable)
 			.matches((ex) -> !ex.mayHaveExecuted());

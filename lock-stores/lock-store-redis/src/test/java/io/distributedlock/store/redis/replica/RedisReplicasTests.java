@@ -220,7 +220,7 @@ class RedisReplicasTests {
 			assertThat(one.renew(this.key, this.a)).isInstanceOf(RenewReply.Failed.class);
 			assertThat(one.store().check()).singleElement()
 				.asString()
-				.contains("Only 1 of 2", "no lock can be taken", "SET the key lock:replicas to 0");
+				.contains("Only 1 of 2", "Locks cannot currently be acquired", "SET the key lock:replicas to 0");
 			replica.restart();
 			RedisGroup.awaitFollowers(primary, 2);
 			assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.RENEWED);
@@ -254,7 +254,7 @@ class RedisReplicasTests {
 			replica.thaw();
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(pending))
 				.matches(StoreException::mayHaveExecuted)
-				.withMessageContaining("does not count");
+				.withMessageContaining("is treated as failed");
 			await().atMost(Duration.ofSeconds(10))
 				.ignoreExceptions()
 				.until(() -> one.acquireAgain(other, this.b) instanceof Granted);

@@ -290,7 +290,7 @@ class RedisAclTests {
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> StoreFixture.of(client.equals("lettuce") ? StoreFixture.lettuceFactory(this.redis.port())
 					: new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", this.redis.port()))))
-			.withMessageContaining("asks for a password");
+			.withMessageContaining("requires a password");
 	}
 
 }

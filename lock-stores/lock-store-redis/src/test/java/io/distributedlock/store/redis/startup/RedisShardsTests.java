@@ -179,9 +179,13 @@ class RedisShardsTests {
 				StoreFixture after = StoreFixture.lettuce(service.port())) {
 			assertThat(after.store().check()).isEmpty();
 			before.acquire(LockKey.of("old"), AttemptId.random());
-			assertThat(after.store().check()).singleElement().asString().contains("without several shards", "stop it");
+			assertThat(after.store().check()).singleElement()
+				.asString()
+				.contains("without several shards", "Stop any of them");
 			after.acquire(LockKey.of("new"), AttemptId.random());
-			assertThat(before.store().check()).singleElement().asString().contains("with several shards", "stop it");
+			assertThat(before.store().check()).singleElement()
+				.asString()
+				.contains("with several shards", "Stop any of them");
 		}
 	}
 
@@ -234,7 +238,7 @@ class RedisShardsTests {
 						client("lettuce", second.port()), client("lettuce", service(UnaryOperator.identity()))))
 					.build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
-				.withMessageContaining("Redlock must be a single one");
+				.withMessageContaining("Redlock server must be a standalone server");
 		}
 	}
 

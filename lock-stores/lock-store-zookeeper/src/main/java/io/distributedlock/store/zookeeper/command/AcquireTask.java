@@ -102,7 +102,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 			HeldRecord record = records.get(0).get();
 			if (record == null || !record.attempt().equals(mine.attempt())) {
 				this.context.grants().ended(mine);
-				throw this.context.failures().unknown("The lock was taken away from this attempt.");
+				throw this.context.failures().unknown("This attempt no longer holds the lock.");
 			}
 			boolean here = record.session().equals(mine.session().name());
 			if (!here || !proven.succeeded() || !mine.session().keeps(sent, this.command.ttl())) {
@@ -118,7 +118,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 				new RenewCommand(this.key, mine.attempt(), this.command.ttl(), this.command.timeout()), this.keeper);
 		return move.workWithin(local()).thenApply((renewed) -> {
 			if (!renewed) {
-				throw this.context.failures().unknown("The lock was taken away from this attempt.");
+				throw this.context.failures().unknown("This attempt no longer holds the lock.");
 			}
 			return new AcquireReply.Granted(mine.first(), mine.size());
 		});
@@ -169,7 +169,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 	private CompletableFuture<AcquireReply> adopt(Session session, HeldRecord held, Fence fence, boolean quiet) {
 		if (!held.isLasting() && !held.session().equals(session.name())) {
 			return CompletableFuture.failedFuture(this.context.failures()
-				.unknown("The attempt has the lock in an earlier session, which is about to end."));
+				.unknown("The attempt holds the lock in an earlier session, which is about to end."));
 		}
 		Grant grant = new Grant(this.key, local(), this.command.attempt(), this.keeper, session, held.first(),
 				held.size(), fence.version(), quiet, System.nanoTime(), this.command.ttl());

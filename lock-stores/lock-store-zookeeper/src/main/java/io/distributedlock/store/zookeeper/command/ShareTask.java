@@ -153,7 +153,7 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 	private CompletableFuture<AcquireReply> adopt(Session session, HeldRecord held) {
 		if (!held.isLasting() && !held.session().equals(session.name())) {
 			return CompletableFuture.failedFuture(this.context.failures()
-				.unknown("The attempt has the lock in an earlier session, which is about to end."));
+				.unknown("The attempt holds the lock in an earlier session, which is about to end."));
 		}
 		Grant grant = Grant.share(this.key, local(), this.command.attempt(), this.keeper, session, held.first(),
 				System.nanoTime(), this.command.ttl());

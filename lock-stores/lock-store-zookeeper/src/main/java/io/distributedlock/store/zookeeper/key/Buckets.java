@@ -69,7 +69,7 @@ public final class Buckets {
 	private static int version(KeyView view) {
 		Fence fence = view.fence();
 		if (fence == null) {
-			throw new IllegalStateException("The bucket is not there yet");
+			throw new IllegalStateException("The bucket does not exist yet");
 		}
 		return fence.version();
 	}

@@ -63,7 +63,7 @@ public abstract class KeyTask<R> {
 	protected LocalKey local() {
 		LocalKey known = this.local;
 		if (known == null) {
-			throw new IllegalStateException("Not submitted yet");
+			throw new IllegalStateException("The task has not been submitted yet");
 		}
 		return known;
 	}
@@ -143,7 +143,7 @@ public abstract class KeyTask<R> {
 			return;
 		}
 		StoreException failure = this.context.failures()
-			.unexpected((thrown != null) ? thrown : new IllegalStateException("no answer"));
+			.unexpected((thrown != null) ? thrown : new IllegalStateException("no reply"));
 		this.reply.completeExceptionally(failure);
 		if (this.sent && (failure.mayHaveExecuted() || hasSomething())) {
 			undo();

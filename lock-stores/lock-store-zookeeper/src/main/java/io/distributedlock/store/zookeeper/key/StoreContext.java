@@ -231,7 +231,7 @@ public final class StoreContext {
 
 	public void receiver(SignalReceiver receiver) {
 		if (this.receiver != null) {
-			throw new IllegalStateException("This store has a receiver of signals already");
+			throw new IllegalStateException("A notification receiver is already registered.");
 		}
 		this.receiver = receiver;
 	}
@@ -251,7 +251,8 @@ public final class StoreContext {
 			signal.accept(known);
 		}
 		catch (RuntimeException ex) {
-			StoreLog.logger().warn("The receiver of signals failed; its waiters are served when they ask again", ex);
+			StoreLog.logger()
+				.warn("The notification receiver failed. Waiting callers acquire the lock when they next poll.", ex);
 		}
 	}
 

@@ -83,8 +83,9 @@ public record HeldRecord(AttemptId attempt, String instance, String session, Dur
 		long token = zxid * BLOCK;
 		if (token >= LIMIT - BLOCK || zxid >= LIMIT / BLOCK) {
 			throw new IllegalStateException("ZooKeeper has had " + (zxid >>> 32)
-					+ " elections, more than fencing tokens below 2^53 can count. Move the locks to a new ensemble"
-					+ " and let what is protected accept tokens from the start again.");
+					+ " leader elections, so fencing tokens would exceed their limit of 2^53."
+					+ " Move the locks to a new ensemble, and reset the fencing tokens that the protected"
+					+ " resources have stored.");
 		}
 		return token;
 	}

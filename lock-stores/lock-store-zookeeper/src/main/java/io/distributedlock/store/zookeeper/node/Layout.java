@@ -35,8 +35,10 @@ public final class Layout {
 		if (!namespace.matches("[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*")
 				|| List.of(namespace.split("/")).stream().anyMatch((part) -> part.equals(".") || part.equals(".."))
 				|| namespace.equals("zookeeper") || namespace.startsWith("zookeeper/")) {
-			throw new IllegalArgumentException("The namespace '" + namespace + "' is not usable. Use letters, digits,"
-					+ " dots, hyphens and underscores, and slashes between levels, such as distributed-lock.");
+			throw new IllegalArgumentException("The namespace '" + namespace
+					+ "' is not valid. Use letters, digits, dots, hyphens and underscores, with slashes only"
+					+ " between levels, such as distributed-lock. A level cannot be '.' or '..', and the first"
+					+ " level cannot be 'zookeeper'.");
 		}
 		this.root = "/" + namespace;
 		this.held = this.root + "/held";

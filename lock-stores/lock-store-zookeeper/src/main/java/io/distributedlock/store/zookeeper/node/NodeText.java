@@ -29,8 +29,10 @@ public final class NodeText {
 			return fields;
 		}
 		if (fields[0].matches("[2-9]")) {
-			throw new StoreException("The lock's node in ZooKeeper was written by a newer version of this library,"
-					+ " which this one cannot read. Finish the upgrade of all instances.", false, false, null);
+			throw new StoreException(
+					"The lock's node in ZooKeeper was written by a newer version of this library and cannot"
+							+ " be read by this version. Finish the upgrade of all instances.",
+					false, false, null);
 		}
 		throw foreign(null);
 	}
@@ -41,8 +43,10 @@ public final class NodeText {
 	}
 
 	static StoreException foreign(@Nullable RuntimeException cause) {
-		return new StoreException("The lock's node in ZooKeeper is not one that this library wrote. Find what else"
-				+ " writes under the lock namespace, and delete the node.", false, false, cause);
+		return new StoreException(
+				"The lock's node in ZooKeeper was not written by this library."
+						+ " Find out what else writes under the lock namespace, and delete the node.",
+				false, false, cause);
 	}
 
 }

@@ -198,7 +198,7 @@ public final class Batcher {
 		}
 		catch (Throwable ex) {
 			// One that fails must not keep the others from their answers.
-			StoreLog.logger().error("An answer of ZooKeeper could not be handled", ex);
+			StoreLog.logger().error("A reply from ZooKeeper could not be handled", ex);
 		}
 	}
 

@@ -19,30 +19,36 @@ public final class Failures {
 
 	public StoreException of(Code code) {
 		return switch (code) {
-			case CONNECTIONLOSS, OPERATIONTIMEOUT, REQUESTTIMEOUT -> unknown("The connection to ZooKeeper was lost"
-					+ " before the answer came. It connects again by itself; if not, see whether its servers run"
-					+ " and have a majority.");
-			case SESSIONEXPIRED, SESSIONMOVED, SESSIONCLOSEDREQUIRESASLAUTH -> unknown("The session with ZooKeeper has"
-					+ " ended, and with it what this JVM held in it. A new one is opened.");
-			case NOAUTH -> refused("ZooKeeper refused: no permission on the lock nodes. They were probably made with"
-					+ " another authorization, or with none. Give this application the same authorization as the"
-					+ " others, or a namespace of its own.");
-			case AUTHFAILED, INVALIDACL -> refused("ZooKeeper refused the authorization (" + code
-					+ "). Correct scheme and credentials of the lock store.");
-			case NOTREADONLY -> later("The ZooKeeper server is read-only, since it sees no majority of its ensemble.");
+			case CONNECTIONLOSS, OPERATIONTIMEOUT,
+					REQUESTTIMEOUT ->
+				unknown("The connection to ZooKeeper was lost before the reply arrived."
+						+ " The client reconnects automatically. If the error persists, check that a majority of"
+						+ " the servers is running.");
+			case SESSIONEXPIRED, SESSIONMOVED, SESSIONCLOSEDREQUIRESASLAUTH ->
+				unknown("The ZooKeeper session has ended, and this instance has lost the locks that it held in"
+						+ " that session. A new session is being opened.");
+			case NOAUTH ->
+				refused("ZooKeeper denied access to the lock nodes. They were probably created with a different"
+						+ " authorization or without one. Configure the same authorization as in the other"
+						+ " applications, or use a dedicated namespace.");
+			case AUTHFAILED, INVALIDACL -> refused("ZooKeeper rejected the authorization (" + code
+					+ "). Correct the scheme and credentials of the lock store.");
+			case NOTREADONLY ->
+				later("The ZooKeeper server is read-only because it cannot reach a majority of its ensemble.");
 			case QUOTAEXCEEDED ->
-				refused("ZooKeeper refused: the quota of the lock namespace is used up. Raise it" + " with setquota.");
-			case UNIMPLEMENTED -> refused("The ZooKeeper server does not know an operation that locks need. Use"
-					+ " ZooKeeper 3.6 or later.");
-			case THROTTLEDOP -> later("ZooKeeper is overloaded and refused the command.");
-			default -> new StoreException(withAddress("ZooKeeper answered " + code + "."), true, true, null);
+				refused("ZooKeeper rejected the command because the quota of the lock namespace is exceeded."
+						+ " Increase it with setquota.");
+			case UNIMPLEMENTED -> refused("The ZooKeeper server does not support an operation that locks require."
+					+ " Use ZooKeeper 3.6 or later.");
+			case THROTTLEDOP -> later("ZooKeeper is overloaded and rejected the command.");
+			default -> new StoreException(withAddress("ZooKeeper returned " + code + "."), true, true, null);
 		};
 	}
 
 	public StoreException timedOut(boolean sent) {
-		return new StoreException(withAddress(sent ? "ZooKeeper has not answered in time."
-				: "The command was not sent in time, since there was no connection to ZooKeeper or earlier commands"
-						+ " for this key had no answer. See whether its servers run and have a majority."),
+		return new StoreException(withAddress(sent ? "ZooKeeper did not respond in time."
+				: "The command was not sent in time, because there was no connection to ZooKeeper or earlier"
+						+ " commands for this key received no reply. Check that a majority of the servers is running."),
 				sent, true, null);
 	}
 
@@ -51,23 +57,24 @@ public final class Failures {
 	}
 
 	public StoreException stalled() {
-		return unknown("This JVM or its connection to ZooKeeper has stalled, so that the session may end before the"
-				+ " ttl does. Try again in a moment.");
+		return unknown("This instance or its connection to ZooKeeper has stalled, so the session may expire before"
+				+ " the ttl does. The error is temporary; retry.");
 	}
 
 	public StoreException tooMany(String keyId) {
-		return later("More callers wait for the lock '" + Printable.ofId(keyId)
-				+ "', or share it, than ZooKeeper keeps in a node. Let"
-				+ " fewer wait for one key in strict order or for its permits, or set the system property jute.maxbuffer"
-				+ " (1 MB by default) higher, on its servers and for all applications.");
+		return later("The lock '" + Printable.ofId(keyId)
+				+ "' has more waiting callers, read locks or permits than fit in a ZooKeeper node."
+				+ " Reduce the number of callers that wait for one fair lock or semaphore, or increase the"
+				+ " system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
 	}
 
 	public StoreException tooManyRecords(String keyId, int records) {
 		return refused("The lock '" + Printable.ofId(keyId)
-				+ "' was not acquired because ZooKeeper holds too many kept keys: its" + " bucket, one of 256, has "
-				+ records + " records and could not be listed with more. Held locks and"
-				+ " kept keys are not affected. Shorten keepFor and minHold or the keys, move these locks to another store,"
-				+ " or raise the system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
+				+ "' was not acquired because ZooKeeper stores too many keys in their minimum-hold period."
+				+ " The lock's bucket, one of 256, has " + records + " records and could not be listed if it had more."
+				+ " Held locks and existing minimum-hold periods are not affected."
+				+ " Shorten keepFor and minHold or the keys, move these locks to another store, or increase"
+				+ " the system property jute.maxbuffer (1 MB by default) on the servers and in all" + " applications.");
 	}
 
 	public StoreException unexpected(Throwable thrown) {

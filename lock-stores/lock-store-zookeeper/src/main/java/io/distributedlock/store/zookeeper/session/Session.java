@@ -195,7 +195,7 @@ public final class Session {
 		boolean silent = this.silence.sent(System.nanoTime());
 		if (silent && this.zk.getState().isConnected()) {
 			StoreLog.logger()
-				.warn("ZooKeeper has not answered for {} ms or more; trying another server",
+				.warn("ZooKeeper has not responded for at least {} ms. Trying another server.",
 						this.silence.longest().toMillis());
 			this.silence.broken();
 			// With TLS this may wait for the server that does not answer.

@@ -227,7 +227,7 @@ public final class SessionKeeper {
 			}
 			catch (RuntimeException ex) {
 				// One that fails must not keep the others waiting.
-				StoreLog.logger().error("A command could not go on with its session", ex);
+				StoreLog.logger().error("A command failed after its session became ready", ex);
 			}
 		}
 	}
@@ -292,8 +292,8 @@ public final class SessionKeeper {
 	private void robbed(Session current) {
 		if (this.session == current && !this.closed) {
 			StoreLog.logger()
-				.error("Somebody has deleted nodes of the lock store in ZooKeeper. The locks of this JVM's session"
-						+ " are given up, and a new session is opened.");
+				.error("Nodes of the lock store were deleted from ZooKeeper by another client."
+						+ " The locks of this instance's session are lost, and a new session is being opened.");
 			this.connectingSince = System.nanoTime();
 			lost(current);
 			this.listener.nodesDeleted(this);
@@ -339,7 +339,7 @@ public final class SessionKeeper {
 				}
 			}
 			catch (Exception ex) {
-				StoreLog.logger().warn("No new session with ZooKeeper could be begun; it is tried again", ex);
+				StoreLog.logger().warn("Could not open a new ZooKeeper session. The attempt will be retried.", ex);
 				this.context.timer().schedule(this::replaceHandle, AUTHORIZE_SECONDS, TimeUnit.SECONDS);
 			}
 		}).start();
@@ -392,7 +392,8 @@ public final class SessionKeeper {
 			return;
 		}
 		StoreLog.logger()
-			.error("A session with ZooKeeper cannot be used for locks; it is tried again. {}", failure.getMessage());
+			.error("A ZooKeeper session could not be prepared for locks. The attempt will be retried. {}",
+					failure.getMessage());
 		this.context.timer().schedule(() -> {
 			// If it is not connected now, it is tried when it is.
 			if (opened.zk().getState().isConnected()) {

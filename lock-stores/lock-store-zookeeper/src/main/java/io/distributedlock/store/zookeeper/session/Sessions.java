@@ -182,7 +182,8 @@ public final class Sessions {
 		try {
 			if (!ended.await(PATIENCE.toNanos(), TimeUnit.NANOSECONDS)) {
 				StoreLog.logger()
-					.warn("ZooKeeper does not answer, so that the sessions of this JVM end there with their timeout");
+					.warn("ZooKeeper did not confirm that the sessions of this instance are closed."
+							+ " They expire after their session timeout.");
 			}
 		}
 		catch (InterruptedException ex) {

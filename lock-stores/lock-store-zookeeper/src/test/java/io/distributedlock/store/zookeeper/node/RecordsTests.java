@@ -65,7 +65,7 @@ class RecordsTests {
 	void tokensStayBelowTheirLimitForMoreThanThirtyThousandElections() {
 		assertThat(HeldRecord.token(32_767 * ELECTION)).isLessThan((1L << 53) - 64);
 		assertThatIllegalStateException().isThrownBy(() -> HeldRecord.token(32_768 * ELECTION))
-			.withMessageContaining("32768 elections");
+			.withMessageContaining("32768 leader elections");
 		assertThatIllegalStateException().isThrownBy(() -> HeldRecord.token(Long.MAX_VALUE));
 	}
 

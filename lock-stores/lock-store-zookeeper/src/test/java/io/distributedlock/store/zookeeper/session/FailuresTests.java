@@ -31,7 +31,7 @@ class FailuresTests {
 	@Test
 	void whatNobodyCanMendByWaitingIsNotTriedAgain() {
 		assertThat(this.failures.of(Code.NOAUTH).isRetryable()).isFalse();
-		assertThat(this.failures.of(Code.NOAUTH)).hasMessageContaining("permission");
+		assertThat(this.failures.of(Code.NOAUTH)).hasMessageContaining("denied access");
 		assertThat(this.failures.of(Code.CONNECTIONLOSS).isRetryable()).isTrue();
 		assertThat(this.failures.of(Code.SESSIONEXPIRED).isRetryable()).isTrue();
 	}

@@ -124,14 +124,14 @@ class ReadOnlyServerTests {
 			readOnly(true);
 			assertThatExceptionOfType(StoreException.class)
 				.isThrownBy(() -> commands.acquire(this.key, AttemptId.random()))
-				.withMessageContaining(":" + server.port() + " calls itself read-only")
+				.withMessageContaining(":" + server.port() + " reports that it is read-only")
 				.withMessageContaining("SET GLOBAL read_only = 0");
 		}
 	}
 
 	private static void assertReadOnly(Runnable command) {
 		assertThatExceptionOfType(StoreException.class).isThrownBy(command::run)
-			.withMessageContaining("takes no writes")
+			.withMessageContaining("The database is read-only")
 			.matches((ex) -> ex.isRetryable() && !ex.mayHaveExecuted());
 	}
 
