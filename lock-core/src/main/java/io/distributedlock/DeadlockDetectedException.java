@@ -34,9 +34,9 @@ public class DeadlockDetectedException extends LockException {
 	}
 
 	private static String message(LockKey key, List<Participant> cycle) {
-		StringBuilder message = new StringBuilder("Deadlock over ").append(cycle.size())
+		StringBuilder message = new StringBuilder("Deadlock involving ").append(cycle.size())
 			.append((cycle.size() == 1) ? " caller" : " callers")
-			.append(", so that lock '")
+			.append(". Lock '")
 			.append(key.toDisplayString())
 			.append("' was not acquired: ");
 		for (int i = 0; i < cycle.size(); i++) {
@@ -59,8 +59,7 @@ public class DeadlockDetectedException extends LockException {
 				.append('\'');
 		}
 		return message
-			.append(". This caller was the last to wait and gives up; what it holds stays held until it"
-					+ " releases it. Take several locks with acquireAll() or lockAll, or always in the same order.")
+			.append(". This caller was the last to start waiting, so its request is rejected. It" + " still holds its other locks until it releases them. Acquire multiple locks" + " with acquireAll() or lockAll, or always acquire them in the same order.")
 			.toString();
 	}
 

@@ -128,10 +128,7 @@ public final class LockContext {
 	public static Optional<Lease> current(String name) {
 		List<Lease> innermost = innermost(name);
 		if (innermost.size() > 1) {
-			throw new IllegalStateException("This code holds several locks of the name '" + Printable.of(name)
-					+ "', which were taken together: "
-					+ innermost.stream().map((lease) -> "'" + lease.key().toDisplayString() + "'").toList()
-					+ ". Say which is meant: LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
+			throw new IllegalStateException("This code holds multiple locks named '" + Printable.of(name) + "' that were acquired together: " + innermost.stream().map((lease) -> "'" + lease.key().toDisplayString() + "'").toList() + ". Select one with LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
 		}
 		return innermost.stream().findFirst();
 	}
@@ -166,7 +163,7 @@ public final class LockContext {
 	public static void assertHeld(String name) {
 		List<Lease> innermost = innermost(name);
 		if (innermost.isEmpty()) {
-			throw missing(name, "none of that name");
+			throw missing(name, "no lock with that name");
 		}
 		innermost.forEach(Lease::assertHeld);
 	}
@@ -178,13 +175,12 @@ public final class LockContext {
 	 * @throws LockLostException if it had one and lost it
 	 */
 	public static void assertHeld(LockKey key) {
-		current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lease of that key")).assertHeld();
+		current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key")).assertHeld();
 	}
 
 	private static IllegalStateException missing(String lock, String held) {
 		return new IllegalStateException(
-				"This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds " + held
-						+ ". Was the annotated method called from within its own class, past the proxy?");
+				"This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds " + held + ". Check whether the annotated method was called from its" + " own class (self-invocation), which bypasses the proxy.");
 	}
 
 	/**

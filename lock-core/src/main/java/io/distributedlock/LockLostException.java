@@ -29,11 +29,11 @@ public class LockLostException extends LockException {
 
 	private static String message(LossReason reason) {
 		return switch (reason) {
-			case EXPIRED -> "its deadline passed without a successful renewal.";
-			case NOT_OWNER -> "the store no longer has this holder on record.";
-			case FORCE_RELEASED -> "an operator released it by force.";
-			case MAX_HOLD -> "it was held longer than its max-hold.";
-			case OWNER_GONE -> "the thread that held it has ended without giving it back.";
+			case EXPIRED -> "the lease expired without a successful renewal.";
+			case NOT_OWNER -> "the store no longer has a lock record for this holder.";
+			case FORCE_RELEASED -> "an operator force-released it.";
+			case MAX_HOLD -> "it was held longer than maxHold.";
+			case OWNER_GONE -> "the thread that held it terminated without releasing it.";
 		};
 	}
 

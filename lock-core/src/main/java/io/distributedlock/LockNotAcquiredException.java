@@ -58,8 +58,8 @@ public class LockNotAcquiredException extends LockException {
 
 	private static String message(LockKey key, Reason reason, Duration waited, String detail) {
 		String what = switch (reason) {
-			case BUSY -> "is taken, and this caller does not wait";
-			case TIMED_OUT -> "was taken for the whole wait time of " + waited.toMillis() + "ms";
+			case BUSY -> "was not acquired: it is in use and the caller does not wait";
+			case TIMED_OUT -> "was not acquired within the wait time of " + waited.toMillis() + "ms";
 			case INTERRUPTED -> "was not acquired: the thread was interrupted after " + waited.toMillis() + "ms";
 			case PREDICTED_TIMEOUT -> "was not acquired: too many callers are waiting";
 			case SHUTTING_DOWN -> "was not acquired: this instance is shutting down";

@@ -111,7 +111,7 @@ class LockKeyTests {
 		assertThatIllegalArgumentException().isThrownBy(() -> LockKey.of("stock", new Object()))
 			.withMessageContaining("java.lang.Object");
 		assertThatIllegalArgumentException().isThrownBy(() -> LockKey.of("stock", new Weight()))
-			.withMessageContaining("whose text may differ from one JVM to the next");
+			.withMessageContaining("whose string representation may differ between instances");
 		assertThatIllegalArgumentException().isThrownBy(() -> LockKey.of("stock", "\ud83d"))
 			.withMessageContaining("surrogate");
 	}

@@ -57,7 +57,7 @@ class LockSettingsTests {
 		LockSettings longer = LockSettings.NONE.withKeepFor(Duration.ofHours(1)).orElse(annotation);
 		assertThat(longer.keepFor()).isEqualTo(Duration.ofHours(1));
 		assertThatIllegalArgumentException().isThrownBy(() -> LockSettings.NONE.withKeepFor(Duration.ZERO))
-			.withMessageContaining("use keep = false");
+			.withMessageContaining("remove keepFor");
 	}
 
 	@Test
@@ -110,9 +110,9 @@ class LockSettingsTests {
 			.withMessageContaining("maxHold");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(0)).withMessageContaining("permits");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(10_001))
-			.withMessageContaining("at most 10000");
+			.withMessageContaining("between 1 and 10000");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withPermits(2).withFair(true))
-			.withMessageContaining("Leave out fair");
+			.withMessageContaining("Remove fair");
 		assertThatIllegalArgumentException().isThrownBy(() -> request.withStore(" ")).withMessageContaining("store");
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> request.withMinHold(Duration.ofHours(2)).settings().orElse(LockSettings.DEFAULTS))

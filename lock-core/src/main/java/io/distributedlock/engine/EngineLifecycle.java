@@ -86,7 +86,7 @@ final class EngineLifecycle {
 
 	void start() {
 		if (this.context.timers().isClosed()) {
-			throw new IllegalStateException("This lock engine is closed. Make a new one.");
+			throw new IllegalStateException("This lock engine is closed. Create a new engine.");
 		}
 		AttemptId.discardUnusedBits();
 		suspendableStores().forEach(SuspendableLockStore::resume);

@@ -590,7 +590,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder store(LockStore store) {
 			if (this.stores.stream().anyMatch((other) -> other.name().equals(store.name()))) {
-				throw new IllegalArgumentException("There is a lock store '" + store.name() + "' already.");
+				throw new IllegalArgumentException("A lock store named '" + store.name() + "' has already been added.");
 			}
 			this.stores.add(store);
 			return this;
@@ -708,7 +708,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		public Builder handoff(int leases, Duration time) {
 			if (leases < 1 || leases > 1024) {
 				throw new IllegalArgumentException(
-						"handoff leases are " + leases + ". Use 1 to 1024; the default is 64.");
+						"The number of handoff leases is " + leases + ", but it must be between 1 and 1024. The default is 64.");
 			}
 			this.handoffLeases = leases;
 			this.handoffTime = positive("handoff time", time);
@@ -722,7 +722,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 * @return this builder
 		 */
 		public Builder recheck(Duration interval) {
-			this.recheck = positive("recheck", interval);
+			this.recheck = positive("recheck interval", interval);
 			return this;
 		}
 
@@ -746,7 +746,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		public Builder maxWaiters(int limit) {
 			if (limit < 1) {
 				throw new IllegalArgumentException(
-						"The limit of waiting callers is " + limit + ". Use 1 or more; the default is 200000.");
+						"The limit of waiting callers is " + limit + ", but it must be at least 1. The default is 200000.");
 			}
 			this.maxWaiters = limit;
 			return this;
@@ -771,12 +771,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 * @return this builder
 		 */
 		public Builder deadlockThreshold(Duration threshold) {
-			positive("deadlock threshold", threshold);
-			if (threshold.toMillis() < 1) {
+			if (threshold.compareTo(Duration.ofMillis(1)) < 0) {
 				throw new IllegalArgumentException(
-						"The deadlock threshold is " + threshold + ". Use 1 ms or more; the default is 50 ms.");
+						"The deadlock threshold is " + threshold + ", but it must be at least 1ms. The default is 50ms.");
 			}
-			this.deadlockThreshold = threshold;
+			this.deadlockThreshold = positive("deadlock threshold", threshold);
 			return this;
 		}
 
@@ -810,12 +809,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public LockEngine build() {
 			if (this.stores.isEmpty()) {
-				throw new IllegalStateException("There is no lock store. Add one with store(...).");
+				throw new IllegalStateException("No lock store is configured. Add one with store(...).");
 			}
 			String chosen = this.defaultStore;
 			if (chosen != null && this.stores.stream().noneMatch((store) -> store.name().equals(chosen))) {
-				throw new IllegalStateException("The default lock store is '" + chosen + "', but there is only "
-						+ String.join(", ", this.stores.stream().map(LockStore::name).toList()) + ".");
+				throw new IllegalStateException("The default lock store '" + chosen + "' does not exist. Available stores: " + String.join(", ", this.stores.stream().map(LockStore::name).toList()) + ".");
 			}
 			return new LockEngine(this);
 		}
@@ -830,8 +828,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		}
 
 		private static Duration positive(String what, Duration value) {
-			if (value.isNegative() || value.isZero() || value.compareTo(LockSettings.MAX_DURATION) > 0) {
-				throw new IllegalArgumentException("The " + what + " is " + value + ". It must be above 0.");
+			if (value.isNegative() || value.isZero()) {
+				throw new IllegalArgumentException("The " + what + " is " + value + ", but it must be greater than 0.");
+			}
+			if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
+				throw new IllegalArgumentException("The " + what + " is " + value + ", but it must be at most " + LockSettings.MAX_DURATION.toDays() + "d.");
 			}
 			return value;
 		}

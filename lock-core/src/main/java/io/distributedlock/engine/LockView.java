@@ -133,7 +133,7 @@ final class LockView implements Lock {
 		if (scoped == null || !(unlock(scoped, owner) || unlockInCall(scoped, owner))) {
 			throw new IllegalMonitorStateException(
 					"Lock '" + ((scoped != null) ? scoped : this.request).key().toDisplayString() + "' is not held by "
-							+ owner + ((this.request.mode() == LockMode.READ) ? " to read" : ""));
+							+ owner + ((this.request.mode() == LockMode.READ) ? " in read mode" : ""));
 		}
 	}
 
@@ -161,8 +161,7 @@ final class LockView implements Lock {
 
 	@Override
 	public Condition newCondition() {
-		throw new UnsupportedOperationException("A distributed lock has no conditions: a waiter on another JVM could"
-				+ " not be signalled reliably. Use a message queue or poll under the lock.");
+		throw new UnsupportedOperationException("A distributed lock does not support conditions, because a" + " waiting thread on another instance cannot be signaled" + " reliably. Use a message queue, or poll while holding the lock.");
 	}
 
 	/** Two views of one request are the same lock. */

@@ -103,7 +103,7 @@ public final class KeyText {
 		}
 		if (++this.values > this.maxValues) {
 			throw new UnusableValueException(
-					"consists of more than " + this.maxValues + " values. Use an id that stands for them instead.");
+					"consists of more than " + this.maxValues + " values. Use an id that identifies them instead.");
 		}
 		if (original == null) {
 			return nested ? "\\0" : null;
@@ -206,16 +206,11 @@ public final class KeyText {
 	}
 
 	private static UnusableValueException zoned(Date date, String conversion) {
-		return new UnusableValueException("is or contains a " + date.getClass().getName()
-				+ ", which equals a java.util.Date but stands for a local value in the time zone of the JVM. Use the"
-				+ " result of its method " + conversion + " instead.");
+		return new UnusableValueException("is or contains a " + date.getClass().getName() + ", which equals a java.util.Date but represents a local value" + " in the time zone of the JVM. Use the result of its method " + conversion + " instead.");
 	}
 
 	private static UnusableValueException unusable(Object value) {
-		return new UnusableValueException("is or contains a " + value.getClass().getName()
-				+ ", whose text may differ from one JVM to the next. Use a String, number, UUID, enum constant or"
-				+ " java.time value, or a record, List or Set of these. A class is supported if its equals method"
-				+ " only compares such fields.");
+		return new UnusableValueException("is or contains a " + value.getClass().getName() + ", whose string representation may differ between instances. Use a String," + " number, UUID, enum constant or java.time value, or a record, List or Set of" + " these. A class is supported if its equals method only compares such fields.");
 	}
 
 	/**

@@ -78,20 +78,19 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 
 	private static void rejectCombination(boolean key, boolean lockAll, boolean generator) {
 		if (key && lockAll) {
-			throw new AnnotationProblem("it has both key and lockAll.",
-					"Write key for one lock, whose key may have several parts, or lockAll for several locks, each with"
-							+ " a key of its own.");
+			throw new AnnotationProblem("both key and lockAll are set.",
+					"Use key for a single lock, whose key may have several parts." + " Use lockAll for multiple locks, each with a separate key.");
 		}
 		if (generator && (key || lockAll)) {
-			throw new AnnotationProblem("it has both keyGenerator and " + (key ? "key." : "lockAll."),
+			throw new AnnotationProblem("both keyGenerator and " + (key ? "key" : "lockAll") + " are set.",
 					"Remove one of them.");
 		}
 	}
 
 	private static String methodName(ExpressionSite site) {
 		if (site.targetClass().getSimpleName().isEmpty()) {
-			throw new AnnotationProblem("the class has no name that the lock could take over.",
-					"Set name = \"...\" to what the lock protects.");
+			throw new AnnotationProblem("the class is anonymous, so no default lock name can be derived from it.",
+					"Set name = \"...\" to a name that describes the protected resource.");
 		}
 		return site.targetClass().getSimpleName() + "." + site.method().getName();
 	}
@@ -101,7 +100,7 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 			return LockKey.of(name).name();
 		}
 		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem("the name cannot be used.", String.valueOf(ex.getMessage()));
+			throw new AnnotationProblem("the lock name is invalid.", String.valueOf(ex.getMessage()));
 		}
 	}
 

@@ -94,7 +94,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	private static List<LockRequest> atLeastOne(Collection<LockRequest> requests) {
 		List<LockRequest> asked = List.copyOf(requests);
 		if (asked.isEmpty()) {
-			throw new IllegalArgumentException("There are no requests. Ask for at least one lock.");
+			throw new IllegalArgumentException("There are no lock requests. Pass at least one request.");
 		}
 		return asked;
 	}

@@ -17,10 +17,10 @@ import org.springframework.core.annotation.AliasFor;
  * Runs a method under a distributed lock: of all callers in the cluster, one at a time
  * runs it for a given key.
  *
- * <pre>{@code
+ * <pre class="code">
  * &#64;DistributedLock(name = "stock", key = "#productId", ttl = "10s", waitTime = "2s")
  * public Order buy(String productId, String userId) { ... }
- * }</pre>
+ * </pre>
  * <p>
  * On a type it applies to all public methods that the type declares. It works on
  * interfaces, on abstract methods, and as a meta-annotation whose attributes are set with
@@ -108,10 +108,10 @@ public @interface DistributedLock {
 	 * wait for each other, and a key that comes twice is taken once. It does not go with
 	 * {@link #key}. A collection that is empty is an error of the call.
 	 *
-	 * <pre>{@code
+	 * <pre class="code">
 	 * &#64;DistributedLock(name = "account", lockAll = { "#from", "#to" })
 	 * public void transfer(String from, String to, BigDecimal amount) { ... }
-	 * }</pre>
+	 * </pre>
 	 * @return the expressions, empty for one lock
 	 */
 	String[] lockAll() default {};

@@ -107,9 +107,8 @@ final class LockOperationParser {
 		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
 		if (other != null && other != namingClass) {
 			throw new InvalidDistributedLockException(method, targetClass,
-					"the lock would be named '" + Printable.of(name) + "', but so is one of " + other.getName()
-							+ ", and the two would exclude each other.",
-					"Set name = \"...\" on both, to what each lock protects.");
+					"the default lock name '" + Printable.of(name) + "' is also used by a method of " + other.getName() + ", so the two methods would exclude each other.",
+					"Set name = \"...\" on both methods, to names that describe the protected resources.");
 		}
 	}
 
@@ -139,8 +138,7 @@ final class LockOperationParser {
 		for (LockExpression key : keys) {
 			if (key.argument() >= 0 && method.getParameterTypes()[key.argument()] == BigDecimal.class) {
 				logger
-					.warn("{} locks by {}, a BigDecimal, of which 42 and 42.00 are two locks. Pass what is the same in all"
-							+ " callers, such as a long of cents, or the text of amount.stripTrailingZeros().toPlainString().",
+					.warn("{} uses the BigDecimal {} as a lock key, so 42 and 42.00 are different" + " locks. Use a value that is identical for all callers, such as the amount" + " in cents as a long, or amount.stripTrailingZeros().toPlainString().",
 							LockOperation.describe(method, targetClass), key);
 			}
 		}
@@ -157,9 +155,8 @@ final class LockOperationParser {
 		boolean interrupts = annotation.getEnum("onLost", OnLost.class) == OnLost.INTERRUPT;
 		if (interrupts && style != MethodStyle.BLOCKING) {
 			throw new AnnotationProblem(
-					"onLost = INTERRUPT has no thread to interrupt: the work of the method does not belong to one.",
-					"Leave out onLost. The result fails with a LockLostException, and work that must stop sooner can"
-							+ " ask LockContext.current() or register Lease.onLost.");
+					"onLost = INTERRUPT is not supported for an asynchronous" + " method, because there is no single thread to interrupt.",
+					"Remove onLost. If the lock is lost, the result fails with a" + " LockLostException. Code that must stop earlier can check" + " LockContext.current() or register a callback with Lease.onLost.");
 		}
 		return interrupts;
 	}
@@ -181,8 +178,8 @@ final class LockOperationParser {
 		}
 		if (Modifier.isFinal(targetClass.getModifiers()) && !Proxy.isProxyClass(targetClass)
 				&& ClassUtils.getAllInterfacesForClass(targetClass).length == 0) {
-			throw new AnnotationProblem("the class is final and has no interface, so there can be no proxy of it.",
-					"Make the class not final, or use LockTemplate.execute.");
+			throw new AnnotationProblem("the class is final and implements no interface, so it cannot be proxied.",
+					"Make the class non-final, or use LockTemplate.execute.");
 		}
 	}
 
@@ -236,7 +233,7 @@ final class LockOperationParser {
 			return aspect.byName().apply(name).orElse(own).orElse(aspect.defaults());
 		}
 		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem("its settings, together with those of the configuration, cannot be used.",
+			throw new AnnotationProblem("its settings, combined with the configured settings, are invalid.",
 					String.valueOf(ex.getMessage()));
 		}
 	}
@@ -246,7 +243,7 @@ final class LockOperationParser {
 		if (text.isEmpty()) {
 			return null;
 		}
-		String advice = "Write a number and a unit, such as 10s, 500ms or PT1M.";
+		String advice = "Specify a number and a unit, such as 10s, 500ms or PT1M.";
 		if (BARE_NUMBER.matcher(text).matches()) {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" has no unit.", advice);
 		}
@@ -254,7 +251,7 @@ final class LockOperationParser {
 			return DurationFormatterUtils.detectAndParse(text);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem(attribute + " = \"" + text + "\" is no duration.", advice);
+			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.", advice);
 		}
 	}
 
@@ -265,7 +262,7 @@ final class LockOperationParser {
 			case "false" -> false;
 			default -> throw new AnnotationProblem(
 					attribute + " = \"" + text(annotation, attribute) + "\" is neither true nor false.",
-					"Write \"true\" or \"false\", or leave it out.");
+					"Specify \"true\" or \"false\", or remove the attribute.");
 		};
 	}
 
@@ -275,8 +272,8 @@ final class LockOperationParser {
 			return text.isEmpty() ? null : Integer.valueOf(text);
 		}
 		catch (NumberFormatException ex) {
-			throw new AnnotationProblem(attribute + " = \"" + text + "\" is no whole number.",
-					"Write a number such as 3, or leave it out.");
+			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not an integer.",
+					"Specify an integer such as 3, or remove the attribute.");
 		}
 	}
 
@@ -288,7 +285,7 @@ final class LockOperationParser {
 		}
 		catch (IllegalArgumentException ex) {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" has a placeholder that is not set.",
-					String.valueOf(ex.getMessage()) + ". Set the property, or give a default as in ${name:10s}.");
+					String.valueOf(ex.getMessage()) + ". Set the property, or specify a default as in ${name:10s}.");
 		}
 	}
 

@@ -155,7 +155,7 @@ final class LockOperationSource {
 				.forEach((lock) -> locked.findings()
 					.add(Finding.warning(lock.operation().location(),
 							"the class cannot be subclassed for a proxy, so calls are not locked.",
-							"Make the class not final and give it a constructor that is not private.")));
+							"Make the class non-final and give it a constructor that is not private.")));
 			locked.locks().clear();
 		}
 		return locked;

@@ -169,7 +169,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			return (type != null) ? ClassUtils.getUserClass(type) : null;
 		}
 		catch (RuntimeException | LinkageError ex) {
-			logger.debug("Class of bean '{}' is not known, so it is not checked for @DistributedLock", beanName, ex);
+			logger.debug("The class of bean '{}' cannot be determined, so the bean is not checked for @DistributedLock", beanName, ex);
 			return null;
 		}
 	}
@@ -212,7 +212,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 					throw ex;
 				}
 				// A lazy bean whose dependencies are missing cannot be created either.
-				logger.debug("Methods of bean '{}' are not known, so it is not checked for @DistributedLock",
+				logger.debug("The methods of bean '{}' cannot be determined," + " so the bean is not checked for @DistributedLock",
 						bean.name(), ex);
 			}
 		}

@@ -41,7 +41,7 @@ public final class TestDoubles {
 			return (boolean) DETAILS.getMethod("isMock").invoke(details);
 		}
 		catch (ReflectiveOperationException ex) {
-			throw new IllegalStateException("This Mockito does not tell what is a mock", ex);
+			throw new IllegalStateException("This version of Mockito cannot be used to detect mocks", ex);
 		}
 	}
 

@@ -119,7 +119,7 @@ class ImpatientAdviceTests extends LockedProxies {
 			return Mono.just("at once");
 		});
 		assertThat(answered.bodyBeforeMono().toFuture()).succeedsWithin(SOON);
-		assertThatIllegalStateException().isThrownBy(late.join()::proceed).withMessageContaining("lock is gone");
+		assertThatIllegalStateException().isThrownBy(late.join()::proceed).withMessageContaining("the lock had been released");
 		assertThat(this.work.begun).hasValue(0);
 	}
 
@@ -134,7 +134,7 @@ class ImpatientAdviceTests extends LockedProxies {
 		});
 		assertThat(kind.call(answered)).succeedsWithin(SOON);
 		assertThatIllegalStateException().isThrownBy(() -> Flux.from(late.join()).blockLast(SOON))
-			.withMessageContaining("lock is gone");
+			.withMessageContaining("the lock had been released");
 		assertThat(this.work.begun).hasValue(0);
 	}
 

@@ -133,7 +133,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void unknownPropertyOfTheRoot() {
-		assertRefused(UnknownRoot.class, "buy(String)", "uses 'caches', which is no property of #root", "#productId");
+		assertRefused(UnknownRoot.class, "buy(String)", "uses 'caches', which is not a property of #root", "#productId");
 	}
 
 	static class UnknownRoot {
@@ -159,7 +159,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void syntaxError() {
-		assertRefused(SyntaxError.class, "buy(String)", "is no valid expression", "#name");
+		assertRefused(SyntaxError.class, "buy(String)", "is not a valid expression", "#name");
 	}
 
 	static class SyntaxError {
@@ -172,7 +172,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void ttlBelowTheMinimum() {
-		assertRefused(ShortTtl.class, "buy()", "its settings", "ttl is 100ms, at least 500ms are needed");
+		assertRefused(ShortTtl.class, "buy()", "its settings", "ttl is 100ms, but it must be at least 500ms");
 	}
 
 	static class ShortTtl {
@@ -211,7 +211,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void wordThatIsNoDuration() {
-		assertRefused(NoDuration.class, "buy()", "ttl = \"soon\" is no duration", "PT1M");
+		assertRefused(NoDuration.class, "buy()", "ttl = \"soon\" is not a valid duration", "PT1M");
 	}
 
 	static class NoDuration {
@@ -289,7 +289,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void finalClass() {
-		assertRefused(FinalClass.class, "buy()", "the class is final", "Make the class not final");
+		assertRefused(FinalClass.class, "buy()", "the class is final", "Make the class non-final");
 	}
 
 	static final class FinalClass {
@@ -317,7 +317,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void fallbackWithOtherParameters() {
-		assertRefused(OtherFallback.class, "buy(String)", "has other parameters or another return type",
+		assertRefused(OtherFallback.class, "buy(String)", "has incompatible parameters or an incompatible return type",
 				"Write: String sorry(String)");
 	}
 
@@ -336,7 +336,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void fallbackWithAnotherReturnType() {
-		assertRefused(OtherReturn.class, "buy(String)", "has other parameters or another return type",
+		assertRefused(OtherReturn.class, "buy(String)", "has incompatible parameters or an incompatible return type",
 				"Write: String sorry(String)");
 	}
 
@@ -355,7 +355,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void fallbackThatIsTheMethodItself() {
-		assertRefused(SelfFallback.class, "buy(String)", "has other parameters", "Write: String buy(String)");
+		assertRefused(SelfFallback.class, "buy(String)", "has incompatible parameters", "Write: String buy(String)");
 	}
 
 	static class SelfFallback {
@@ -369,7 +369,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void skipOfAPrimitive() {
-		assertRefused(PrimitiveSkip.class, "count()", "returns a primitive int", "Return Integer or an Optional");
+		assertRefused(PrimitiveSkip.class, "count()", "not possible for the primitive type int", "Return Integer or an Optional");
 	}
 
 	static class PrimitiveSkip {
@@ -403,7 +403,7 @@ class InvalidDistributedLockTests {
 	void twoClassesWithOneDefaultName() {
 		this.source.findAll(One.Shop.class);
 		assertRefused(Two.Shop.class, "buy()",
-				"would be named 'Shop.buy', but so is one of " + One.Shop.class.getName(),
+				"default lock name 'Shop.buy' is also used by a method of " + One.Shop.class.getName(),
 				"Set name = \"...\" on both");
 	}
 
@@ -440,7 +440,7 @@ class InvalidDistributedLockTests {
 	void methodsThatGoOnAfterTheyReturn(Class<?> type) {
 		assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> this.source.findAll(type))
 			.satisfies((ex) -> {
-				assertThat(ex.problem()).contains("its work may go on after it has returned");
+				assertThat(ex.problem()).contains("its processing may continue after the method has returned");
 				assertThat(ex.action()).contains("acquireAsync");
 			});
 	}
@@ -566,8 +566,8 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void interruptOfAMethodThatReturnsAFuture() {
-		assertRefused(InterruptsFuture.class, "buy()", "onLost = INTERRUPT has no thread to interrupt",
-				"Leave out onLost");
+		assertRefused(InterruptsFuture.class, "buy()", "onLost = INTERRUPT is not supported for an asynchronous method",
+				"Remove onLost");
 	}
 
 	static class InterruptsFuture {
@@ -618,7 +618,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void unusableName() {
-		assertRefused(LongName.class, "buy()", "the name cannot be used", "at most 128 are allowed");
+		assertRefused(LongName.class, "buy()", "the lock name is invalid", "at most 128 are allowed");
 	}
 
 	static class LongName {

@@ -86,7 +86,7 @@ class MessageAndFallbackTests extends LockedProxies {
 		Messages shop = locked(new Messages(), this.engine);
 		assertThat(message(shop::missing)).isNull();
 		assertThat(message(shop::missing)).isNull();
-		assertThat(output.getAll()).containsOnlyOnce("has no text for the code 'missing'");
+		assertThat(output.getAll()).containsOnlyOnce("has no message for the code 'missing'");
 	}
 
 	@Test

@@ -19,7 +19,7 @@ class UndeclaredWorkTests extends LockedProxies {
 	@Test
 	void workThatGoesOnIsNotPassedOnAsIfItWereLocked() {
 		assertThatIllegalStateException().isThrownBy(() -> this.shop.buy(Mono.just("sold")))
-			.withMessageContaining("Shop.buy(Object) has returned a reactor.core.publisher.MonoJust")
+			.withMessageContaining("Shop.buy(Object) returned a reactor.core.publisher.MonoJust")
 			.withMessageContaining("without the lock 'stock'");
 		assertThatIllegalStateException().isThrownBy(() -> this.shop.buy(new CompletableFuture<String>()));
 	}

@@ -139,7 +139,7 @@ internal class SuspendMethodTests : LockedProxies() {
 		assertThat(answered.conditional(true)).isEqualTo("at once")
 		assertThat(late).hasSize(2)
 		for (call in late) {
-			assertThatIllegalStateException().isThrownBy { call.proceed() }.withMessageContaining("lock is gone")
+			assertThatIllegalStateException().isThrownBy { call.proceed() }.withMessageContaining("the lock had been released")
 		}
 	}
 

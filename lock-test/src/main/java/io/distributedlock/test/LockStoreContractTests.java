@@ -48,7 +48,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@link PermitContractTests}, {@link FairContractTests} and {@link MultiContractTests}
  * as far as the store has those capabilities; a capability without its suite fails.
  *
- * <pre>{@code
+ * <pre class="code">
  * class MyStoreTests extends LockStoreContractTests implements QueueContractTests {
  *
  *     &#64;Override
@@ -57,7 +57,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  *     }
  *
  * }
- * }</pre>
+ * </pre>
  */
 public abstract class LockStoreContractTests implements OutcomeContractTests, ContentionContractTests {
 

@@ -182,7 +182,7 @@ public final class DeadlockDetector {
 				store.expectMessages();
 			}
 			catch (RuntimeException ex) {
-				logger.debug("The store '{}' could not begin to listen for messages", store.name(), ex);
+				logger.debug("The store '{}' could not start listening for deadlock detection messages", store.name(), ex);
 			}
 		}
 	}
@@ -340,7 +340,7 @@ public final class DeadlockDetector {
 	private void toOtherJvms(LongWait wait, List<WaitStep> path, MessagingLockStore messages,
 			@Nullable Optional<StoredLock> found, @Nullable Throwable thrown) {
 		if (found == null) {
-			logger.debug("A probe for a deadlock ended, since the store '{}' could not tell of lock '{}'",
+			logger.debug("A deadlock probe was stopped because the store '{}' could not look up lock '{}'",
 					wait.gates.name(), Printable.ofId(wait.keyId()), thrown);
 			return;
 		}
@@ -366,7 +366,7 @@ public final class DeadlockDetector {
 
 	private static void send(MessagingLockStore messages, String instance, String text) {
 		if (text.length() > messages.longestMessage()) {
-			logger.debug("A search for a deadlock ended: its message of {} characters is too long for the store '{}'",
+			logger.debug("A deadlock probe was stopped because its message" + " of {} characters is too long for the store '{}'",
 					text.length(), messages.name());
 			return;
 		}
@@ -374,7 +374,7 @@ public final class DeadlockDetector {
 			messages.send(instance, text);
 		}
 		catch (RuntimeException ex) {
-			logger.debug("A message to {} could not be sent", instance, ex);
+			logger.debug("A deadlock detection message could not be sent to {}", instance, ex);
 		}
 	}
 
@@ -387,7 +387,7 @@ public final class DeadlockDetector {
 		DeadlockMessage message = DeadlockMessage.parse(text);
 		if (message == null) {
 			this.ignored.incrementAndGet();
-			logger.debug("Ignored a message that this version does not know, from the store '{}'", via.name());
+			logger.debug("Ignored a deadlock detection message in an unknown format from the store '{}'", via.name());
 		}
 		else if (message.isProbe()) {
 			later(() -> toHoldersHere(via, message.steps(), new HashSet<>()));

@@ -49,7 +49,7 @@ final class StoredLockCache {
 			}
 			else {
 				answer.completeExceptionally(
-						(thrown != null) ? thrown : new IllegalStateException("The store answered nothing"));
+						(thrown != null) ? thrown : new IllegalStateException("The store returned no result"));
 			}
 		});
 		return answer;

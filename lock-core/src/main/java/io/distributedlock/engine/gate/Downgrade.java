@@ -148,8 +148,7 @@ final class Downgrade {
 		else {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", this.gate.key.id())
-				.log("Lock '{}' stays exclusive until its last lease is closed, since other readers could not be let"
-						+ " in. {}", this.gate.key.toDisplayString(), failure.getMessage());
+				.log("Lock '{}' could not be downgraded to a read lock, so it" + " remains exclusive until its last lease is closed. {}", this.gate.key.toDisplayString(), failure.getMessage());
 			stayAlone(grant, effects);
 		}
 	}

@@ -88,7 +88,7 @@ final class Effects {
 			EngineLog.logger.atError()
 				.setCause(ex)
 				.addKeyValue("lock.key", this.key.id())
-				.log("A step of the lock engine failed");
+				.log("A deferred action of the lock engine failed");
 		}
 	}
 

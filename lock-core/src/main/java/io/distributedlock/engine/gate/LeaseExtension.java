@@ -88,7 +88,7 @@ final class LeaseExtension {
 			}
 			else {
 				this.result.completeExceptionally(failed(new StoreException(
-						"The store '" + this.store.name() + "' has not answered in time.", true, true, null)));
+						"The store '" + this.store.name() + "' did not respond in time.", true, true, null)));
 			}
 			return;
 		}
@@ -126,8 +126,7 @@ final class LeaseExtension {
 		}
 		else {
 			this.result
-				.completeExceptionally(failed(new StoreException("An earlier renewal got no answer from the store '"
-						+ this.store.name() + "', and may still be executed after the extension.", true, false, null)));
+				.completeExceptionally(failed(new StoreException("An earlier renewal received no response from the store '" + this.store.name() + "' and may still be executed after the extension.", true, false, null)));
 		}
 	}
 
@@ -146,7 +145,7 @@ final class LeaseExtension {
 
 	private LockStoreException failed(StoreException cause) {
 		return this.store.outage(this.lease.key(),
-				"it could not be extended, and is held until its old deadline at most", cause);
+				"the lease could not be extended and is valid at most until its previous deadline", cause);
 	}
 
 }

@@ -125,7 +125,7 @@ public final class Watchdog implements Runnable {
 			catch (Throwable ex) {
 				// Also an Error: without this thread every lease of the JVM would be
 				// lost.
-				EngineLog.logger.error("The watchdog of the lock engine failed and goes on", ex);
+				EngineLog.logger.error("The watchdog of the lock engine encountered an error and continues to run", ex);
 			}
 			LockSupport.parkNanos(this.clock.park(this.wheel.quietFor(this.clock.now(), LONGEST_SLEEP)));
 		}
@@ -221,8 +221,7 @@ public final class Watchdog implements Runnable {
 			hold.ownerGoneReported = true;
 			EngineLog.logger.atError()
 				.addKeyValue("lock.key", hold.grant.gate.key.id())
-				.log("Lock '{}' is held by thread '{}', which has ended without closing its lease. It is not"
-						+ " renewed any more and ends after its ttl. Use try-with-resources or execute().",
+				.log("Lock '{}' is held by thread '{}', which terminated without" + " closing its lease. The lease is no longer renewed and" + " expires after its ttl. Use try-with-resources or execute().",
 						hold.grant.gate.key.toDisplayString(), hold.owner());
 		}
 	}
@@ -295,7 +294,7 @@ public final class Watchdog implements Runnable {
 			}
 		}
 		if (failed > 0 && failure != null) {
-			EngineLog.logger.debug("{} renewals got no answer and are tried again", failed, failure);
+			EngineLog.logger.debug("{} renewals failed and will be retried", failed, failure);
 		}
 		report(store.name(), renewed, refused, failed);
 	}

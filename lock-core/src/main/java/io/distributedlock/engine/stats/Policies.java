@@ -59,7 +59,7 @@ public final class Policies implements LockListener {
 		if (entry != null) {
 			return entry;
 		}
-		LockPolicy policy = Objects.requireNonNull(this.byName.apply(name), "A policy");
+		LockPolicy policy = Objects.requireNonNull(this.byName.apply(name), "The lock policy must not be null");
 		if (policy.equals(LockPolicy.DEFAULT) && this.entries.size() >= MAX_NAMES) {
 			return Entry.DEFAULT;
 		}
@@ -95,16 +95,11 @@ public final class Policies implements LockListener {
 			return settings;
 		}
 		if (Boolean.TRUE.equals(settings.renew())) {
-			throw new IllegalArgumentException("Lock '" + key.toDisplayString()
-					+ "': adaptive-ttl is for leases that are not renewed, and"
-					+ " this one is. Set renew = false, or leave out adaptive-ttl: what is renewed needs no longer ttl,"
-					+ " however long it is held.");
+			throw new IllegalArgumentException("Lock '" + key.toDisplayString() + "': adaptive-ttl applies only to leases that are not renewed, but" + " renewal is enabled. Set renew = false, or remove adaptive-ttl. A renewed" + " lease does not need a longer ttl, regardless of how long it is held.");
 		}
 		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) {
 			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': keep = true and adaptive-ttl do not go together, since"
-							+ " the ttl says for how long the key is kept. Say it with keepFor, or leave one of them"
-							+ " out.");
+					"Lock '" + key.toDisplayString() + "': keep = true without keepFor cannot be combined with" + " adaptive-ttl, because the ttl then determines how long the" + " key is kept. Set keepFor, or remove keep or adaptive-ttl.");
 		}
 		return settings.withTtl(entry.ttl().ttl(Objects.requireNonNull(settings.ttl(), "ttl")));
 	}
@@ -128,8 +123,7 @@ public final class Policies implements LockListener {
 		}
 		if (what != null) {
 			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': on-outage = local does not go with " + what
-							+ ", which needs the store. Leave one of them out.");
+					"Lock '" + key.toDisplayString() + "': on-outage = local cannot be combined with " + what + ", which requires the store. Remove one of the two settings.");
 		}
 	}
 

@@ -110,8 +110,7 @@ public final class LocalFallback {
 		long before = this.nextProbe.getAndSet(this.clock.now() + PROBE_PAUSE);
 		if (before == CLOSED) {
 			EngineLog.logger.warn(
-					"The lock store '{}' is out: {} Locks with on-outage = local are taken WITHIN THIS"
-							+ " INSTANCE ONLY until it answers again; it is asked once a second.",
+					"The lock store '{}' is unavailable: {} Locks with on-outage" + " = local are acquired WITHIN THIS INSTANCE ONLY until the" + " store responds again. The store is retried once per second.",
 					this.store.name(), failure.getMessage());
 		}
 	}
@@ -122,16 +121,14 @@ public final class LocalFallback {
 		if (now >= next && this.nextWarning.compareAndSet(next, now + WARNING_PAUSE)) {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", key.id())
-				.log("The lock store '{}' cannot give lock '{}', which is taken WITHIN THIS INSTANCE ONLY (on-outage ="
-						+ " local): {} This will not pass by itself. There may be more such locks; the next warning"
-						+ " comes in a minute at the earliest.", this.store.name(), key.toDisplayString(),
+				.log("The lock store '{}' failed to acquire lock '{}', so the lock is acquired WITHIN" + " THIS INSTANCE ONLY (on-outage = local): {} The error is permanent. Other" + " locks may also be affected. This warning is logged at most once per minute.", this.store.name(), key.toDisplayString(),
 						failure.getMessage());
 		}
 	}
 
 	private void answered() {
 		if (this.nextProbe.get() != CLOSED && this.nextProbe.getAndSet(CLOSED) != CLOSED) {
-			EngineLog.logger.info("The lock store '{}' answers again. Locks are taken there.", this.store.name());
+			EngineLog.logger.info("The lock store '{}' is available again. Locks are acquired in the store.", this.store.name());
 		}
 	}
 

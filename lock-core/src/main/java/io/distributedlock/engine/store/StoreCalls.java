@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreCalls {
 
-	private static final String NO_STAGE = "The store returned no stage";
+	private static final String NO_STAGE = "The store returned null instead of a CompletionStage";
 
 	private final LockStore store;
 
@@ -227,7 +227,7 @@ public final class StoreCalls {
 	 */
 	public StoreException failure(@Nullable Throwable thrown) {
 		Throwable cause = Waits
-			.cause((thrown != null) ? thrown : new IllegalStateException("The store answered nothing"));
+			.cause((thrown != null) ? thrown : new IllegalStateException("The store returned no result"));
 		return (cause instanceof StoreException known) ? known : new StoreException(
 				"The store '" + name() + "' failed unexpectedly: " + cause + ".", true, false, cause);
 	}

@@ -168,8 +168,7 @@ public final class StoreCleanup {
 		}
 		EngineLog.logger.atWarn()
 			.addKeyValue("lock.key", key.id())
-			.log("Lock '{}' was given back, but the store '{}' has not confirmed it ({} such releases since the last"
-					+ " warning). It is tried again in the background; the key is free after its ttl at the latest. {}",
+			.log("Lock '{}' was released, but the store '{}' has not confirmed the" + " release ({} such releases since the last warning). The release is retried" + " in the background. The lock expires after its ttl at the latest. {}",
 					key.toDisplayString(), this.store.name(), this.unconfirmed.sumThenReset(), silence.getMessage());
 	}
 

@@ -36,7 +36,7 @@ public final class StoreInspection {
 		catch (StoreException ex) {
 			String name = this.calls.store().name();
 			throw new LockStoreException((key != null) ? key : LockKey.of(name),
-					"The servers of store '" + name + "' did not tell of themselves. " + ex.getMessage(), ex);
+					"The server information of store '" + name + "' could not be read. " + ex.getMessage(), ex);
 		}
 	}
 
@@ -46,12 +46,12 @@ public final class StoreInspection {
 	}
 
 	public Optional<StoredLock> find(LockKey key) {
-		return answer(inspectable().inspect(key, this.timeout), key, "the store could not tell about it");
+		return answer(inspectable().inspect(key, this.timeout), key, "its state could not be read from the store");
 	}
 
 	public boolean forceRelease(LockKey key, long fencingToken) {
 		return answer(inspectable().forceRelease(key, fencingToken, this.timeout), key,
-				"it is not known whether it was released by force");
+				"the outcome of the force release is unknown");
 	}
 
 	private <T> T answer(CompletionStage<T> question, LockKey key, String otherwise) {
@@ -67,8 +67,7 @@ public final class StoreInspection {
 		if (this.calls.store() instanceof InspectableLockStore store) {
 			return store;
 		}
-		throw new IllegalArgumentException("The lock store '" + this.calls.store().name()
-				+ "' can neither tell about a single lock nor release one by force.");
+		throw new IllegalArgumentException("The lock store '" + this.calls.store().name() + "' does not support inspecting or force-releasing a lock.");
 	}
 
 }

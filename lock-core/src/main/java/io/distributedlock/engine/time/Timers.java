@@ -32,7 +32,7 @@ public final class Timers {
 				task.run();
 			}
 			catch (RuntimeException ex) {
-				EngineLog.logger.error("A timed task of the lock engine failed", ex);
+				EngineLog.logger.error("A scheduled task of the lock engine failed", ex);
 			}
 		}, Math.max(0, nanos), TimeUnit.NANOSECONDS);
 	}

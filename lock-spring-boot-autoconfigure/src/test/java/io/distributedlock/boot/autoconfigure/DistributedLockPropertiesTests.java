@@ -90,7 +90,7 @@ class DistributedLockPropertiesTests {
 			.isThrownBy(() -> bind(
 					Map.of("distributed-lock.locks.stock.shed", "true", "distributed-lock.locks.stock.fair", "true")))
 			.havingRootCause()
-			.withMessageContaining("distributed-lock.locks.stock: shed = true goes with neither fair = true");
+			.withMessageContaining("distributed-lock.locks.stock: shed = true cannot be combined with fair = true");
 	}
 
 	@Test
@@ -130,9 +130,9 @@ class DistributedLockPropertiesTests {
 
 	@Test
 	void valuesOutOfRangeAreRefusedWithThePropertyAndWhatToType() {
-		assertRefused("distributed-lock.ttl", "100ms", "distributed-lock: ttl is 100ms, at least 500ms are needed");
+		assertRefused("distributed-lock.ttl", "100ms", "distributed-lock: ttl is 100ms, but it must be at least 500ms");
 		assertRefused("distributed-lock.locks.stock.ttl", "100ms",
-				"distributed-lock.locks.stock: ttl is 100ms, at least 500ms are needed");
+				"distributed-lock.locks.stock: ttl is 100ms, but it must be at least 500ms");
 		assertRefused("distributed-lock.locks.stock.min-hold", "2h", "minHold (PT2H) is longer than maxHold (PT1H)");
 		assertRefused("distributed-lock.recheck", "600ms", "Lower recheck or raise reservation");
 		assertRefused("distributed-lock.max-waiters", "0", "distributed-lock.max-waiters is 0. Use 1 or more");

@@ -101,7 +101,7 @@ class KindsOfLocksTests {
 	void whatDoesNotGoTogetherIsAnErrorAtStartUp() {
 		this.memory.withPropertyValues("distributed-lock.locks.desk.permits=2")
 			.run((context) -> assertThat(context.getStartupFailure()).rootCause()
-				.hasMessageContaining("permits = 2 and fair = true do not go together"));
+				.hasMessageContaining("permits = 2 cannot be combined with fair = true"));
 	}
 
 	/** Counts how many more get in while one is in. */

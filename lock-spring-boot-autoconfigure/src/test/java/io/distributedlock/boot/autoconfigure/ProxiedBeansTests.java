@@ -140,10 +140,10 @@ class ProxiedBeansTests {
 
 	@Test
 	void methodsThatSpringCallsOnTheBeanItselfAreRefused() {
-		assertRefused(AfterConstruction.class, "AfterConstruction.migrate()", "Spring calls it");
-		assertRefused(BeforeDestruction.class, "BeforeDestruction.end()", "Spring calls it");
-		assertRefused(Initializing.class, "Initializing.afterPropertiesSet()", "Spring calls it");
-		assertRefused(Disposing.class, "Disposing.destroy()", "Spring calls it");
+		assertRefused(AfterConstruction.class, "AfterConstruction.migrate()", "Spring calls this");
+		assertRefused(BeforeDestruction.class, "BeforeDestruction.end()", "Spring calls this");
+		assertRefused(Initializing.class, "Initializing.afterPropertiesSet()", "Spring calls this");
+		assertRefused(Disposing.class, "Disposing.destroy()", "Spring calls this");
 	}
 
 	static class AfterConstruction {
@@ -206,7 +206,7 @@ class ProxiedBeansTests {
 
 	@Test
 	void methodThatMakesABeanIsRefused() {
-		assertRefused(Factory.class, "Factory.shop()", "makes a bean");
+		assertRefused(Factory.class, "Factory.shop()", "is a @Bean method");
 	}
 
 	@Configuration

@@ -79,8 +79,8 @@ final class Interception {
 				.stream()
 				.filter((lock) -> !isExposed(instance.getClass(), bean.type(), lock.operation().method()))
 				.map((lock) -> new Finding(lock.operation().location(),
-						"the bean has an interface proxy, and the method is in none of its interfaces.",
-						"Add it to an interface, or leave spring.aop.proxy-target-class at true.",
+						"the bean has a JDK interface proxy, and none of its interfaces declares the method.",
+						"Add the method to an interface, or set spring.aop.proxy-target-class=true.",
 						lock.enforced() && isPlainSingleton(bean), null));
 		}
 		return bean.locks()

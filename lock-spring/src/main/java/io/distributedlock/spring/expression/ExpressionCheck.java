@@ -210,7 +210,7 @@ final class ExpressionCheck {
 			return variable(name);
 		}
 		if (!LockExpressionRoot.PROPERTIES.contains(name)) {
-			throw new Mistake("uses '" + name + "', which is no property of #root.", "");
+			throw new Mistake("uses '" + name + "', which is not a property of #root.", "");
 		}
 		if (name.equals("target")) {
 			return ResolvableType.forClass(this.site.targetClass());

@@ -155,7 +155,7 @@ public final class LockExpressionParser {
 		try {
 			if (text.isBlank()) {
 				throw new AnnotationProblem("a part of the " + attribute + " is blank.",
-						action(attribute, Stream.empty(), "Leave the " + attribute + " out, or write an expression."));
+						action(attribute, Stream.empty(), "Remove the " + attribute + " attribute, or specify an expression."));
 			}
 			return classify(attribute, text);
 		}
@@ -213,7 +213,7 @@ public final class LockExpressionParser {
 		}
 		catch (IllegalArgumentException ex) {
 			throw new AnnotationProblem("the placeholder " + placeholder + " is not set.",
-					ex.getMessage() + ". Set the property, or give a default as in ${name:default}.");
+					ex.getMessage() + ". Set the property, or specify a default as in ${name:default}.");
 		}
 	}
 
@@ -288,7 +288,7 @@ public final class LockExpressionParser {
 			return PARSER.parseRaw(source);
 		}
 		catch (ParseException | IllegalStateException | IllegalArgumentException ex) {
-			throw new Mistake("is no valid expression: " + ex.getMessage() + ".",
+			throw new Mistake("is not a valid expression: " + ex.getMessage() + ".",
 					"A variable is written as #name, and literal text in single quotes.");
 		}
 	}
@@ -308,9 +308,8 @@ public final class LockExpressionParser {
 		Class<?> raw = type.toClass();
 		AnnotationProblem problem = problem(attribute, written,
 				new Mistake(
-						((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName()
-								+ ", which has no text that is the same in every JVM.",
-						"A LockKeyConverter<" + unusable.getSimpleName() + "> bean makes the type usable."),
+						((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName() + ", which has no string representation that is the same on all instances.",
+						"Declare a LockKeyConverter<" + unusable.getSimpleName() + "> bean to use this type in a key."),
 				this.corrections.narrowed(source, type));
 		// Released versions start with any other expression, and a subclass may be
 		// usable.
@@ -372,7 +371,7 @@ public final class LockExpressionParser {
 		Optional<String> example = (attribute != Attribute.CONDITION)
 				? firstValid(attribute, this.corrections.examples()) : Optional.empty();
 		return (advice + example.map((text) -> " A valid example is " + attribute.assign(text) + ".")
-			.orElse(advice.isEmpty() ? "Correct the expression, or leave the " + attribute + " out." : "")).trim();
+			.orElse(advice.isEmpty() ? "Correct the expression, or remove the " + attribute + " attribute." : "")).trim();
 	}
 
 	private Optional<String> firstValid(Attribute attribute, Stream<String> proposals) {

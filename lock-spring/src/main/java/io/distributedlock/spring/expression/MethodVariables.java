@@ -73,11 +73,10 @@ public final class MethodVariables {
 	 */
 	String advice() {
 		if (this.types.length == 0) {
-			return "The method has no parameters; #root.methodName and #root.targetClass are there.";
+			return "The method has no parameters. You can use #root.methodName and #root.targetClass.";
 		}
 		if (this.names.isEmpty()) {
-			return "The class was compiled without parameter names: compile with -parameters, or use #p0"
-					+ ((this.types.length > 1) ? " to #p" + (this.types.length - 1) : "") + ".";
+			return "The class was compiled without parameter names. Compile with -parameters, or use #p0" + ((this.types.length > 1) ? " to #p" + (this.types.length - 1) : "") + ".";
 		}
 		return "Use one of #" + String.join(", #", this.names) + ".";
 	}

@@ -25,7 +25,7 @@ interface ReadOnlyAccessor extends PropertyAccessor {
 	@Override
 	default void write(EvaluationContext context, @Nullable Object target, String name, @Nullable Object value)
 			throws AccessException {
-		throw new AccessException("Expressions of a lock cannot assign values");
+		throw new AccessException("Lock expressions cannot assign values");
 	}
 
 }

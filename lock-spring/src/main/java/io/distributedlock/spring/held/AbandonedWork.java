@@ -28,8 +28,7 @@ public final class AbandonedWork {
 				: failure;
 		if (!(cause instanceof CancellationException)) {
 			logger
-				.warn("{} has failed. Its caller had given up before (a time limit, a cancellation, a client that went"
-						+ " away), so nobody else is told.", owner, cause);
+				.warn("{} failed after its caller had stopped waiting (because of a timeout, a" + " cancellation or a client disconnect). The failure is reported only in this log.", owner, cause);
 		}
 	}
 

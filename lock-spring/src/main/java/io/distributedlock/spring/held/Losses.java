@@ -34,8 +34,7 @@ public final class Losses {
 	 */
 	public static LockLostException noticedAtTheEnd(LockLostException loss) {
 		LockLostException late = new LockLostException(Objects.requireNonNull(loss.key()), loss.reason(),
-				loss.fencingToken(), "The method had returned when this was noticed: what it has committed stands."
-						+ " Look before you do it again.");
+				loss.fencingToken(), "The loss was detected after the method had returned, so changes that the" + " method committed remain committed. Check its result before you retry.");
 		late.addSuppressed(loss);
 		return late;
 	}

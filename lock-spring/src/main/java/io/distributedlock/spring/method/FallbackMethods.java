@@ -78,12 +78,9 @@ public final class FallbackMethods {
 		String place = (location.bean() != null) ? location.type().getName() : "the class";
 		throw new AnnotationProblem(
 				candidates.isEmpty() ? "there is no fallback method '" + location.name() + "' in " + place + "."
-						: "the fallback '" + reference + "' has other parameters or another return type.",
-				"Write: " + method.getReturnType().getSimpleName() + " " + location.name() + "("
-						+ String.join(", ",
-								Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList())
-						+ "), with a LockNotAcquiredException, LockStoreException or LockException as a further"
-						+ " last parameter if you want it. The other parameters can all be omitted.");
+						: "the fallback '" + reference + "' has incompatible parameters or an incompatible return type.",
+				"Declare " + method.getReturnType().getSimpleName() + " " + location.name() + "(" + String.join(", ",
+								Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList()) + "). You can add a LockNotAcquiredException, LockStoreException or" + " LockException as the last parameter. The other parameters can all be omitted.");
 	}
 
 	/**
@@ -134,7 +131,7 @@ public final class FallbackMethods {
 			throws Throwable {
 		FallbackMethod method = methodFor(exception);
 		if (method == null) {
-			throw new IllegalStateException("No fallback answers " + exception, exception);
+			throw new IllegalStateException("No fallback method handles " + exception, exception);
 		}
 		return method.invoke(target, arguments, exception);
 	}

@@ -45,7 +45,7 @@ public final class LockedCall {
 	 */
 	public LockedCall(MethodInvocation invocation, MethodInterceptor lock) {
 		if (!(invocation instanceof ProxyMethodInvocation proxied)) {
-			throw new IllegalStateException("The call is none of a proxy of Spring: " + invocation);
+			throw new IllegalStateException("The invocation does not come from a Spring AOP proxy: " + invocation);
 		}
 		// A copy knows how far along the advice the call is.
 		this.invocation = (ProxyMethodInvocation) proxied.invocableClone();

@@ -163,10 +163,10 @@ public final class ReturnTypes {
 
 	private static MethodStyle suspending(Method method) {
 		if (!KotlinDetector.isSuspendingFunction(method)) {
-			throw unknownEnd("takes a Continuation without being a suspend function of Kotlin");
+			throw unknownEnd("has a Continuation parameter but is not a Kotlin suspend function");
 		}
 		if (!COROUTINES_PRESENT) {
-			throw new AnnotationProblem("the method is a suspend function, and Spring lacks what it runs those with.",
+			throw new AnnotationProblem("the method is a suspend function, but the libraries that" + " Spring needs to invoke it are not on the classpath.",
 					"Add kotlin-reflect and kotlinx-coroutines-reactor to the dependencies.");
 		}
 		return MethodStyle.SUSPENDING;
@@ -174,9 +174,8 @@ public final class ReturnTypes {
 
 	private static AnnotationProblem unknownEnd(String what) {
 		return new AnnotationProblem(
-				"the method " + what + ", so its work may go on after it has returned and the lock is given back.",
-				"Return a CompletableFuture, a CompletionStage, a Mono, a Flux or a plain value, or use"
-						+ " LockTemplate.acquireAsync and release the lease when the result is there.");
+				"the method " + what + ", so its processing may continue after the method" + " has returned and the lock has been released.",
+				"Return a CompletableFuture, a CompletionStage, a Mono, a Flux" + " or a synchronous result. Alternatively, use LockTemplate.acquireAsync" + " and release the lease when the result is available.");
 	}
 
 	private static @Nullable ReactiveAdapter adapter(Class<?> type) {
@@ -220,8 +219,8 @@ public final class ReturnTypes {
 		ReactiveAdapter adapter = (style == MethodStyle.REACTIVE) ? adapter(type) : null;
 		if (adapter != null && !adapter.supportsEmpty()) {
 			throw new AnnotationProblem(
-					"onFailure = SKIP cannot give nothing where a " + type.getSimpleName() + " must have a value.",
-					"Return a type that can be empty, or name a fallback method.");
+					"onFailure = SKIP returns an empty result, which is not possible for the type " + type.getSimpleName() + ".",
+					"Return a type that can be empty, or specify a fallback method.");
 		}
 		if (style == MethodStyle.FUTURE) {
 			type = ResolvableType.forMethodReturnType(method, targetClass).getGeneric().toClass();
@@ -240,9 +239,8 @@ public final class ReturnTypes {
 		}
 		if (type.isPrimitive() && type != void.class) {
 			throw new AnnotationProblem(
-					"onFailure = SKIP cannot return nothing from a method that returns a primitive " + type + ".",
-					"Return " + ClassUtils.resolvePrimitiveIfNecessary(type).getSimpleName()
-							+ " or an Optional, or name a fallback method.");
+					"onFailure = SKIP returns null, which is not possible for the primitive type " + type + ".",
+					"Return " + ClassUtils.resolvePrimitiveIfNecessary(type).getSimpleName() + " or an Optional, or specify a fallback method.");
 		}
 		return null;
 	}

@@ -49,8 +49,7 @@ public final class SkippedCalls {
 		}
 		if (!minHold.isZero()) {
 			logger.warn(
-					"{} failed with {}. The lock '{}' stays taken for its minHold of {}ms, so a retry within that time"
-							+ " does not run. To allow retries, replace minHold with keepFor.",
+					"{} failed with {}. The lock '{}' remains locked for its minHold of {}ms, so a retry" + " within that time does not run. To allow retries, replace minHold with keepFor.",
 					operation.location(), failure.getClass().getName(), Printable.of(skipping.name()),
 					minHold.toMillis());
 		}
@@ -81,7 +80,7 @@ public final class SkippedCalls {
 			log.debug("Skipped {}: {}", operation.location(), rejection.getMessage());
 		}
 		else {
-			log.warn("Skipped {}, and no other instance is known to do its work: {}", operation.location(),
+			log.warn("Skipped {}, and it is possible that no other instance runs it: {}", operation.location(),
 					rejection.getMessage());
 		}
 		return operation.skipResult();

@@ -32,14 +32,12 @@ public final class SpringCalls {
 	public static void refuse(Method method) {
 		if (isLifecycle(method)) {
 			throw new AnnotationProblem(
-					"Spring calls it on the bean itself, not on the proxy, so that call would not be locked.",
-					"Call a locked method of another bean from an ApplicationRunner or a listener for"
-							+ " ApplicationReadyEvent, or use LockTemplate.execute in this one.");
+					"Spring calls this lifecycle method on the bean itself," + " not on the proxy, so that call would not be locked.",
+					"Call a locked method of another bean from an ApplicationRunner or a listener" + " for ApplicationReadyEvent, or use LockTemplate.execute in this method.");
 		}
 		if (MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).isPresent(Bean.class)) {
 			throw new AnnotationProblem(
-					"the method makes a bean: the lock would be held while it is made, and no call of"
-							+ " that bean would be locked.",
+					"the method is a @Bean method. The lock would be held only while" + " the bean is created, and calls to that bean would not be locked.",
 					"Put @DistributedLock on methods of the bean's class, or use LockTemplate.execute.");
 		}
 	}

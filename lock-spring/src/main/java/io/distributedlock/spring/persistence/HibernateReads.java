@@ -73,9 +73,7 @@ final class HibernateReads implements RememberedReads {
 		if (entities > MANY && this.warned.compareAndSet(false, true)) {
 			logger.atWarn()
 				.addKeyValue("lock.key", key)
-				.log("{} entities that were read before the lock '{}' was granted were read again, one by one, while"
-						+ " others wait for it. Read them within the locked method, call it outside of the transaction"
-						+ " that has read them, or set spring.jpa.open-in-view=false. (Said once.)", entities,
+				.log("{} entities that were loaded before the lock '{}' was acquired were reloaded" + " one by one while the lock was held, which delays waiting callers. Load them" + " inside the locked method, call the method outside the transaction that loaded" + " them, or set spring.jpa.open-in-view=false. (This warning is logged once.)", entities,
 						key.toDisplayString());
 		}
 	}
@@ -150,7 +148,7 @@ final class HibernateReads implements RememberedReads {
 					throw conflict(entry, "was deleted");
 				}
 				// Nobody finds it any more.
-				logger.debug("{} was deleted before the lock '{}' was granted", entry.getEntityKey(),
+				logger.debug("{} was deleted before the lock '{}' was acquired", entry.getEntityKey(),
 						this.key.toDisplayString());
 			}
 			else if (changed) {
@@ -260,13 +258,7 @@ final class HibernateReads implements RememberedReads {
 
 		private RuntimeException conflict(EntityEntry entry, String what) {
 			String entity = entry.getEntityName();
-			return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id "
-					+ entry.getId() + " " + what + " by somebody else after this thread had read it"
-					+ " and before it was granted the lock '" + this.key.toDisplayString()
-					+ "'. This thread has changed it as well,"
-					+ " and writing that would undo what the other did. Nothing was done under the lock. Read and"
-					+ " change within the locked method what the lock protects; the whole request may be tried"
-					+ " again.", null);
+			return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id " + entry.getId() + " " + what + " by another transaction after this thread loaded" + " it and before this thread acquired the lock '" + this.key.toDisplayString() + "'. This thread has also modified the entity, and saving it would overwrite" + " the other change. The locked code was not run. Load and modify the protected" + " entities inside the locked method. The whole request can be retried.", null);
 		}
 
 	}

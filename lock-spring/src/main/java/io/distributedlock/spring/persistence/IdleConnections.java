@@ -51,7 +51,7 @@ public final class IdleConnections implements Runnable {
 				HibernateSessions.giveConnectionBack(resource);
 			}
 			catch (RuntimeException ex) {
-				logger.debug("A connection could not be given back before a lock; the next read tells why", ex);
+				logger.debug("A connection could not be released before a lock" + " was acquired. The next read will report the cause", ex);
 			}
 		}
 	}

@@ -178,7 +178,7 @@ public final class ReactiveCalls {
 	private static ReactiveAdapter adapter(Class<?> type) {
 		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
 		if (adapter == null) {
-			throw new IllegalStateException("A " + type.getName() + " is no reactive type that Spring knows");
+			throw new IllegalStateException(type.getName() + " is not a reactive type that Spring supports");
 		}
 		return adapter;
 	}

@@ -110,10 +110,7 @@ final class ReactiveWork {
 	}
 
 	private IllegalStateException tooLate() {
-		return new IllegalStateException("The locked method of " + this.owner
-				+ " is not run: advice behind the lock has started it after the call had ended, so its"
-				+ " lock is gone. After a timeout there is nothing to do; else put that advice before"
-				+ " the lock, with @Order.");
+		return new IllegalStateException("The locked method of " + this.owner + " was not run, because advice inside the lock invoked it after the call" + " had ended and the lock had been released. If the call timed out, no action" + " is needed. Otherwise, use @Order to place that advice outside the lock.");
 	}
 
 	/**

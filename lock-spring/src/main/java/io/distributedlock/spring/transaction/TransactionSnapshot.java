@@ -54,7 +54,7 @@ final class TransactionSnapshot {
 				}
 			}
 			catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
-				logger.debug("The driver does not tell of its transaction", ex);
+				logger.debug("The transaction state cannot be read from the JDBC driver", ex);
 			}
 		}
 		return false;

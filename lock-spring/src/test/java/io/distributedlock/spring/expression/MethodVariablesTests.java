@@ -17,7 +17,7 @@ class MethodVariablesTests {
 	void classWithoutParameterNamesIsToldSo() throws NoSuchMethodException {
 		MethodVariables variables = new MethodVariables(
 				List.of(Map.class.getMethod("put", Object.class, Object.class)));
-		assertThat(variables.advice()).contains("compile with -parameters, or use #p0 to #p1");
+		assertThat(variables.advice()).contains("Compile with -parameters, or use #p0 to #p1");
 		assertThat(variables.index("p1")).isEqualTo(1);
 	}
 

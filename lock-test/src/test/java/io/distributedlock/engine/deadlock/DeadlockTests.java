@@ -52,10 +52,10 @@ class DeadlockTests extends DeadlockFixture {
 		assertThat(deadlock.cycle()).extracting(Participant::waited)
 			.allSatisfy((waited) -> assertThat(waited).isBetween(Duration.ofMillis(45), WAIT));
 		assertThat(deadlock)
-			.hasMessageStartingWith("Deadlock over 2 callers, so that lock 'a' was not acquired: (1)"
+			.hasMessageStartingWith("Deadlock involving 2 callers. Lock 'a' was not acquired: (1)"
 					+ " this caller, 'second' of jvm-1, holds 'b' and has waited ")
 			.hasMessageContaining("; (2) 'first' of jvm-1, holds 'a' and has waited ")
-			.hasMessageEndingWith("Take several locks with acquireAll() or lockAll, or always in the same order.");
+			.hasMessageEndingWith("with acquireAll() or lockAll, or always acquire them in the same order.");
 		assertThat(deadlock.getStackTrace()).extracting(StackTraceElement::getClassName)
 			.contains(Caller.class.getName());
 		nothingIsLeft();
@@ -275,7 +275,7 @@ class DeadlockTests extends DeadlockFixture {
 	void aThresholdOfLessThanAMillisecondIsRefused() {
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> LockEngine.builder().deadlockThreshold(Duration.ofNanos(10)))
-			.withMessageContaining("Use 1 ms or more; the default is 50 ms.");
+			.withMessageContaining("it must be at least 1ms. The default is 50ms.");
 	}
 
 	@Test

@@ -104,7 +104,7 @@ class DeadlineRulesTests extends EngineFixture {
 			.havingCause()
 			.isInstanceOfSatisfying(LockLostException.class,
 					(lost) -> assertThat(lost.reason()).isEqualTo(LossReason.EXPIRED))
-			.withMessageContaining("give it more time than the work can take");
+			.withMessageContaining("longer than the critical section can take");
 	}
 
 	@Test

@@ -203,7 +203,7 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease reader = this.engine.acquire(readingToo());
 		writer.close();
 		assertThatIllegalStateException().isThrownBy(() -> this.engine.acquire(writing()))
-			.withMessageContaining("mode = WRITE from the start");
+			.withMessageContaining("mode = WRITE first");
 		assertThatIllegalStateException().isThrownBy(reader::keep).withMessageContaining("WRITE");
 		Lease nested = this.engine.acquire(readingToo());
 		reader.close();
@@ -313,7 +313,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(writer.state()).isEqualTo(LeaseState.RELEASED);
 		assertThat(tryOnce(this.engine, stock())).isEmpty();
 		assertThatIllegalStateException().isThrownBy(() -> this.engine.acquire(writing()))
-			.withMessageContaining("mode = WRITE from the start");
+			.withMessageContaining("mode = WRITE first");
 		// In the store it has happened.
 		assertThat(canRead(this.other, stock())).isTrue();
 		assertThat(this.faults.count(CommandKind.RENEW_SHARED)).isZero();

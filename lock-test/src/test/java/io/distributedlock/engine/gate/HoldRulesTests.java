@@ -99,8 +99,8 @@ class HoldRulesTests extends EngineFixture {
 		this.engine.acquire(stock().withMinHold(Duration.ofSeconds(2))).close();
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(50))))
-			.withMessageContaining("whole wait time of 50ms")
-			.withMessageContaining("kept after its release, by keep or its min-hold, for another ");
+			.withMessageContaining("within the wait time of 50ms")
+			.withMessageContaining("kept after its release for another ");
 		long start = System.nanoTime();
 		this.engine.acquire(stock()).close();
 		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
@@ -312,7 +312,7 @@ class HoldRulesTests extends EngineFixture {
 		lease.close();
 		assertThat(lease.state()).isEqualTo(LeaseState.RELEASED);
 		assertThat(lease.isHeld()).isFalse();
-		assertThatIllegalStateException().isThrownBy(lease::assertHeld).withMessageContaining("released already");
+		assertThatIllegalStateException().isThrownBy(lease::assertHeld).withMessageContaining("already been released");
 		assertThat(this.faults.count(CommandKind.RELEASE)).isEqualTo(1);
 	}
 
@@ -433,7 +433,7 @@ class HoldRulesTests extends EngineFixture {
 	@Test
 	void codeThatMustRunLockedFindsItsLease() {
 		assertThatIllegalStateException().isThrownBy(() -> LockContext.assertHeld("stock"))
-			.withMessageContaining("past the proxy");
+			.withMessageContaining("bypasses the proxy");
 		this.engine.executeWithoutResult(stock(), (lease) -> {
 			LockContext.assertHeld("stock");
 			assertThat(LockContext.current()).contains(lease);

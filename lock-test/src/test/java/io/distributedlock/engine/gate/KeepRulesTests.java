@@ -108,7 +108,7 @@ class KeepRulesTests extends EngineFixture {
 	void aLeaseThatWasReleasedCannotBeKept() {
 		Lease lease = this.engine.acquire(stock());
 		lease.close();
-		assertThatIllegalStateException().isThrownBy(lease::keep).withMessageContaining("released already");
+		assertThatIllegalStateException().isThrownBy(lease::keep).withMessageContaining("already been released");
 	}
 
 	@Test

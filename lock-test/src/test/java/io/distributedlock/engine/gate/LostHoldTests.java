@@ -88,9 +88,9 @@ class LostHoldTests extends EngineFixture {
 		for (LockRequest request : List.of(stock(), ONCE)) {
 			assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> way.accept(this.engine, request))
 				.withMessageContaining("'stock:42' (token " + lost.fencingToken() + ") was lost")
-				.withMessageContaining("an operator released it by force")
+				.withMessageContaining("an operator force-released it")
 				.withMessageContaining("ms ago")
-				.withMessageContaining("Close it first")
+				.withMessageContaining("Close the lease first")
 				.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.FORCE_RELEASED));
 		}
 		assertThat(LockContext.leases()).containsExactly(lost);
@@ -113,7 +113,7 @@ class LostHoldTests extends EngineFixture {
 			Thread.onSpinWait();
 		}
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> this.engine.acquire(kind))
-			.withMessageContaining("Renewal is off, so it ends after 500ms")
+			.withMessageContaining("Renewal is disabled, so the lease expires after 500ms")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.EXPIRED));
 		assertThat(lost.release()).isFalse();
 		this.engine.acquire(kind).close();
@@ -187,8 +187,8 @@ class LostHoldTests extends EngineFixture {
 		this.engine.acquire(stock()).close();
 		eventually().until(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(50)) > 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> this.engine.acquire(stock()))
-			.withMessageContaining("not renewed any more")
-			.withMessageContaining("Raise maxHold")
+			.withMessageContaining("no longer renewed")
+			.withMessageContaining("Increase maxHold")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.MAX_HOLD));
 		assertThat(outer.release()).isTrue();
 		assertThat(storeIsEmpty()).isTrue();

@@ -195,7 +195,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 		assertThat(as(child, LockContext::leases)).startsWith(outer.leases().get(0)).endsWith(own).hasSize(3);
 		assertThat(as(child, () -> this.engine.current(STOCK))).contains(outer.leases().get(0));
 		assertThatIllegalStateException().isThrownBy(() -> as(child, () -> LockContext.current("stock")))
-			.withMessageContaining("taken together");
+			.withMessageContaining("acquired together");
 		outer.close();
 		assertThat(as(child, LockContext::leases)).containsExactly(own);
 	}

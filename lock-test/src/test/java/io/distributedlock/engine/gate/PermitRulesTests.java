@@ -136,9 +136,9 @@ class PermitRulesTests extends EngineFixture {
 	void anOwnerWithAPermitCannotHaveTheWholeLock() {
 		try (Lease permit = this.engine.acquire(permit())) {
 			assertThatIllegalStateException().isThrownBy(() -> this.engine.acquire(stock()))
-				.withMessageContaining("has one of its permits");
+				.withMessageContaining("holds a permit of this semaphore");
 			assertThatIllegalStateException().isThrownBy(() -> this.engine.acquire(stock().withMode(LockMode.READ)))
-				.withMessageContaining("has one of its permits");
+				.withMessageContaining("holds a permit of this semaphore");
 			assertThat(permit.isHeld()).isTrue();
 		}
 		assertThat(storeIsEmpty()).isTrue();

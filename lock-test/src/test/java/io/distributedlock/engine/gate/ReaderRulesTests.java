@@ -151,7 +151,7 @@ class ReaderRulesTests extends EngineFixture {
 		try (Lease reader = this.engine.acquire(reading())) {
 			assertThatIllegalStateException().isThrownBy(() -> this.engine.acquire(stock()))
 				.withMessageContaining("stock:42")
-				.withMessageContaining("mode = WRITE from the start");
+				.withMessageContaining("mode = WRITE first");
 			assertThat(reader.isHeld()).isTrue();
 		}
 		this.engine.acquire(stock()).close();
@@ -336,11 +336,11 @@ class ReaderRulesTests extends EngineFixture {
 		InMemoryLockStore plain = this.server.connect("plain");
 		LockEngine engine = engine((builder) -> builder.store(new ForwardingLockStore(plain)));
 		assertThatIllegalArgumentException().isThrownBy(() -> engine.check(reading()))
-			.withMessageContaining("knows no readers");
+			.withMessageContaining("does not support read locks");
 		assertThatIllegalArgumentException().isThrownBy(() -> engine.acquire(stock().withPermits(2)))
-			.withMessageContaining("knows no permits");
+			.withMessageContaining("does not support semaphores");
 		assertThatIllegalArgumentException().isThrownBy(() -> engine.acquire(stock().withFair(true)))
-			.withMessageContaining("strict order");
+			.withMessageContaining("does not support fair locks");
 		assertThatIllegalArgumentException().isThrownBy(() -> engine.asReadWriteLock(stock()));
 		engine.check(stock());
 	}

@@ -73,7 +73,7 @@ class SheddingTests extends EngineFixture {
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.shedding.acquire(wanted(Duration.ofSeconds(10))))
 			.satisfies((refused) -> assertThat(refused.reason()).isEqualTo(Reason.PREDICTED_TIMEOUT))
-			.withMessageContaining("10 callers of this instance wait already")
+			.withMessageContaining("10 callers of this instance are already waiting")
 			.withMessageContaining("predicted wait 11000ms")
 			.withMessageContaining("wait time 10000ms");
 		assertThat(this.shedding.tryAcquire(wanted(Duration.ofSeconds(10)))).isEmpty();
@@ -177,9 +177,9 @@ class SheddingTests extends EngineFixture {
 	@Test
 	void strictOrderAndPermitsAreNotPredicted() {
 		assertThatIllegalArgumentException().isThrownBy(() -> stock().withShed(true).withFair(true))
-			.withMessageContaining("Leave out shed");
+			.withMessageContaining("Remove shed");
 		assertThatIllegalArgumentException().isThrownBy(() -> stock().withShed(true).withPermits(2))
-			.withMessageContaining("Leave out shed");
+			.withMessageContaining("Remove shed");
 	}
 
 	private boolean refused(Duration waitTime) {

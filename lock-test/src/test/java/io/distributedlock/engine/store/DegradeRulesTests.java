@@ -266,7 +266,7 @@ class DegradeRulesTests extends EngineFixture {
 
 	private void refused(LockRequest request, String what) {
 		assertThatIllegalArgumentException().isThrownBy(() -> this.degrading.check(request))
-			.withMessageContaining("on-outage = local does not go with " + what);
+			.withMessageContaining("on-outage = local cannot be combined with " + what);
 	}
 
 }

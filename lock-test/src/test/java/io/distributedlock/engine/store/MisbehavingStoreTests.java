@@ -71,7 +71,7 @@ class MisbehavingStoreTests extends EngineFixture {
 	@Test
 	void batchReportsAnOutageForEachCommandThatNeverCompletes() {
 		assertBothFail(engineWith("acquireEach", () -> List.of(new CompletableFuture<>(), new CompletableFuture<>())),
-				"has not answered");
+				"did not respond in time");
 	}
 
 	@Test

@@ -148,7 +148,7 @@ class StartupAuditTests {
 		this.runner.withPropertyValues("spring.aop.proxy-target-class=false")
 			.withUserConfiguration(Undeclared.class)
 			.run((context) -> context.getBean("lazy"));
-		assertThat(output).contains("SelfCalling.sell(): the bean has an interface proxy");
+		assertThat(output).contains("SelfCalling.sell(): the bean has a JDK interface proxy");
 	}
 
 	@Test

@@ -302,13 +302,13 @@ class CacheInRedisTests {
 		ApplicationContextRunner local = runner().withPropertyValues("spring.cache.type=simple");
 		local.run((context) -> {
 			assertThat(context.getBean(CacheManager.class).getCache("books").get("1", () -> held(context))).isZero();
-			assertThat(output).contains("Cache 'books' is a ConcurrentMapCache, which other instances do not see");
+			assertThat(output).contains("Cache 'books' is a ConcurrentMapCache, which is local to this instance");
 		});
 		local.withPropertyValues("distributed-lock.cache.names=books").run((context) -> {
 			CacheManager manager = context.getBean(CacheManager.class);
 			assertThatIllegalStateException().isThrownBy(() -> manager.getCache("books"))
 				.withMessageContaining("distributed-lock.cache.names")
-				.withMessageContaining("in a test, set distributed-lock.cache.enabled=false");
+				.withMessageContaining("In a test, set distributed-lock.cache.enabled=false");
 		});
 	}
 

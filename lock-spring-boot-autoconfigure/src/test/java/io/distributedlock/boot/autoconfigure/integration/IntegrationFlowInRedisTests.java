@@ -115,7 +115,7 @@ class IntegrationFlowInRedisTests {
 			registry.obtain("42").unlock();
 			assertThat(registry.obtain("42")).isEqualTo(registry.obtain("42")).isNotEqualTo(registry.obtain("43"));
 			assertThatIllegalArgumentException().isThrownBy(() -> registry.obtain(new Object()))
-				.withMessageContaining("whose text may differ");
+				.withMessageContaining("whose string representation may differ");
 		});
 	}
 

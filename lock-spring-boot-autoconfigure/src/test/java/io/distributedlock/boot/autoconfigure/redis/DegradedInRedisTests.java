@@ -92,11 +92,11 @@ class DegradedInRedisTests {
 					.count()).isEqualTo(3);
 				assertThat(output).contains("Lock 'Shop.buy:42' is held by")
 					.contains("within this instance ONLY: the store 'redis' is out")
-					.contains("The lock store 'redis' is out: ");
+					.contains("The lock store 'redis' is unavailable: ");
 				redis.restart();
 				await().atMost(Duration.ofSeconds(20)).until(() -> shop.buy("42").startsWith("in the store"));
 				// Another thread may say so, a moment later.
-				await().untilAsserted(() -> assertThat(output).contains("The lock store 'redis' answers again"));
+				await().untilAsserted(() -> assertThat(output).contains("The lock store 'redis' is available again"));
 			});
 	}
 

@@ -73,8 +73,8 @@ class ShedLockSettingsCheckTests {
 			await().until(() -> output.getOut().contains("was lost"));
 			lock.unlock();
 		});
-		assertThat(output).contains("it ends after 500ms, whatever its work does", "Raise lockAtMostFor")
-			.doesNotContain("renew = true", "raise the ttl");
+		assertThat(output).contains("the lease expires after 500ms even if", "Increase lockAtMostFor")
+			.doesNotContain("renew = true", "Increase the ttl");
 	}
 
 	@Test

@@ -121,7 +121,7 @@ class DroppedSettingsTests {
 	void spellingsThatCannotBeCombinedDoNotPreventStartup(CapturedOutput output) {
 		this.runner.withPropertyValues(LOCKS + ".order-service-buy.permits=2", LOCKS + "[OrderService.buy].fair=true")
 			.run((context) -> assertThat(settingsOfBuy(context).fair()).isTrue());
-		assertThat(output).contains("cannot be combined", "do not go together");
+		assertThat(output).contains("cannot be combined", "does not serve callers in FIFO order");
 	}
 
 	@Test

@@ -86,11 +86,11 @@ class AsynchronousTransactionRuleTests {
 			ReactiveLockTemplate locks = context.getBean(ReactiveLockTemplate.class);
 			Payments payments = context.getBean(Payments.class);
 			payments.mono(locks.execute(LockRequest.of("payment"), (lease) -> Mono.empty())).block(TIMEOUT);
-			assertThat(output).doesNotContain("within a reactive transaction");
+			assertThat(output).doesNotContain("inside a reactive transaction");
 			TransactionalOperator.create(context.getBean(ReactiveTransactionManager.class))
 				.transactional(locks.execute(LockRequest.of("stock"), (lease) -> Mono.empty()))
 				.block(TIMEOUT);
-			assertThat(output).contains("ReactiveLockTemplate takes the lock 'stock' within a reactive transaction");
+			assertThat(output).contains("ReactiveLockTemplate acquires the lock 'stock' inside a reactive transaction");
 		});
 	}
 

@@ -116,7 +116,7 @@ class LockedTransactionTests {
 					}
 				});
 			assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> bench.shop.buy("42"))
-				.withMessageContaining("had returned when this was noticed: what it has committed stands");
+				.withMessageContaining("after the method had returned, so changes that the method committed remain");
 			assertThat(bench.sales()).isOne();
 		});
 	}
@@ -126,7 +126,7 @@ class LockedTransactionTests {
 		run((bench) -> {
 			bench.work.task = () -> bench.locks.lease().setRemaining(Duration.ofMillis(99));
 			assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> bench.shop.buy("42"))
-				.withMessageContaining("99ms were left before its commit and 100ms are needed");
+				.withMessageContaining("99ms left before the commit, and 100ms are required");
 			assertThat(bench.sales()).isZero();
 			bench.work.task = () -> bench.locks.lease().setRemaining(Duration.ofMillis(100));
 			bench.shop.buy("42");
@@ -439,10 +439,10 @@ class LockedTransactionTests {
 			bench.shop.buy("2");
 			bench.shop.plain("3");
 		}));
-		assertThat(output).containsOnlyOnce("Shop.buy(String) takes the lock 'stock' within a transaction")
-			.containsOnlyOnce("Shop.plain(String) takes the lock 'plain' within a transaction")
+		assertThat(output).containsOnlyOnce("Shop.buy(String) acquires the lock 'stock' inside a transaction")
+			.containsOnlyOnce("Shop.plain(String) acquires the lock 'plain' inside a transaction")
 			.contains("REPEATABLE READ")
-			.contains("Call it outside of that transaction, or begin the transaction within the lock")
+			.contains("Call the method outside that transaction, or begin the transaction inside the lock")
 			.doesNotContain("put @Transactional on");
 	}
 
@@ -457,7 +457,7 @@ class LockedTransactionTests {
 			bench.shop.buy("42");
 			assertThat(bench.sales()).isEqualTo(2);
 		});
-		assertThat(output).doesNotContain("within a transaction that was begun before");
+		assertThat(output).doesNotContain("inside a transaction that is already active");
 	}
 
 	@Test
@@ -465,7 +465,7 @@ class LockedTransactionTests {
 		run(this.runner.withPropertyValues("distributed-lock.transaction.on-active-transaction=reject"), (bench) -> {
 			assertThatExceptionOfType(IllegalTransactionStateException.class)
 				.isThrownBy(() -> bench.required.executeWithoutResult((status) -> bench.shop.buy("42")))
-				.withMessageContaining("Shop.buy(String) takes the lock 'stock'");
+				.withMessageContaining("Shop.buy(String) acquires the lock 'stock'");
 			assertThat(bench.locks.requests).isEmpty();
 			bench.shop.buy("42");
 			assertThat(bench.sales()).isOne();

@@ -144,7 +144,7 @@ class EarlierReadsTests {
 
 			assertThatExceptionOfType(ObjectOptimisticLockingFailureException.class)
 				.isThrownBy(() -> stock.sell("phone"))
-				.withMessageContaining("Product with id phone was changed by somebody else")
+				.withMessageContaining("Product with id phone was changed by another transaction")
 				.withMessageContaining("'stock:phone'");
 		});
 		assertThat(stored("SELECT note || stock FROM product WHERE id = 'phone'")).isEqualTo("5");

@@ -158,7 +158,7 @@ class BreachTests {
 			this.redis.command("FLUSHALL");
 			lease.release();
 			reportOf(instance, Cause.UNKNOWN);
-			assertThat(instance.json("locks/advice", "unchecked")).contains("did not tell");
+			assertThat(instance.json("locks/advice", "unchecked")).contains("could not be read");
 		}
 	}
 

@@ -240,7 +240,7 @@ class TransactionRuleTests {
 			assertThatExceptionOfType(IllegalTransactionStateException.class)
 				.isThrownBy(() -> bank.transaction()
 					.execute((status) -> bank.locks.execute(LockRequest.of("account"), Lease::key)))
-				.withMessageContaining("LockTemplate.execute takes the lock 'account'");
+				.withMessageContaining("LockTemplate.execute acquires the lock 'account'");
 			String id = bank.openAccount();
 			bank.locks.execute(LockRequest.of("account"),
 					(lease) -> bank.transaction().execute((status) -> bank.deposit(id)));

@@ -313,7 +313,7 @@ class RedisReplicasTests {
 			engine.acquire(request).release();
 			replica.freeze();
 			assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> engine.acquire(request))
-				.withMessageContaining("nothing is held")
+				.withMessageContaining("the lock is not held")
 				.withMessageContaining("Only 1 of 2");
 			await().until(() -> other.acquire(this.key, this.a) instanceof Granted);
 		}
