@@ -635,7 +635,7 @@ class InvalidDistributedLockTests {
 		assertThat(this.source.findAll(Amounts.class)).hasSize(2);
 		assertThat(output)
 			.contains(
-					"Amounts.pay(BigDecimal) locks by #amount, a BigDecimal, of which 42 and 42.00 are two" + " locks")
+					"Amounts.pay(BigDecimal) uses the BigDecimal #amount as a lock key, so 42 and 42.00 are different")
 			.doesNotContain("Amounts.count");
 	}
 

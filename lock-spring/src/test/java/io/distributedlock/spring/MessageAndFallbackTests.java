@@ -150,8 +150,8 @@ class MessageAndFallbackTests extends LockedProxies {
 			@nothing.busy     | which does not exist
 			@responses.absent | there is no fallback method
 			@responses.hidden | is private
-			@shop.inBean      | other parameters or another return type
-			@responses.later  | other parameters or another return type
+			@shop.inBean      | incompatible parameters or an incompatible return type
+			@responses.later  | incompatible parameters or an incompatible return type
 			""")
 	void unusableFallbackInAnotherBeanIsRejected(String reference, String problem) throws Exception {
 		this.beans.registerBeanDefinition("shop", new RootBeanDefinition(Fallbacks.class));
