@@ -20,15 +20,18 @@ public record AdaptiveTtl(Duration min, Duration max, double margin) {
 	 */
 	public AdaptiveTtl {
 		if (min.compareTo(LockSettings.MIN_TTL) < 0) {
-			throw new IllegalArgumentException("adaptive-ttl.min is " + min.toMillis() + "ms, but it must be at least " + LockSettings.MIN_TTL.toMillis() + "ms. For example, set min = 1s.");
+			throw new IllegalArgumentException("adaptive-ttl.min is " + min.toMillis() + "ms, but it must be at least "
+					+ LockSettings.MIN_TTL.toMillis() + "ms. For example, set min = 1s.");
 		}
 		if (max.compareTo(min) < 0 || max.compareTo(LockSettings.MAX_DURATION) > 0) {
 			throw new IllegalArgumentException(
-					"adaptive-ttl.max is " + max.toMillis() + "ms, but it must be between adaptive-ttl.min (" + min.toMillis() + "ms) and " + LockSettings.MAX_DURATION.toDays() + "d.");
+					"adaptive-ttl.max is " + max.toMillis() + "ms, but it must be between adaptive-ttl.min ("
+							+ min.toMillis() + "ms) and " + LockSettings.MAX_DURATION.toDays() + "d.");
 		}
 		if (!(margin >= 1.1 && margin <= 100)) {
 			throw new IllegalArgumentException(
-					"adaptive-ttl.margin is " + margin + ", but it must be between 1.1 and 100. A margin of 2 sets" + " the ttl to twice the 99.9th percentile of the hold time.");
+					"adaptive-ttl.margin is " + margin + ", but it must be between 1.1 and 100. A margin of 2 sets"
+							+ " the ttl to twice the 99.9th percentile of the hold time.");
 		}
 	}
 

@@ -59,7 +59,9 @@ public class DeadlockDetectedException extends LockException {
 				.append('\'');
 		}
 		return message
-			.append(". This caller was the last to start waiting, so its request is rejected. It" + " still holds its other locks until it releases them. Acquire multiple locks" + " with acquireAll() or lockAll, or always acquire them in the same order.")
+			.append(". This caller was the last to start waiting, so its request is rejected. It"
+					+ " still holds its other locks until it releases them. Acquire multiple locks"
+					+ " with acquireAll() or lockAll, or always acquire them in the same order.")
 			.toString();
 	}
 

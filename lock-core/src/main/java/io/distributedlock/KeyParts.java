@@ -26,7 +26,8 @@ final class KeyParts {
 			throw new IllegalArgumentException(at(name, index) + " " + ex.getMessage(), ex);
 		}
 		if (text == null) {
-			throw new IllegalArgumentException(at(name, index) + " is null. A null key would make all callers share one" + " lock. If that is intended, use a key without parts.");
+			throw new IllegalArgumentException(at(name, index) + " is null. A null key would make all callers share one"
+					+ " lock. If that is intended, use a key without parts.");
 		}
 		if (text.isBlank()) {
 			throw new IllegalArgumentException(

@@ -128,7 +128,10 @@ public final class LockContext {
 	public static Optional<Lease> current(String name) {
 		List<Lease> innermost = innermost(name);
 		if (innermost.size() > 1) {
-			throw new IllegalStateException("This code holds multiple locks named '" + Printable.of(name) + "' that were acquired together: " + innermost.stream().map((lease) -> "'" + lease.key().toDisplayString() + "'").toList() + ". Select one with LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
+			throw new IllegalStateException("This code holds multiple locks named '" + Printable.of(name)
+					+ "' that were acquired together: "
+					+ innermost.stream().map((lease) -> "'" + lease.key().toDisplayString() + "'").toList()
+					+ ". Select one with LockContext.current(LockKey.of(\"" + Printable.of(name) + "\", ...)).");
 		}
 		return innermost.stream().findFirst();
 	}
@@ -179,8 +182,9 @@ public final class LockContext {
 	}
 
 	private static IllegalStateException missing(String lock, String held) {
-		return new IllegalStateException(
-				"This code must run under the lock '" + Printable.of(lock) + "', but " + owner() + " holds " + held + ". Check whether the annotated method was called from its" + " own class (self-invocation), which bypasses the proxy.");
+		return new IllegalStateException("This code must run under the lock '" + Printable.of(lock) + "', but "
+				+ owner() + " holds " + held + ". Check whether the annotated method was called from its"
+				+ " own class (self-invocation), which bypasses the proxy.");
 	}
 
 	/**

@@ -85,7 +85,9 @@ public final class LockKey {
 					"The lock name is blank. Use a name that describes the protected resource, such as \"stock\".");
 		}
 		if (name.length() > MAX_NAME_LENGTH) {
-			throw new IllegalArgumentException("The lock name '" + Printable.of(name.substring(0, 32)) + "...' has " + name.length() + " characters, but at most " + MAX_NAME_LENGTH + " are allowed. Move the variable part into the key.");
+			throw new IllegalArgumentException("The lock name '" + Printable.of(name.substring(0, 32)) + "...' has "
+					+ name.length() + " characters, but at most " + MAX_NAME_LENGTH
+					+ " are allowed. Move the variable part into the key.");
 		}
 		if (parts.length == 1) {
 			return new LockKey(name, List.of(KeyParts.text(name, parts[0], 0)));
@@ -136,7 +138,10 @@ public final class LockKey {
 				.encode(CharBuffer.wrap(text, plain, text.length()));
 		}
 		catch (CharacterCodingException ex) {
-			throw new IllegalArgumentException("A lock name or key contains an unpaired surrogate character. It cannot be" + " encoded, so two different keys could collide. Use a well-formed Unicode string.", ex);
+			throw new IllegalArgumentException(
+					"A lock name or key contains an unpaired surrogate character. It cannot be"
+							+ " encoded, so two different keys could collide. Use a well-formed Unicode string.",
+					ex);
 		}
 		while (bytes.hasRemaining()) {
 			byte b = bytes.get();

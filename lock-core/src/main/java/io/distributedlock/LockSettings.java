@@ -70,41 +70,52 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 */
 	public LockSettings {
 		if (ttl != null && ttl.compareTo(MIN_TTL) < 0) {
-			throw new IllegalArgumentException("ttl is " + ttl.toMillis() + "ms, but it must be at least " + MIN_TTL.toMillis() + "ms. With a shorter ttl, an ordinary pause causes" + " the lock to be lost. For example, set ttl = 10s.");
+			throw new IllegalArgumentException("ttl is " + ttl.toMillis() + "ms, but it must be at least "
+					+ MIN_TTL.toMillis() + "ms. With a shorter ttl, an ordinary pause causes"
+					+ " the lock to be lost. For example, set ttl = 10s.");
 		}
 		notAboveMax("ttl", ttl);
 		if (waitTime != null && waitTime.isNegative()) {
-			throw new IllegalArgumentException("waitTime is " + waitTime + ", but it must not be negative. Use 0s for a single attempt without waiting.");
+			throw new IllegalArgumentException("waitTime is " + waitTime
+					+ ", but it must not be negative. Use 0s for a single attempt without waiting.");
 		}
 		notAboveMax("waitTime", waitTime);
 		if (minHold != null && minHold.isNegative()) {
-			throw new IllegalArgumentException("minHold is " + minHold + ", but it must not be negative. Use 0s for no minimum-hold period.");
+			throw new IllegalArgumentException(
+					"minHold is " + minHold + ", but it must not be negative. Use 0s for no minimum-hold period.");
 		}
 		notAboveMax("minHold", minHold);
 		if (maxHold != null && (maxHold.isNegative() || maxHold.isZero())) {
-			throw new IllegalArgumentException("maxHold is " + maxHold + ", but it must be greater than 0. The default is 1h.");
+			throw new IllegalArgumentException(
+					"maxHold is " + maxHold + ", but it must be greater than 0. The default is 1h.");
 		}
 		notAboveMax("maxHold", maxHold);
 		if (keepFor != null && (keepFor.isNegative() || keepFor.isZero())) {
 			throw new IllegalArgumentException(
-					"keepFor is " + keepFor + ", but it must be greater than 0. If the key should not be kept" + " after the release, remove keepFor and do not set keep = true.");
+					"keepFor is " + keepFor + ", but it must be greater than 0. If the key should not be kept"
+							+ " after the release, remove keepFor and do not set keep = true.");
 		}
 		notAboveMax("keepFor", keepFor);
 		if (keepFor != null && keep == null) {
 			keep = true;
 		}
 		if (minHold != null && maxHold != null && minHold.compareTo(maxHold) > 0) {
-			throw new IllegalArgumentException("minHold (" + minHold + ") is longer than maxHold (" + maxHold + "). Increase maxHold or decrease minHold.");
+			throw new IllegalArgumentException("minHold (" + minHold + ") is longer than maxHold (" + maxHold
+					+ "). Increase maxHold or decrease minHold.");
 		}
 		if (permits != null && (permits < 1 || permits > MAX_PERMITS)) {
-			throw new IllegalArgumentException("permits is " + permits + ", but it must be between 1 and " + MAX_PERMITS + ". Use 1 for an exclusive lock, or the number of concurrent holders for a semaphore.");
+			throw new IllegalArgumentException("permits is " + permits + ", but it must be between 1 and " + MAX_PERMITS
+					+ ". Use 1 for an exclusive lock, or the number of concurrent holders for a semaphore.");
 		}
 		if (permits != null && permits > 1 && Boolean.TRUE.equals(fair)) {
-			throw new IllegalArgumentException("permits = " + permits + " cannot be combined with fair = true, because a semaphore" + " does not serve callers in FIFO order. Remove fair.");
+			throw new IllegalArgumentException(
+					"permits = " + permits + " cannot be combined with fair = true, because a semaphore"
+							+ " does not serve callers in FIFO order. Remove fair.");
 		}
 		if (Boolean.TRUE.equals(shed) && (Boolean.TRUE.equals(fair) || (permits != null && permits > 1))) {
 			throw new IllegalArgumentException(
-					"shed = true cannot be combined with fair = true or with more than 1 permit," + " because wait times are not predicted for fair locks and semaphores. Remove shed.");
+					"shed = true cannot be combined with fair = true or with more than 1 permit,"
+							+ " because wait times are not predicted for fair locks and semaphores. Remove shed.");
 		}
 		if (store != null && store.isBlank()) {
 			throw new IllegalArgumentException("store is blank. Omit it to use the default store.");

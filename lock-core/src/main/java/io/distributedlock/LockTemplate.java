@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * (somebody else holds the lock), {@link LockStoreException} is an outage (the store gave
  * no usable answer), and {@link LockLostException} is a lock that was held and is gone.
  * <p>
- * Settings that the request does not specify are taken from the configuration. The calling thread owns what it
- * acquires, unless the request names an owner; the same owner may acquire the same key
- * again and gets a nested lease. Asynchronous locked calls and their tasks have
- * {@linkplain LockOwner nested owners}, which exclude each other.
+ * Settings that the request does not specify are taken from the configuration. The
+ * calling thread owns what it acquires, unless the request names an owner; the same owner
+ * may acquire the same key again and gets a nested lease. Asynchronous locked calls and
+ * their tasks have {@linkplain LockOwner nested owners}, which exclude each other.
  * <p>
  * A lock that was lost stays lost for its owner until all leases are closed that the
  * owner has of it. Until then each method here that would take the same lock for the same

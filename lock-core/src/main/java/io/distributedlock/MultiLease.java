@@ -39,7 +39,9 @@ public interface MultiLease extends AutoCloseable {
 		return leases().stream()
 			.filter((lease) -> lease.key().equals((scoped != null) ? scoped : key))
 			.findFirst()
-			.orElseThrow(() -> new IllegalArgumentException("Lock '" + key.toDisplayString() + "' is not one of the locks in this MultiLease: " + leases().stream().map((lease) -> lease.key().toDisplayString()).toList() + "."));
+			.orElseThrow(() -> new IllegalArgumentException(
+					"Lock '" + key.toDisplayString() + "' is not one of the locks in this MultiLease: "
+							+ leases().stream().map((lease) -> lease.key().toDisplayString()).toList() + "."));
 	}
 
 	/**

@@ -707,8 +707,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder handoff(int leases, Duration time) {
 			if (leases < 1 || leases > 1024) {
-				throw new IllegalArgumentException(
-						"The number of handoff leases is " + leases + ", but it must be between 1 and 1024. The default is 64.");
+				throw new IllegalArgumentException("The number of handoff leases is " + leases
+						+ ", but it must be between 1 and 1024. The default is 64.");
 			}
 			this.handoffLeases = leases;
 			this.handoffTime = positive("handoff time", time);
@@ -745,8 +745,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder maxWaiters(int limit) {
 			if (limit < 1) {
-				throw new IllegalArgumentException(
-						"The limit of waiting callers is " + limit + ", but it must be at least 1. The default is 200000.");
+				throw new IllegalArgumentException("The limit of waiting callers is " + limit
+						+ ", but it must be at least 1. The default is 200000.");
 			}
 			this.maxWaiters = limit;
 			return this;
@@ -772,8 +772,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder deadlockThreshold(Duration threshold) {
 			if (threshold.compareTo(Duration.ofMillis(1)) < 0) {
-				throw new IllegalArgumentException(
-						"The deadlock threshold is " + threshold + ", but it must be at least 1ms. The default is 50ms.");
+				throw new IllegalArgumentException("The deadlock threshold is " + threshold
+						+ ", but it must be at least 1ms. The default is 50ms.");
 			}
 			this.deadlockThreshold = positive("deadlock threshold", threshold);
 			return this;
@@ -813,7 +813,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 			}
 			String chosen = this.defaultStore;
 			if (chosen != null && this.stores.stream().noneMatch((store) -> store.name().equals(chosen))) {
-				throw new IllegalStateException("The default lock store '" + chosen + "' does not exist. Available stores: " + String.join(", ", this.stores.stream().map(LockStore::name).toList()) + ".");
+				throw new IllegalStateException(
+						"The default lock store '" + chosen + "' does not exist. Available stores: "
+								+ String.join(", ", this.stores.stream().map(LockStore::name).toList()) + ".");
 			}
 			return new LockEngine(this);
 		}
@@ -832,7 +834,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 				throw new IllegalArgumentException("The " + what + " is " + value + ", but it must be greater than 0.");
 			}
 			if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
-				throw new IllegalArgumentException("The " + what + " is " + value + ", but it must be at most " + LockSettings.MAX_DURATION.toDays() + "d.");
+				throw new IllegalArgumentException("The " + what + " is " + value + ", but it must be at most "
+						+ LockSettings.MAX_DURATION.toDays() + "d.");
 			}
 			return value;
 		}

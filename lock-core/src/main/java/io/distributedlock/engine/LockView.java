@@ -161,7 +161,9 @@ final class LockView implements Lock {
 
 	@Override
 	public Condition newCondition() {
-		throw new UnsupportedOperationException("A distributed lock does not support conditions, because a" + " waiting thread on another instance cannot be signaled" + " reliably. Use a message queue, or poll while holding the lock.");
+		throw new UnsupportedOperationException("A distributed lock does not support conditions, because a"
+				+ " waiting thread on another instance cannot be signaled"
+				+ " reliably. Use a message queue, or poll while holding the lock.");
 	}
 
 	/** Two views of one request are the same lock. */

@@ -139,7 +139,8 @@ public final class StoreOptions {
 	 */
 	public static String checkInstanceId(String instanceId) {
 		if (!INSTANCE_ID.matcher(instanceId).matches()) {
-			throw new IllegalArgumentException("The instance id '" + Printable.of(instanceId) + "' is invalid. Use 1 to 128 letters, digits, dots, hyphens and underscores.");
+			throw new IllegalArgumentException("The instance id '" + Printable.of(instanceId)
+					+ "' is invalid. Use 1 to 128 letters, digits, dots, hyphens and underscores.");
 		}
 		return instanceId;
 	}

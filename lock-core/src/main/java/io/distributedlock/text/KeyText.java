@@ -206,11 +206,16 @@ public final class KeyText {
 	}
 
 	private static UnusableValueException zoned(Date date, String conversion) {
-		return new UnusableValueException("is or contains a " + date.getClass().getName() + ", which equals a java.util.Date but represents a local value" + " in the time zone of the JVM. Use the result of its method " + conversion + " instead.");
+		return new UnusableValueException("is or contains a " + date.getClass().getName()
+				+ ", which equals a java.util.Date but represents a local value"
+				+ " in the time zone of the JVM. Use the result of its method " + conversion + " instead.");
 	}
 
 	private static UnusableValueException unusable(Object value) {
-		return new UnusableValueException("is or contains a " + value.getClass().getName() + ", whose string representation may differ between instances. Use a String," + " number, UUID, enum constant or java.time value, or a record, List or Set of" + " these. A class is supported if its equals method only compares such fields.");
+		return new UnusableValueException("is or contains a " + value.getClass().getName()
+				+ ", whose string representation may differ between instances. Use a String,"
+				+ " number, UUID, enum constant or java.time value, or a record, List or Set of"
+				+ " these. A class is supported if its equals method only compares such fields.");
 	}
 
 	/**

@@ -79,7 +79,8 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 	private static void rejectCombination(boolean key, boolean lockAll, boolean generator) {
 		if (key && lockAll) {
 			throw new AnnotationProblem("both key and lockAll are set.",
-					"Use key for a single lock, whose key may have several parts." + " Use lockAll for multiple locks, each with a separate key.");
+					"Use key for a single lock, whose key may have several parts."
+							+ " Use lockAll for multiple locks, each with a separate key.");
 		}
 		if (generator && (key || lockAll)) {
 			throw new AnnotationProblem("both keyGenerator and " + (key ? "key" : "lockAll") + " are set.",

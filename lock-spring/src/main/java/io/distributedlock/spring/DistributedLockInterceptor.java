@@ -138,7 +138,11 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	// Of a method that may return anything, start-up could not tell.
 	private static @Nullable Object ended(LockOperation operation, @Nullable Object returned) {
 		if (returned != null && operation.returnType() == Object.class && ReturnTypes.goesOn(returned)) {
-			throw new IllegalStateException(operation.location() + " returned a " + returned.getClass().getName() + ", whose asynchronous processing continues without the lock '" + Printable.of(operation.name()) + "'. The lock is released now, because the declared return type" + " is Object. Declare the actual return type: CompletableFuture," + " CompletionStage, Mono, Flux or a synchronous result type.");
+			throw new IllegalStateException(operation.location() + " returned a " + returned.getClass().getName()
+					+ ", whose asynchronous processing continues without the lock '" + Printable.of(operation.name())
+					+ "'. The lock is released now, because the declared return type"
+					+ " is Object. Declare the actual return type: CompletableFuture,"
+					+ " CompletionStage, Mono, Flux or a synchronous result type.");
 		}
 		return returned;
 	}

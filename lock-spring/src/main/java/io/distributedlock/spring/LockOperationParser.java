@@ -107,7 +107,8 @@ final class LockOperationParser {
 		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
 		if (other != null && other != namingClass) {
 			throw new InvalidDistributedLockException(method, targetClass,
-					"the default lock name '" + Printable.of(name) + "' is also used by a method of " + other.getName() + ", so the two methods would exclude each other.",
+					"the default lock name '" + Printable.of(name) + "' is also used by a method of " + other.getName()
+							+ ", so the two methods would exclude each other.",
 					"Set name = \"...\" on both methods, to names that describe the protected resources.");
 		}
 	}
@@ -137,9 +138,11 @@ final class LockOperationParser {
 	private static void warnOfAmounts(Method method, Class<?> targetClass, List<LockExpression> keys) {
 		for (LockExpression key : keys) {
 			if (key.argument() >= 0 && method.getParameterTypes()[key.argument()] == BigDecimal.class) {
-				logger
-					.warn("{} uses the BigDecimal {} as a lock key, so 42 and 42.00 are different" + " locks. Use a value that is identical for all callers, such as the amount" + " in cents as a long, or amount.stripTrailingZeros().toPlainString().",
-							LockOperation.describe(method, targetClass), key);
+				logger.warn(
+						"{} uses the BigDecimal {} as a lock key, so 42 and 42.00 are different"
+								+ " locks. Use a value that is identical for all callers, such as the amount"
+								+ " in cents as a long, or amount.stripTrailingZeros().toPlainString().",
+						LockOperation.describe(method, targetClass), key);
 			}
 		}
 	}
@@ -155,8 +158,11 @@ final class LockOperationParser {
 		boolean interrupts = annotation.getEnum("onLost", OnLost.class) == OnLost.INTERRUPT;
 		if (interrupts && style != MethodStyle.BLOCKING) {
 			throw new AnnotationProblem(
-					"onLost = INTERRUPT is not supported for an asynchronous" + " method, because there is no single thread to interrupt.",
-					"Remove onLost. If the lock is lost, the result fails with a" + " LockLostException. Code that must stop earlier can check" + " LockContext.current() or register a callback with Lease.onLost.");
+					"onLost = INTERRUPT is not supported for an asynchronous"
+							+ " method, because there is no single thread to interrupt.",
+					"Remove onLost. If the lock is lost, the result fails with a"
+							+ " LockLostException. Code that must stop earlier can check"
+							+ " LockContext.current() or register a callback with Lease.onLost.");
 		}
 		return interrupts;
 	}

@@ -116,7 +116,9 @@ public final class LockTransactionGuard implements TransactionExecutionListener 
 		Duration margin = this.commitMargin.get();
 		if (remaining.compareTo(margin) < 0) {
 			throw new LockLostException(lease.key(), LossReason.EXPIRED, lease.isDegraded() ? 0 : lease.fencingToken(),
-					"The transaction was rolled back because the lease had only " + remaining.toMillis() + "ms left before the commit, and " + margin.toMillis() + "ms are required (distributed-lock.transaction.commit-margin).");
+					"The transaction was rolled back because the lease had only " + remaining.toMillis()
+							+ "ms left before the commit, and " + margin.toMillis()
+							+ "ms are required (distributed-lock.transaction.commit-margin).");
 		}
 	}
 

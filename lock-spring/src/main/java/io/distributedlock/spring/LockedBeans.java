@@ -169,7 +169,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			return (type != null) ? ClassUtils.getUserClass(type) : null;
 		}
 		catch (RuntimeException | LinkageError ex) {
-			logger.debug("The class of bean '{}' cannot be determined, so the bean is not checked for @DistributedLock", beanName, ex);
+			logger.debug("The class of bean '{}' cannot be determined, so the bean is not checked for @DistributedLock",
+					beanName, ex);
 			return null;
 		}
 	}
@@ -212,8 +213,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 					throw ex;
 				}
 				// A lazy bean whose dependencies are missing cannot be created either.
-				logger.debug("The methods of bean '{}' cannot be determined," + " so the bean is not checked for @DistributedLock",
-						bean.name(), ex);
+				logger.debug("The methods of bean '{}' cannot be determined,"
+						+ " so the bean is not checked for @DistributedLock", bean.name(), ex);
 			}
 		}
 	}

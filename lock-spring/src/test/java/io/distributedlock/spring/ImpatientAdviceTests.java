@@ -119,7 +119,8 @@ class ImpatientAdviceTests extends LockedProxies {
 			return Mono.just("at once");
 		});
 		assertThat(answered.bodyBeforeMono().toFuture()).succeedsWithin(SOON);
-		assertThatIllegalStateException().isThrownBy(late.join()::proceed).withMessageContaining("the lock had been released");
+		assertThatIllegalStateException().isThrownBy(late.join()::proceed)
+			.withMessageContaining("the lock had been released");
 		assertThat(this.work.begun).hasValue(0);
 	}
 

@@ -133,7 +133,8 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void unknownPropertyOfTheRoot() {
-		assertRefused(UnknownRoot.class, "buy(String)", "uses 'caches', which is not a property of #root", "#productId");
+		assertRefused(UnknownRoot.class, "buy(String)", "uses 'caches', which is not a property of #root",
+				"#productId");
 	}
 
 	static class UnknownRoot {
@@ -369,7 +370,8 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void skipOfAPrimitive() {
-		assertRefused(PrimitiveSkip.class, "count()", "not possible for the primitive type int", "Return Integer or an Optional");
+		assertRefused(PrimitiveSkip.class, "count()", "not possible for the primitive type int",
+				"Return Integer or an Optional");
 	}
 
 	static class PrimitiveSkip {

@@ -137,14 +137,18 @@ public final class Targets {
 		if (request.mode() == LockMode.READ) {
 			Duration minHold = settings.minHold();
 			if ((minHold != null && !minHold.isZero()) || Boolean.TRUE.equals(settings.keep())) {
-				throw new IllegalArgumentException(
-						"mode = READ cannot be combined with minHold or keep, because" + " a read lock cannot keep a key locked after its release." + " Remove minHold, keep and keepFor, or use mode = WRITE.");
+				throw new IllegalArgumentException("mode = READ cannot be combined with minHold or keep, because"
+						+ " a read lock cannot keep a key locked after its release."
+						+ " Remove minHold, keep and keepFor, or use mode = WRITE.");
 			}
 			if (Boolean.TRUE.equals(settings.fair())) {
-				throw new IllegalArgumentException("mode = READ cannot be combined with fair = true, because the readers of an instance" + " share one queue entry. Remove fair. Waiting writers are not starved without it.");
+				throw new IllegalArgumentException(
+						"mode = READ cannot be combined with fair = true, because the readers of an instance"
+								+ " share one queue entry. Remove fair. Waiting writers are not starved without it.");
 			}
 			if (settings.permits() != null && settings.permits() > 1) {
-				throw new IllegalArgumentException("mode = READ cannot be combined with permits = " + settings.permits() + ". Remove one of the two settings.");
+				throw new IllegalArgumentException("mode = READ cannot be combined with permits = " + settings.permits()
+						+ ". Remove one of the two settings.");
 			}
 		}
 		return settings;
@@ -174,13 +178,16 @@ public final class Targets {
 	private static @Nullable String missing(LockStore store, LockMode mode, LockSettings settings) {
 		boolean shares = store instanceof SharedLockStore;
 		if (mode == LockMode.READ && !shares) {
-			return "the lock store '" + store.name() + "' does not support read locks. Use mode = WRITE, or use another store.";
+			return "the lock store '" + store.name()
+					+ "' does not support read locks. Use mode = WRITE, or use another store.";
 		}
 		if (settings.permits() != null && settings.permits() > 1 && !shares) {
-			return "the lock store '" + store.name() + "' does not support semaphores. Use permits = 1, or use another store.";
+			return "the lock store '" + store.name()
+					+ "' does not support semaphores. Use permits = 1, or use another store.";
 		}
 		if (Boolean.TRUE.equals(settings.fair()) && !(store instanceof FairLockStore)) {
-			return "the lock store '" + store.name() + "' does not support fair locks. Remove fair = true, or use another store.";
+			return "the lock store '" + store.name()
+					+ "' does not support fair locks. Remove fair = true, or use another store.";
 		}
 		return null;
 	}
@@ -196,7 +203,8 @@ public final class Targets {
 		}
 		StoreGates gates = this.stores.get(store);
 		if (gates == null) {
-			throw new IllegalArgumentException("The lock store '" + Printable.of(store) + "' does not exist. Available stores: " + String.join(", ", this.stores.keySet()) + ".");
+			throw new IllegalArgumentException("The lock store '" + Printable.of(store)
+					+ "' does not exist. Available stores: " + String.join(", ", this.stores.keySet()) + ".");
 		}
 		return gates;
 	}
@@ -228,7 +236,8 @@ public final class Targets {
 	 */
 	public List<Target> sorted(Collection<LockRequest> requests) {
 		if (requests.isEmpty()) {
-			throw new IllegalArgumentException("There are no locks to acquire. Skip the call if the collection of requests is empty.");
+			throw new IllegalArgumentException(
+					"There are no locks to acquire. Skip the call if the collection of requests is empty.");
 		}
 		return rejectContradictions(requests.stream().map(this::of).sorted(Target.ORDER).toList());
 	}
@@ -246,7 +255,8 @@ public final class Targets {
 				targets.add(next);
 			}
 			else if (!isSame(last, next)) {
-				throw new IllegalArgumentException("Lock '" + next.key().toDisplayString() + "' is requested twice with different settings. Remove one of the two requests.");
+				throw new IllegalArgumentException("Lock '" + next.key().toDisplayString()
+						+ "' is requested twice with different settings. Remove one of the two requests.");
 			}
 		}
 		return targets;
@@ -267,7 +277,9 @@ public final class Targets {
 		LockOwner explicit = targets.get(0).request().owner();
 		for (Target target : targets) {
 			if (target.request().owner() != explicit) {
-				throw new IllegalArgumentException("Locks '" + targets.get(0).key().toDisplayString() + "' and '" + target.key().toDisplayString() + "' are requested together, but for different owners. Use the same owner for all requests.");
+				throw new IllegalArgumentException("Locks '" + targets.get(0).key().toDisplayString() + "' and '"
+						+ target.key().toDisplayString()
+						+ "' are requested together, but for different owners. Use the same owner for all requests.");
 			}
 		}
 		return (explicit != null) ? explicit : caller;

@@ -182,7 +182,8 @@ public final class DeadlockDetector {
 				store.expectMessages();
 			}
 			catch (RuntimeException ex) {
-				logger.debug("The store '{}' could not start listening for deadlock detection messages", store.name(), ex);
+				logger.debug("The store '{}' could not start listening for deadlock detection messages", store.name(),
+						ex);
 			}
 		}
 	}
@@ -366,8 +367,8 @@ public final class DeadlockDetector {
 
 	private static void send(MessagingLockStore messages, String instance, String text) {
 		if (text.length() > messages.longestMessage()) {
-			logger.debug("A deadlock probe was stopped because its message" + " of {} characters is too long for the store '{}'",
-					text.length(), messages.name());
+			logger.debug("A deadlock probe was stopped because its message"
+					+ " of {} characters is too long for the store '{}'", text.length(), messages.name());
 			return;
 		}
 		try {

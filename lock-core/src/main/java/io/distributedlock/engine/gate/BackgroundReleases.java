@@ -138,8 +138,10 @@ public final class BackgroundReleases {
 		if (this.warnings.admits()) {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", lease.key().id())
-				.log("{} The caller received no exception, because the lock is released in the background" + " ({} such losses since the last warning). Check the changes that were made" + " under the lock. Set background-release to false if the caller must be notified.", lease.lost().getMessage(),
-						this.unloggedLosses.getAndSet(0));
+				.log("{} The caller received no exception, because the lock is released in the background"
+						+ " ({} such losses since the last warning). Check the changes that were made"
+						+ " under the lock. Set background-release to false if the caller must be notified.",
+						lease.lost().getMessage(), this.unloggedLosses.getAndSet(0));
 		}
 	}
 

@@ -148,7 +148,9 @@ final class Downgrade {
 		else {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", this.gate.key.id())
-				.log("Lock '{}' could not be downgraded to a read lock, so it" + " remains exclusive until its last lease is closed. {}", this.gate.key.toDisplayString(), failure.getMessage());
+				.log("Lock '{}' could not be downgraded to a read lock, so it"
+						+ " remains exclusive until its last lease is closed. {}", this.gate.key.toDisplayString(),
+						failure.getMessage());
 			stayAlone(grant, effects);
 		}
 	}

@@ -125,8 +125,9 @@ final class LeaseExtension {
 			this.result.complete(null);
 		}
 		else {
-			this.result
-				.completeExceptionally(failed(new StoreException("An earlier renewal received no response from the store '" + this.store.name() + "' and may still be executed after the extension.", true, false, null)));
+			this.result.completeExceptionally(failed(
+					new StoreException("An earlier renewal received no response from the store '" + this.store.name()
+							+ "' and may still be executed after the extension.", true, false, null)));
 		}
 	}
 

@@ -132,7 +132,10 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public long fencingToken() {
 		if (isDegraded()) {
-			throw new IllegalStateException("Lock '" + key().toDisplayString() + "' has no fencing token. It is held within this instance only, because the store '" + store() + "' was unavailable when it was acquired (on-outage = local). Check Lease.isDegraded()" + " first, or set on-outage = fail for locks that need a fencing token.");
+			throw new IllegalStateException("Lock '" + key().toDisplayString()
+					+ "' has no fencing token. It is held within this instance only, because the store '" + store()
+					+ "' was unavailable when it was acquired (on-outage = local). Check Lease.isDegraded()"
+					+ " first, or set on-outage = fail for locks that need a fencing token.");
 		}
 		return this.hold.token;
 	}
@@ -185,7 +188,8 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	}
 
 	IllegalStateException over() {
-		return new IllegalStateException("Lock '" + key().toDisplayString() + "' (token " + this.hold.token + ") has already been released. Use the lease only before it is closed.");
+		return new IllegalStateException("Lock '" + key().toDisplayString() + "' (token " + this.hold.token
+				+ ") has already been released. Use the lease only before it is closed.");
 	}
 
 	public LockLostException lost() {
@@ -197,9 +201,11 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	String advice(LossReason reason) {
 		return switch (reason) {
 			case EXPIRED -> expired();
-			case NOT_OWNER -> "Another caller may hold the lock now. With Spring" + " Boot, a lock-loss report in the log gives the cause.";
+			case NOT_OWNER -> "Another caller may hold the lock now. With Spring"
+					+ " Boot, a lock-loss report in the log gives the cause.";
 			case FORCE_RELEASED -> "Another caller may hold the lock now.";
-			case MAX_HOLD -> "Increase maxHold (currently " + Duration.ofNanos(this.hold.terms().maxHold()).toMillis() + "ms) if the critical section is expected to take this long.";
+			case MAX_HOLD -> "Increase maxHold (currently " + Duration.ofNanos(this.hold.terms().maxHold()).toMillis()
+					+ "ms) if the critical section is expected to take this long.";
 			case OWNER_GONE -> "Use try-with-resources or execute().";
 		};
 	}
@@ -207,10 +213,13 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	private String expired() {
 		String ttl = Duration.ofNanos(this.hold.terms().ttl()).toMillis() + "ms";
 		if (this.hold.terms().renew()) {
-			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl + ". With Spring Boot, a lock-loss report in the log gives the cause.";
+			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl
+					+ ". With Spring Boot, a lock-loss report in the log gives the cause.";
 		}
 		// Not everybody who takes locks can have them renewed.
-		return "Renewal is disabled, so the lease expires after " + ttl + " even if the critical section is still running. Use a lease duration that" + " is longer than the critical section can take, or enable renewal.";
+		return "Renewal is disabled, so the lease expires after " + ttl
+				+ " even if the critical section is still running. Use a lease duration that"
+				+ " is longer than the critical section can take, or enable renewal.";
 	}
 
 	/**
@@ -291,7 +300,9 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	@Override
 	public void extend(Duration duration) {
 		if (duration.compareTo(LockSettings.MIN_TTL) < 0 || duration.compareTo(LockSettings.MAX_DURATION) > 0) {
-			throw new IllegalArgumentException("Lock '" + key().toDisplayString() + "' cannot be extended by " + duration + ". The duration must be between " + LockSettings.MIN_TTL.toMillis() + "ms and " + LockSettings.MAX_DURATION.toDays() + "d.");
+			throw new IllegalArgumentException("Lock '" + key().toDisplayString() + "' cannot be extended by "
+					+ duration + ". The duration must be between " + LockSettings.MIN_TTL.toMillis() + "ms and "
+					+ LockSettings.MAX_DURATION.toDays() + "d.");
 		}
 		assertHeld();
 		try {
@@ -307,12 +318,13 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	public void keep() {
 		assertHeld();
 		if (gate().onlyReads(this.hold)) {
-			throw new IllegalStateException(
-					"Lock '" + key().toDisplayString() + "' cannot be kept, because it is held as a read lock. Use mode = WRITE.");
+			throw new IllegalStateException("Lock '" + key().toDisplayString()
+					+ "' cannot be kept, because it is held as a read lock. Use mode = WRITE.");
 		}
 		if (isDegraded()) {
-			throw new IllegalStateException(
-					"Lock '" + key().toDisplayString() + "' cannot be kept. It is held within this instance only, because the store '" + store() + "' was unavailable when it was acquired (on-outage = local).");
+			throw new IllegalStateException("Lock '" + key().toDisplayString()
+					+ "' cannot be kept. It is held within this instance only, because the store '" + store()
+					+ "' was unavailable when it was acquired (on-outage = local).");
 		}
 		this.hold.keep(this.asked);
 	}

@@ -50,19 +50,23 @@ public final class Refusals {
 	 */
 	static LockNotAcquiredException crowded(LockKey key, int ahead, long wait, long waitTime) {
 		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
-				ahead + " callers of this instance are already waiting, predicted wait " + millis(wait) + "ms, wait time " + millis(waitTime) + "ms");
+				ahead + " callers of this instance are already waiting, predicted wait " + millis(wait)
+						+ "ms, wait time " + millis(waitTime) + "ms");
 	}
 
 	/** Rejects a caller that would exceed the limit of waiting callers. */
 	static LockNotAcquiredException tooManyWaiters(StoreCalls store, LockKey key, int limit) {
 		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
-				"this instance has reached its limit of " + limit + " waiting callers for the store '" + store.name() + "'. Retry later, decrease waitTime, or increase distributed-lock.max-waiters");
+				"this instance has reached its limit of " + limit + " waiting callers for the store '" + store.name()
+						+ "'. Retry later, decrease waitTime, or increase distributed-lock.max-waiters");
 	}
 
 	/** Rejects a caller whose request was delayed by those of other waiting callers. */
 	static LockNotAcquiredException backlogged(StoreCalls store, LockKey key, long waitTime) {
 		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ofNanos(waitTime),
-				"the store '" + store.name() + "' was busy with the requests of other callers of this instance for the whole wait time of " + millis(waitTime) + "ms. Retry later, or increase waitTime");
+				"the store '" + store.name()
+						+ "' was busy with the requests of other callers of this instance for the whole wait time of "
+						+ millis(waitTime) + "ms. Retry later, or increase waitTime");
 	}
 
 	/** Who is in the way: somebody that the store has named, null for nobody. */
@@ -86,9 +90,8 @@ public final class Refusals {
 
 	/** What is in the way: nobody, but the key is kept. */
 	static Obstacle kept(long left) {
-		return new Obstacle(
-				"kept after its release for another " + millis(Math.max(0, left)) + "ms because of minHold, keep or keepFor",
-				null);
+		return new Obstacle("kept after its release for another " + millis(Math.max(0, left))
+				+ "ms because of minHold, keep or keepFor", null);
 	}
 
 	private static long millis(long nanos) {
@@ -105,7 +108,8 @@ public final class Refusals {
 	static LockStoreException neverAnswered(StoreCalls store, LockKey key) {
 		return storeFailed(store, key,
 				new StoreException(
-						"The store '" + store.name() + "' did not respond in time. Check that it is reachable and not overloaded.",
+						"The store '" + store.name()
+								+ "' did not respond in time. Check that it is reachable and not overloaded.",
 						true, true, null));
 	}
 
@@ -113,12 +117,18 @@ public final class Refusals {
 
 	static HeldOtherwiseException readsAndWantsToWrite(LockKey key, LockOwner owner) {
 		return new HeldOtherwiseException(key, owner,
-				" holds the read lock and requests the write lock. A read lock cannot be" + " upgraded, because the owner would wait for its own read lock, and two" + " upgrading owners would deadlock. Acquire the lock with mode = WRITE first." + " The holder of the write lock can also acquire the read lock. Inside a" + " transaction, the lock of an earlier call is held until that transaction completes.");
+				" holds the read lock and requests the write lock. A read lock cannot be"
+						+ " upgraded, because the owner would wait for its own read lock, and two"
+						+ " upgrading owners would deadlock. Acquire the lock with mode = WRITE first."
+						+ " The holder of the write lock can also acquire the read lock. Inside a"
+						+ " transaction, the lock of an earlier call is held until that transaction completes.");
 	}
 
 	static HeldOtherwiseException hasPermitAndWantsAll(LockKey key, LockOwner owner) {
 		return new HeldOtherwiseException(key, owner,
-				" holds a permit of this semaphore and requests the exclusive lock. The exclusive" + " lock is available only after all permits are released, including the permit of" + " this owner. Request the lock with the same number of permits, or use another key.");
+				" holds a permit of this semaphore and requests the exclusive lock. The exclusive"
+						+ " lock is available only after all permits are released, including the permit of"
+						+ " this owner. Request the lock with the same number of permits, or use another key.");
 	}
 
 	/**
@@ -127,13 +137,17 @@ public final class Refusals {
 	 */
 	static LockLostException stillOpen(LeaseHandle lost, LossReason reason, long ago) {
 		return new LockLostException(lost.key(), reason, lost.hold.token,
-				lost.advice(reason) + " The lock was lost " + millis(ago) + "ms ago, and " + lost.owner() + " has not closed its lease yet. Close the lease first with close() or" + " unlock(). Until then, this owner cannot acquire the lock again, because" + " code that started under the lost lock would continue under a new one.");
+				lost.advice(reason) + " The lock was lost " + millis(ago) + "ms ago, and " + lost.owner()
+						+ " has not closed its lease yet. Close the lease first with close() or"
+						+ " unlock(). Until then, this owner cannot acquire the lock again, because"
+						+ " code that started under the lost lock would continue under a new one.");
 	}
 
 	/** The owner has held the lock for longer than its max-hold (rule E11). */
 	static LockLostException pastMaxHold(LeaseHandle held) {
 		return new LockLostException(held.key(), LossReason.MAX_HOLD, held.hold.token,
-				"The lease is no longer renewed and expires within " + held.remaining().toMillis() + "ms, so " + held.owner() + " cannot re-enter the lock. " + held.advice(LossReason.MAX_HOLD));
+				"The lease is no longer renewed and expires within " + held.remaining().toMillis() + "ms, so "
+						+ held.owner() + " cannot re-enter the lock. " + held.advice(LossReason.MAX_HOLD));
 	}
 
 }

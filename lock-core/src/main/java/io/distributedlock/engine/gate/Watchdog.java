@@ -221,7 +221,9 @@ public final class Watchdog implements Runnable {
 			hold.ownerGoneReported = true;
 			EngineLog.logger.atError()
 				.addKeyValue("lock.key", hold.grant.gate.key.id())
-				.log("Lock '{}' is held by thread '{}', which terminated without" + " closing its lease. The lease is no longer renewed and" + " expires after its ttl. Use try-with-resources or execute().",
+				.log("Lock '{}' is held by thread '{}', which terminated without"
+						+ " closing its lease. The lease is no longer renewed and"
+						+ " expires after its ttl. Use try-with-resources or execute().",
 						hold.grant.gate.key.toDisplayString(), hold.owner());
 		}
 	}

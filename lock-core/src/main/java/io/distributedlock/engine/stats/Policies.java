@@ -95,11 +95,16 @@ public final class Policies implements LockListener {
 			return settings;
 		}
 		if (Boolean.TRUE.equals(settings.renew())) {
-			throw new IllegalArgumentException("Lock '" + key.toDisplayString() + "': adaptive-ttl applies only to leases that are not renewed, but" + " renewal is enabled. Set renew = false, or remove adaptive-ttl. A renewed" + " lease does not need a longer ttl, regardless of how long it is held.");
+			throw new IllegalArgumentException("Lock '" + key.toDisplayString()
+					+ "': adaptive-ttl applies only to leases that are not renewed, but"
+					+ " renewal is enabled. Set renew = false, or remove adaptive-ttl. A renewed"
+					+ " lease does not need a longer ttl, regardless of how long it is held.");
 		}
 		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) {
 			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': keep = true without keepFor cannot be combined with" + " adaptive-ttl, because the ttl then determines how long the" + " key is kept. Set keepFor, or remove keep or adaptive-ttl.");
+					"Lock '" + key.toDisplayString() + "': keep = true without keepFor cannot be combined with"
+							+ " adaptive-ttl, because the ttl then determines how long the"
+							+ " key is kept. Set keepFor, or remove keep or adaptive-ttl.");
 		}
 		return settings.withTtl(entry.ttl().ttl(Objects.requireNonNull(settings.ttl(), "ttl")));
 	}
@@ -123,7 +128,8 @@ public final class Policies implements LockListener {
 		}
 		if (what != null) {
 			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': on-outage = local cannot be combined with " + what + ", which requires the store. Remove one of the two settings.");
+					"Lock '" + key.toDisplayString() + "': on-outage = local cannot be combined with " + what
+							+ ", which requires the store. Remove one of the two settings.");
 		}
 	}
 

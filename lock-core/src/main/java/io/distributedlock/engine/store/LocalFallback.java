@@ -110,7 +110,9 @@ public final class LocalFallback {
 		long before = this.nextProbe.getAndSet(this.clock.now() + PROBE_PAUSE);
 		if (before == CLOSED) {
 			EngineLog.logger.warn(
-					"The lock store '{}' is unavailable: {} Locks with on-outage" + " = local are acquired WITHIN THIS INSTANCE ONLY until the" + " store responds again. The store is retried once per second.",
+					"The lock store '{}' is unavailable: {} Locks with on-outage"
+							+ " = local are acquired WITHIN THIS INSTANCE ONLY until the"
+							+ " store responds again. The store is retried once per second.",
 					this.store.name(), failure.getMessage());
 		}
 	}
@@ -121,14 +123,17 @@ public final class LocalFallback {
 		if (now >= next && this.nextWarning.compareAndSet(next, now + WARNING_PAUSE)) {
 			EngineLog.logger.atWarn()
 				.addKeyValue("lock.key", key.id())
-				.log("The lock store '{}' failed to acquire lock '{}', so the lock is acquired WITHIN" + " THIS INSTANCE ONLY (on-outage = local): {} The error is permanent. Other" + " locks may also be affected. This warning is logged at most once per minute.", this.store.name(), key.toDisplayString(),
-						failure.getMessage());
+				.log("The lock store '{}' failed to acquire lock '{}', so the lock is acquired WITHIN"
+						+ " THIS INSTANCE ONLY (on-outage = local): {} The error is permanent. Other"
+						+ " locks may also be affected. This warning is logged at most once per minute.",
+						this.store.name(), key.toDisplayString(), failure.getMessage());
 		}
 	}
 
 	private void answered() {
 		if (this.nextProbe.get() != CLOSED && this.nextProbe.getAndSet(CLOSED) != CLOSED) {
-			EngineLog.logger.info("The lock store '{}' is available again. Locks are acquired in the store.", this.store.name());
+			EngineLog.logger.info("The lock store '{}' is available again. Locks are acquired in the store.",
+					this.store.name());
 		}
 	}
 

@@ -168,8 +168,10 @@ public final class StoreCleanup {
 		}
 		EngineLog.logger.atWarn()
 			.addKeyValue("lock.key", key.id())
-			.log("Lock '{}' was released, but the store '{}' has not confirmed the" + " release ({} such releases since the last warning). The release is retried" + " in the background. The lock expires after its ttl at the latest. {}",
-					key.toDisplayString(), this.store.name(), this.unconfirmed.sumThenReset(), silence.getMessage());
+			.log("Lock '{}' was released, but the store '{}' has not confirmed the"
+					+ " release ({} such releases since the last warning). The release is retried"
+					+ " in the background. The lock expires after its ttl at the latest. {}", key.toDisplayString(),
+					this.store.name(), this.unconfirmed.sumThenReset(), silence.getMessage());
 	}
 
 }

@@ -67,7 +67,8 @@ public final class StoreInspection {
 		if (this.calls.store() instanceof InspectableLockStore store) {
 			return store;
 		}
-		throw new IllegalArgumentException("The lock store '" + this.calls.store().name() + "' does not support inspecting or force-releasing a lock.");
+		throw new IllegalArgumentException("The lock store '" + this.calls.store().name()
+				+ "' does not support inspecting or force-releasing a lock.");
 	}
 
 }

@@ -78,7 +78,10 @@ final class CacheKeyText {
 		String text = key.toString();
 		Object unstable = hasTextOfItsOwn(key.getClass()) ? UnstableText.findIdentity(key, text) : key;
 		if (unstable != null) {
-			throw new IllegalArgumentException("Cache '" + Printable.of(cache) + "': a key of type " + unstable.getClass().getName() + " has no string representation that is the same on all instances," + " so it cannot be used as a lock key. Override its toString()," + " or use a simpler key, as in @Cacheable(key = \"#order.id\").");
+			throw new IllegalArgumentException("Cache '" + Printable.of(cache) + "': a key of type "
+					+ unstable.getClass().getName() + " has no string representation that is the same on all instances,"
+					+ " so it cannot be used as a lock key. Override its toString(),"
+					+ " or use a simpler key, as in @Cacheable(key = \"#order.id\").");
 		}
 		return text;
 	}

@@ -202,7 +202,8 @@ final class LockingCache implements Cache {
 		long now = System.nanoTime();
 		if (now - last >= WARNING_PAUSE && this.lastWarning.compareAndSet(last, now)) {
 			logger.warn(
-					"Cache '{}': a value is loaded without the lock, so other instances may load it" + " concurrently. {} (This warning is logged at most once per minute for each cache.)",
+					"Cache '{}': a value is loaded without the lock, so other instances may load it"
+							+ " concurrently. {} (This warning is logged at most once per minute for each cache.)",
 					Printable.of(getName()), failure.getMessage());
 		}
 		return true;

@@ -102,10 +102,17 @@ public final class LockingCaches {
 			return true;
 		}
 		if (this.names.contains(cache.getName())) {
-			throw new IllegalStateException("Cache '" + Printable.of(cache.getName()) + "' is a " + cache.getClass().getSimpleName() + ", which is local to this instance, so a lock cannot prevent other instances from" + " loading the same values. Use a shared cache, such as Redis, or remove the cache from" + " distributed-lock.cache.names. In a test, set distributed-lock.cache.enabled=false.");
+			throw new IllegalStateException(
+					"Cache '" + Printable.of(cache.getName()) + "' is a " + cache.getClass().getSimpleName()
+							+ ", which is local to this instance, so a lock cannot prevent other instances from"
+							+ " loading the same values. Use a shared cache, such as Redis, or remove the cache from"
+							+ " distributed-lock.cache.names. In a test, set distributed-lock.cache.enabled=false.");
 		}
 		if (this.told.add(cache.getName())) {
-			logger.warn("Cache '{}' is a {}, which is local to this instance." + " Each instance loads its values without a lock.", Printable.of(cache.getName()), cache.getClass().getSimpleName());
+			logger.warn(
+					"Cache '{}' is a {}, which is local to this instance."
+							+ " Each instance loads its values without a lock.",
+					Printable.of(cache.getName()), cache.getClass().getSimpleName());
 		}
 		return false;
 	}

@@ -45,7 +45,10 @@ final class CurrentUser {
 		if (resolver.isPresent()) {
 			return Optional.ofNullable(resolver.get().currentUser())
 				.filter(StringUtils::hasText)
-				.orElseThrow(() -> new EvaluationException("The LockUserResolver returned no user, and callers without a" + " user must not share a lock. Require a login for this method, or" + " return an id for anonymous callers, such as their session id."));
+				.orElseThrow(
+						() -> new EvaluationException("The LockUserResolver returned no user, and callers without a"
+								+ " user must not share a lock. Require a login for this method, or"
+								+ " return an id for anonymous callers, such as their session id."));
 		}
 		return name(call(invoke(SECURITY_CONTEXT), "getAuthentication"))
 			.or(() -> name(call(call(invoke(REQUEST_ATTRIBUTES), "getRequest"), "getUserPrincipal")))

@@ -154,8 +154,8 @@ public final class LockExpressionParser {
 	private LockExpression parse(Attribute attribute, String text) {
 		try {
 			if (text.isBlank()) {
-				throw new AnnotationProblem("a part of the " + attribute + " is blank.",
-						action(attribute, Stream.empty(), "Remove the " + attribute + " attribute, or specify an expression."));
+				throw new AnnotationProblem("a part of the " + attribute + " is blank.", action(attribute,
+						Stream.empty(), "Remove the " + attribute + " attribute, or specify an expression."));
 			}
 			return classify(attribute, text);
 		}
@@ -308,7 +308,8 @@ public final class LockExpressionParser {
 		Class<?> raw = type.toClass();
 		AnnotationProblem problem = problem(attribute, written,
 				new Mistake(
-						((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName() + ", which has no string representation that is the same on all instances.",
+						((unusable == raw) ? "is a " : "contains a ") + unusable.getSimpleName()
+								+ ", which has no string representation that is the same on all instances.",
 						"Declare a LockKeyConverter<" + unusable.getSimpleName() + "> bean to use this type in a key."),
 				this.corrections.narrowed(source, type));
 		// Released versions start with any other expression, and a subclass may be
@@ -371,7 +372,8 @@ public final class LockExpressionParser {
 		Optional<String> example = (attribute != Attribute.CONDITION)
 				? firstValid(attribute, this.corrections.examples()) : Optional.empty();
 		return (advice + example.map((text) -> " A valid example is " + attribute.assign(text) + ".")
-			.orElse(advice.isEmpty() ? "Correct the expression, or remove the " + attribute + " attribute." : "")).trim();
+			.orElse(advice.isEmpty() ? "Correct the expression, or remove the " + attribute + " attribute." : ""))
+			.trim();
 	}
 
 	private Optional<String> firstValid(Attribute attribute, Stream<String> proposals) {

@@ -76,7 +76,8 @@ public final class MethodVariables {
 			return "The method has no parameters. You can use #root.methodName and #root.targetClass.";
 		}
 		if (this.names.isEmpty()) {
-			return "The class was compiled without parameter names. Compile with -parameters, or use #p0" + ((this.types.length > 1) ? " to #p" + (this.types.length - 1) : "") + ".";
+			return "The class was compiled without parameter names. Compile with -parameters, or use #p0"
+					+ ((this.types.length > 1) ? " to #p" + (this.types.length - 1) : "") + ".";
 		}
 		return "Use one of #" + String.join(", #", this.names) + ".";
 	}

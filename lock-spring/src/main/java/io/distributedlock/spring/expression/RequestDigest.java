@@ -110,7 +110,8 @@ final class RequestDigest implements LockExpression.Evaluator {
 			return sha256(() -> new ByteArrayInputStream(bytes.array()));
 		}
 		catch (UnusableValueException ex) {
-			throw new EvaluationException("An argument " + ex.getMessage() + " To exclude a field, declare it transient, or declare a LockKeyConverter bean for its class.");
+			throw new EvaluationException("An argument " + ex.getMessage()
+					+ " To exclude a field, declare it transient, or declare a LockKeyConverter bean for its class.");
 		}
 	}
 

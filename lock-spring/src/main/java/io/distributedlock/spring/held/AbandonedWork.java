@@ -27,8 +27,10 @@ public final class AbandonedWork {
 		Throwable cause = (failure instanceof CompletionException && failure.getCause() != null) ? failure.getCause()
 				: failure;
 		if (!(cause instanceof CancellationException)) {
-			logger
-				.warn("{} failed after its caller had stopped waiting (because of a timeout, a" + " cancellation or a client disconnect). The failure is reported only in this log.", owner, cause);
+			logger.warn(
+					"{} failed after its caller had stopped waiting (because of a timeout, a"
+							+ " cancellation or a client disconnect). The failure is reported only in this log.",
+					owner, cause);
 		}
 	}
 

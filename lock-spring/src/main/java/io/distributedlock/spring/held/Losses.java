@@ -34,7 +34,8 @@ public final class Losses {
 	 */
 	public static LockLostException noticedAtTheEnd(LockLostException loss) {
 		LockLostException late = new LockLostException(Objects.requireNonNull(loss.key()), loss.reason(),
-				loss.fencingToken(), "The loss was detected after the method had returned, so changes that the" + " method committed remain committed. Check its result before you retry.");
+				loss.fencingToken(), "The loss was detected after the method had returned, so changes that the"
+						+ " method committed remain committed. Check its result before you retry.");
 		late.addSuppressed(loss);
 		return late;
 	}

@@ -78,9 +78,13 @@ public final class FallbackMethods {
 		String place = (location.bean() != null) ? location.type().getName() : "the class";
 		throw new AnnotationProblem(
 				candidates.isEmpty() ? "there is no fallback method '" + location.name() + "' in " + place + "."
-						: "the fallback '" + reference + "' has incompatible parameters or an incompatible return type.",
-				"Declare " + method.getReturnType().getSimpleName() + " " + location.name() + "(" + String.join(", ",
-								Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList()) + "). You can add a LockNotAcquiredException, LockStoreException or" + " LockException as the last parameter. The other parameters can all be omitted.");
+						: "the fallback '" + reference
+								+ "' has incompatible parameters or an incompatible return type.",
+				"Declare " + method.getReturnType().getSimpleName() + " " + location.name() + "("
+						+ String.join(", ",
+								Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).toList())
+						+ "). You can add a LockNotAcquiredException, LockStoreException or"
+						+ " LockException as the last parameter. The other parameters can all be omitted.");
 	}
 
 	/**

@@ -102,7 +102,9 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		if (value instanceof Boolean applies) {
 			return applies;
 		}
-		throw new IllegalArgumentException("The condition \"" + this.condition + "\" of @DistributedLock on " + this.location + " evaluated to " + ((value != null) ? "a " + value.getClass().getName() : "null") + " instead of true or false.");
+		throw new IllegalArgumentException("The condition \"" + this.condition + "\" of @DistributedLock on "
+				+ this.location + " evaluated to " + ((value != null) ? "a " + value.getClass().getName() : "null")
+				+ " instead of true or false.");
 	}
 
 	/**
@@ -205,10 +207,14 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 			origins.addAll(Collections.nCopies(keys.size() - origins.size(), expression));
 		}
 		if (keys.isEmpty()) {
-			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = " + this.lockAll + "): the collection is empty. Skip the call if there is nothing to do." + " To run the method without a lock in this case, set condition = \"" + this.lockAll.stream()
+			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
+					+ this.lockAll + "): the collection is empty. Skip the call if there is nothing to do."
+					+ " To run the method without a lock in this case, set condition = \""
+					+ this.lockAll.stream()
 						.map((expression) -> "!T(org.springframework.util.ObjectUtils).isEmpty("
 								+ expression.analysis().source() + ")")
-						.collect(Collectors.joining(" or ")) + "\".");
+						.collect(Collectors.joining(" or "))
+					+ "\".");
 		}
 		List<LockRequest> requests = new ArrayList<>(keys.size());
 		for (int i = 0; i < keys.size(); i++) {
@@ -287,7 +293,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		}
 		catch (EvaluationException ex) {
 			throw new IllegalArgumentException(
-					"The expression \"" + expression + "\" of @DistributedLock on " + this.location + " cannot be evaluated with these arguments: " + Printable.ofNullable(ex.getMessage()),
+					"The expression \"" + expression + "\" of @DistributedLock on " + this.location
+							+ " cannot be evaluated with these arguments: " + Printable.ofNullable(ex.getMessage()),
 					ex);
 		}
 	}

@@ -166,7 +166,9 @@ public final class ReturnTypes {
 			throw unknownEnd("has a Continuation parameter but is not a Kotlin suspend function");
 		}
 		if (!COROUTINES_PRESENT) {
-			throw new AnnotationProblem("the method is a suspend function, but the libraries that" + " Spring needs to invoke it are not on the classpath.",
+			throw new AnnotationProblem(
+					"the method is a suspend function, but the libraries that"
+							+ " Spring needs to invoke it are not on the classpath.",
 					"Add kotlin-reflect and kotlinx-coroutines-reactor to the dependencies.");
 		}
 		return MethodStyle.SUSPENDING;
@@ -174,8 +176,11 @@ public final class ReturnTypes {
 
 	private static AnnotationProblem unknownEnd(String what) {
 		return new AnnotationProblem(
-				"the method " + what + ", so its processing may continue after the method" + " has returned and the lock has been released.",
-				"Return a CompletableFuture, a CompletionStage, a Mono, a Flux" + " or a synchronous result. Alternatively, use LockTemplate.acquireAsync" + " and release the lease when the result is available.");
+				"the method " + what + ", so its processing may continue after the method"
+						+ " has returned and the lock has been released.",
+				"Return a CompletableFuture, a CompletionStage, a Mono, a Flux"
+						+ " or a synchronous result. Alternatively, use LockTemplate.acquireAsync"
+						+ " and release the lease when the result is available.");
 	}
 
 	private static @Nullable ReactiveAdapter adapter(Class<?> type) {
@@ -219,7 +224,8 @@ public final class ReturnTypes {
 		ReactiveAdapter adapter = (style == MethodStyle.REACTIVE) ? adapter(type) : null;
 		if (adapter != null && !adapter.supportsEmpty()) {
 			throw new AnnotationProblem(
-					"onFailure = SKIP returns an empty result, which is not possible for the type " + type.getSimpleName() + ".",
+					"onFailure = SKIP returns an empty result, which is not possible for the type "
+							+ type.getSimpleName() + ".",
 					"Return a type that can be empty, or specify a fallback method.");
 		}
 		if (style == MethodStyle.FUTURE) {
@@ -240,7 +246,8 @@ public final class ReturnTypes {
 		if (type.isPrimitive() && type != void.class) {
 			throw new AnnotationProblem(
 					"onFailure = SKIP returns null, which is not possible for the primitive type " + type + ".",
-					"Return " + ClassUtils.resolvePrimitiveIfNecessary(type).getSimpleName() + " or an Optional, or specify a fallback method.");
+					"Return " + ClassUtils.resolvePrimitiveIfNecessary(type).getSimpleName()
+							+ " or an Optional, or specify a fallback method.");
 		}
 		return null;
 	}

@@ -49,7 +49,8 @@ public final class SkippedCalls {
 		}
 		if (!minHold.isZero()) {
 			logger.warn(
-					"{} failed with {}. The lock '{}' remains locked for its minHold of {}ms, so a retry" + " within that time does not run. To allow retries, replace minHold with keepFor.",
+					"{} failed with {}. The lock '{}' remains locked for its minHold of {}ms, so a retry"
+							+ " within that time does not run. To allow retries, replace minHold with keepFor.",
 					operation.location(), failure.getClass().getName(), Printable.of(skipping.name()),
 					minHold.toMillis());
 		}

@@ -32,12 +32,15 @@ public final class SpringCalls {
 	public static void refuse(Method method) {
 		if (isLifecycle(method)) {
 			throw new AnnotationProblem(
-					"Spring calls this lifecycle method on the bean itself," + " not on the proxy, so that call would not be locked.",
-					"Call a locked method of another bean from an ApplicationRunner or a listener" + " for ApplicationReadyEvent, or use LockTemplate.execute in this method.");
+					"Spring calls this lifecycle method on the bean itself,"
+							+ " not on the proxy, so that call would not be locked.",
+					"Call a locked method of another bean from an ApplicationRunner or a listener"
+							+ " for ApplicationReadyEvent, or use LockTemplate.execute in this method.");
 		}
 		if (MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).isPresent(Bean.class)) {
 			throw new AnnotationProblem(
-					"the method is a @Bean method. The lock would be held only while" + " the bean is created, and calls to that bean would not be locked.",
+					"the method is a @Bean method. The lock would be held only while"
+							+ " the bean is created, and calls to that bean would not be locked.",
 					"Put @DistributedLock on methods of the bean's class, or use LockTemplate.execute.");
 		}
 	}

@@ -62,7 +62,8 @@ public final class UserMessage {
 		}
 		if (text == null && this.defaultText == null && !this.warned.getAndSet(true)) {
 			logger.warn(
-					"The message of @DistributedLock on {} is not shown, because the MessageSource" + " has no message for the code '{}'. Add that code to messages.properties.",
+					"The message of @DistributedLock on {} is not shown, because the MessageSource"
+							+ " has no message for the code '{}'. Add that code to messages.properties.",
 					this.location, Printable.of(this.code));
 		}
 		return (text != null) ? text : this.defaultText;

@@ -73,7 +73,10 @@ final class HibernateReads implements RememberedReads {
 		if (entities > MANY && this.warned.compareAndSet(false, true)) {
 			logger.atWarn()
 				.addKeyValue("lock.key", key)
-				.log("{} entities that were loaded before the lock '{}' was acquired were reloaded" + " one by one while the lock was held, which delays waiting callers. Load them" + " inside the locked method, call the method outside the transaction that loaded" + " them, or set spring.jpa.open-in-view=false. (This warning is logged once.)", entities,
+				.log("{} entities that were loaded before the lock '{}' was acquired were reloaded"
+						+ " one by one while the lock was held, which delays waiting callers. Load them"
+						+ " inside the locked method, call the method outside the transaction that loaded"
+						+ " them, or set spring.jpa.open-in-view=false. (This warning is logged once.)", entities,
 						key.toDisplayString());
 		}
 	}
@@ -258,7 +261,14 @@ final class HibernateReads implements RememberedReads {
 
 		private RuntimeException conflict(EntityEntry entry, String what) {
 			String entity = entry.getEntityName();
-			return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id " + entry.getId() + " " + what + " by another transaction after this thread loaded" + " it and before this thread acquired the lock '" + this.key.toDisplayString() + "'. This thread has also modified the entity, and saving it would overwrite" + " the other change. The locked code was not run. Load and modify the protected" + " entities inside the locked method. The whole request can be retried.", null);
+			return new ObjectOptimisticLockingFailureException(entity, entry.getId(),
+					entity + " with id " + entry.getId() + " " + what
+							+ " by another transaction after this thread loaded"
+							+ " it and before this thread acquired the lock '" + this.key.toDisplayString()
+							+ "'. This thread has also modified the entity, and saving it would overwrite"
+							+ " the other change. The locked code was not run. Load and modify the protected"
+							+ " entities inside the locked method. The whole request can be retried.",
+					null);
 		}
 
 	}

@@ -51,7 +51,8 @@ public final class IdleConnections implements Runnable {
 				HibernateSessions.giveConnectionBack(resource);
 			}
 			catch (RuntimeException ex) {
-				logger.debug("A connection could not be released before a lock" + " was acquired. The next read will report the cause", ex);
+				logger.debug("A connection could not be released before a lock"
+						+ " was acquired. The next read will report the cause", ex);
 			}
 		}
 	}

@@ -110,7 +110,10 @@ final class ReactiveWork {
 	}
 
 	private IllegalStateException tooLate() {
-		return new IllegalStateException("The locked method of " + this.owner + " was not run, because advice inside the lock invoked it after the call" + " had ended and the lock had been released. If the call timed out, no action" + " is needed. Otherwise, use @Order to place that advice outside the lock.");
+		return new IllegalStateException("The locked method of " + this.owner
+				+ " was not run, because advice inside the lock invoked it after the call"
+				+ " had ended and the lock had been released. If the call timed out, no action"
+				+ " is needed. Otherwise, use @Order to place that advice outside the lock.");
 	}
 
 	/**

@@ -107,7 +107,8 @@ public final class RegistryLocks {
 	private Lease held(LockRequest request) {
 		return this.locks.current(request)
 			.orElseThrow(() -> new IllegalMonitorStateException(
-					"Lock '" + request.key().toDisplayString() + "' cannot be renewed, because " + LockContext.owner() + " does not hold it. Only the thread that acquired the lock can renew it."));
+					"Lock '" + request.key().toDisplayString() + "' cannot be renewed, because " + LockContext.owner()
+							+ " does not hold it. Only the thread that acquired the lock can renew it."));
 	}
 
 }

@@ -32,7 +32,9 @@ final class LeaseLock extends AbstractSimpleLock {
 		if (!this.lease.release()) {
 			logger.atWarn()
 				.addKeyValue("lock.key", this.lease.key())
-				.log("Lock '{}' was lost before the task finished. The task took longer" + " than lockAtMostFor ({}ms), or the store lost the lock. Another" + " instance may have run the same task. Increase lockAtMostFor.",
+				.log("Lock '{}' was lost before the task finished. The task took longer"
+						+ " than lockAtMostFor ({}ms), or the store lost the lock. Another"
+						+ " instance may have run the same task. Increase lockAtMostFor.",
 						this.lease.key().toDisplayString(), this.lockConfiguration.getLockAtMostFor().toMillis());
 		}
 	}

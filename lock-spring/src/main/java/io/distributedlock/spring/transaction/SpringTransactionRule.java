@@ -23,7 +23,9 @@ import org.springframework.transaction.IllegalTransactionStateException;
  */
 final class SpringTransactionRule implements TransactionRule {
 
-	private static final String MOVE_OUT = "Call the method outside that transaction, or begin the transaction" + " inside the lock. To do so, move @Transactional from the caller to" + " the locked method, or to a method that is called under the lock.";
+	private static final String MOVE_OUT = "Call the method outside that transaction, or begin the transaction"
+			+ " inside the lock. To do so, move @Transactional from the caller to"
+			+ " the locked method, or to a method that is called under the lock.";
 
 	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
 
@@ -66,7 +68,10 @@ final class SpringTransactionRule implements TransactionRule {
 
 	private void check(BlockingCall call, List<ThreadTransaction> open, boolean separate) {
 		if (!separate && !call.kept().isEmpty() && open.stream().filter(ThreadTransaction::writes).count() > 1) {
-			throw rejection(call.location(), call.lockName(), " of each of several transaction managers. These transactions can have different" + " outcomes, so keepFor cannot determine whether the call's changes were committed. " + MOVE_OUT);
+			throw rejection(call.location(), call.lockName(),
+					" of each of several transaction managers. These transactions can have different"
+							+ " outcomes, so keepFor cannot determine whether the call's changes were committed. "
+							+ MOVE_OUT);
 		}
 		if (open.isEmpty() || call.isReentry()) {
 			return;
@@ -76,10 +81,21 @@ final class SpringTransactionRule implements TransactionRule {
 			rejectIfConfigured(call.location(), call.lockName());
 		}
 		if (this.rejectsSnapshots && !separate && DatabaseResources.JDBC && TransactionSnapshot.isTaken()) {
-			throw rejection(call.location(), call.lockName(), " at REPEATABLE READ that has already executed a statement. Its snapshot can be older" + " than the lock, so the call could overwrite the changes of the previous holder. " + MOVE_OUT + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)" + " on the method that begins the transaction. If the lock protects" + " no data in this database, annotate the method that acquires the" + " lock with @Transactional(propagation = Propagation.NOT_SUPPORTED).");
+			throw rejection(call.location(), call.lockName(),
+					" at REPEATABLE READ that has already executed a statement. Its snapshot can be older"
+							+ " than the lock, so the call could overwrite the changes of the previous holder. "
+							+ MOVE_OUT + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
+							+ " on the method that begins the transaction. If the lock protects"
+							+ " no data in this database, annotate the method that acquires the"
+							+ " lock with @Transactional(propagation = Propagation.NOT_SUPPORTED).");
 		}
 		if (begunByCaller) {
-			this.warnings.warn(call.lockName(), "{} acquires the lock '{}' inside a transaction that is already" + " active. The lock is held until that transaction completes. While" + " the caller waits for the lock, it keeps its database connection." + " At REPEATABLE READ, it can read data that is older than the lock. " + MOVE_OUT, call.location());
+			this.warnings.warn(call.lockName(),
+					"{} acquires the lock '{}' inside a transaction that is already"
+							+ " active. The lock is held until that transaction completes. While"
+							+ " the caller waits for the lock, it keeps its database connection."
+							+ " At REPEATABLE READ, it can read data that is older than the lock. " + MOVE_OUT,
+					call.location());
 		}
 	}
 
@@ -95,7 +111,9 @@ final class SpringTransactionRule implements TransactionRule {
 	public void checkReactive(String location, String lockName) {
 		rejectIfConfigured(location, lockName);
 		this.warnings.warn(lockName,
-				"{} acquires the lock '{}' inside a reactive transaction that" + " is already active. The lock is released before that" + " transaction commits, so the next holder can read stale data. " + MOVE_OUT,
+				"{} acquires the lock '{}' inside a reactive transaction that"
+						+ " is already active. The lock is released before that"
+						+ " transaction commits, so the next holder can read stale data. " + MOVE_OUT,
 				location);
 	}
 
@@ -122,7 +140,9 @@ final class SpringTransactionRule implements TransactionRule {
 
 	private void rejectIfConfigured(String location, String lockName) {
 		if (this.rejectsActive) {
-			throw rejection(location, lockName, " that is already active, and distributed-lock.transaction.on-active-transaction is REJECT. " + MOVE_OUT);
+			throw rejection(location, lockName,
+					" that is already active, and distributed-lock.transaction.on-active-transaction is REJECT. "
+							+ MOVE_OUT);
 		}
 	}
 

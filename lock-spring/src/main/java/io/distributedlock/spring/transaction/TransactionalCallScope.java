@@ -180,7 +180,9 @@ final class TransactionalCallScope extends CallScope {
 			if (lease.state() == LeaseState.LOST) {
 				logger.atError()
 					.addKeyValue("lock.key", lease.key())
-					.log("Lock '{}' (token {}) was lost between the last check and" + " the commit of the transaction that it protects. To prevent" + " such a commit, validate the fencing token in the database.",
+					.log("Lock '{}' (token {}) was lost between the last check and"
+							+ " the commit of the transaction that it protects. To prevent"
+							+ " such a commit, validate the fencing token in the database.",
 							lease.key().toDisplayString(), lease.isDegraded() ? 0 : lease.fencingToken());
 			}
 		}
