@@ -147,7 +147,7 @@ class DistributedLockInterceptorTests {
 	void conditionThatIsNoBooleanIsAnErrorThatNamesTheMethod() {
 		assertThatIllegalArgumentException().isThrownBy(() -> shop().oddCondition("maybe"))
 			.withMessageContaining("Shop.oddCondition(Object)")
-			.withMessageContaining("gave a java.lang.String instead");
+			.withMessageContaining("evaluated to a java.lang.String instead");
 	}
 
 	@Test

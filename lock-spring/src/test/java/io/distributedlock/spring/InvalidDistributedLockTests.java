@@ -304,7 +304,7 @@ class InvalidDistributedLockTests {
 	@Test
 	void missingFallback() {
 		assertRefused(NoFallback.class, "buy(String, int)", "there is no fallback method 'sorry'",
-				"Write: String sorry(String, int)");
+				"Declare String sorry(String, int)");
 	}
 
 	static class NoFallback {
@@ -319,7 +319,7 @@ class InvalidDistributedLockTests {
 	@Test
 	void fallbackWithOtherParameters() {
 		assertRefused(OtherFallback.class, "buy(String)", "has incompatible parameters or an incompatible return type",
-				"Write: String sorry(String)");
+				"Declare String sorry(String)");
 	}
 
 	static class OtherFallback {
@@ -338,7 +338,7 @@ class InvalidDistributedLockTests {
 	@Test
 	void fallbackWithAnotherReturnType() {
 		assertRefused(OtherReturn.class, "buy(String)", "has incompatible parameters or an incompatible return type",
-				"Write: String sorry(String)");
+				"Declare String sorry(String)");
 	}
 
 	static class OtherReturn {
@@ -356,7 +356,7 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void fallbackThatIsTheMethodItself() {
-		assertRefused(SelfFallback.class, "buy(String)", "has incompatible parameters", "Write: String buy(String)");
+		assertRefused(SelfFallback.class, "buy(String)", "has incompatible parameters", "Declare String buy(String)");
 	}
 
 	static class SelfFallback {
