@@ -46,7 +46,7 @@ class DisplayedKeysTests {
 		LockKey key = this.request.key();
 		DeadlockDetectedException deadlock = new DeadlockDetectedException(key,
 				List.of(new Participant("", "main", key.id(), "not-an-id-%", Duration.ZERO)));
-		assertThat(deadlock).hasMessageContainingAll("lock " + SHOWN, "holds " + SHOWN, "'not-an-id-%'");
+		assertThat(deadlock).hasMessageContainingAll("Lock " + SHOWN, "holds " + SHOWN, "'not-an-id-%'");
 		assertThat(deadlock.cycle().get(0).holds()).isEqualTo(key.id());
 	}
 

@@ -165,7 +165,7 @@ public final class StoreBatch {
 					return stages;
 				}
 				throw new IllegalStateException(
-						"The store returned " + stages.size() + " results for " + this.commands.size() + " commands");
+						"The store returned results for " + stages.size() + " of " + this.commands.size() + " commands");
 			}
 			catch (Throwable ex) {
 				// Also an Error: keys whose command is never answered would be stuck.
