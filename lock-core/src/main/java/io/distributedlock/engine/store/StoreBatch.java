@@ -164,8 +164,8 @@ public final class StoreBatch {
 				if (stages.size() == this.commands.size()) {
 					return stages;
 				}
-				throw new IllegalStateException(
-						"The store returned results for " + stages.size() + " of " + this.commands.size() + " commands");
+				throw new IllegalStateException("The store returned results for " + stages.size() + " of "
+						+ this.commands.size() + " commands");
 			}
 			catch (Throwable ex) {
 				// Also an Error: keys whose command is never answered would be stuck.
