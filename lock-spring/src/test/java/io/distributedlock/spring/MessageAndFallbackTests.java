@@ -86,7 +86,7 @@ class MessageAndFallbackTests extends LockedProxies {
 		Messages shop = locked(new Messages(), this.engine);
 		assertThat(message(shop::missing)).isNull();
 		assertThat(message(shop::missing)).isNull();
-		assertThat(output.getAll()).containsOnlyOnce("has no text for the code 'missing'");
+		assertThat(output.getAll()).containsOnlyOnce("has no message for the code 'missing'");
 	}
 
 	@Test
@@ -150,8 +150,8 @@ class MessageAndFallbackTests extends LockedProxies {
 			@nothing.busy     | which does not exist
 			@responses.absent | there is no fallback method
 			@responses.hidden | is private
-			@shop.inBean      | other parameters or another return type
-			@responses.later  | other parameters or another return type
+			@shop.inBean      | incompatible parameters or an incompatible return type
+			@responses.later  | incompatible parameters or an incompatible return type
 			""")
 	void unusableFallbackInAnotherBeanIsRejected(String reference, String problem) throws Exception {
 		this.beans.registerBeanDefinition("shop", new RootBeanDefinition(Fallbacks.class));

@@ -111,7 +111,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 		}
 		catch (UnusableValueException ex) {
 			throw new EvaluationException("An argument " + ex.getMessage()
-					+ " To leave a field out, declare it transient, or declare a LockKeyConverter bean for its class.");
+					+ " To exclude a field, declare it transient, or declare a LockKeyConverter bean for its class.");
 		}
 	}
 

@@ -27,9 +27,10 @@ public final class AbandonedWork {
 		Throwable cause = (failure instanceof CompletionException && failure.getCause() != null) ? failure.getCause()
 				: failure;
 		if (!(cause instanceof CancellationException)) {
-			logger
-				.warn("{} has failed. Its caller had given up before (a time limit, a cancellation, a client that went"
-						+ " away), so nobody else is told.", owner, cause);
+			logger.warn(
+					"{} failed after its caller had stopped waiting (because of a timeout, a"
+							+ " cancellation or a client disconnect). The failure is reported only in this log.",
+					owner, cause);
 		}
 	}
 

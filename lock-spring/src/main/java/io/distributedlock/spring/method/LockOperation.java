@@ -103,7 +103,7 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 			return applies;
 		}
 		throw new IllegalArgumentException("The condition \"" + this.condition + "\" of @DistributedLock on "
-				+ this.location + " gave " + ((value != null) ? "a " + value.getClass().getName() : "null")
+				+ this.location + " evaluated to " + ((value != null) ? "a " + value.getClass().getName() : "null")
 				+ " instead of true or false.");
 	}
 
@@ -208,8 +208,8 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		}
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
-					+ this.lockAll + "): the collection is empty. Return before the call if there is nothing to do, or"
-					+ " run without a lock then with condition = \""
+					+ this.lockAll + "): the collection is empty. Skip the call if there is nothing to do."
+					+ " To run the method without a lock in this case, set condition = \""
 					+ this.lockAll.stream()
 						.map((expression) -> "!T(org.springframework.util.ObjectUtils).isEmpty("
 								+ expression.analysis().source() + ")")
@@ -294,7 +294,7 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		catch (EvaluationException ex) {
 			throw new IllegalArgumentException(
 					"The expression \"" + expression + "\" of @DistributedLock on " + this.location
-							+ " cannot be computed with these arguments: " + Printable.ofNullable(ex.getMessage()),
+							+ " cannot be evaluated with these arguments: " + Printable.ofNullable(ex.getMessage()),
 					ex);
 		}
 	}
