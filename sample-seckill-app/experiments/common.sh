@@ -37,7 +37,7 @@ start() {
   : >"$log" # Otherwise the loop below can read the port of an earlier run.
   "$java" "${java_options[@]}" -jar "$jar" --server.port=0 --seckill.servers.directory="$work/servers" --seckill.servers.redis-port=0 \
     --seckill.servers.postgres-port=0 --seckill.servers.etcd-port=0 --seckill.servers.zookeeper-port=0 --seckill.servers.redlock-port=0 \
-    "${@/#/--}" >"$log" 2>&1 &
+    --seckill.second-instance=false "${@/#/--}" >"$log" 2>&1 &
   pids+=($!)
   declare -g "${name}_pid=$!"
   for _ in $(seq 1200); do

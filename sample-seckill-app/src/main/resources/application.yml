@@ -63,6 +63,8 @@ distributed-lock:
     enabled: true
 
 seckill:
+  # Starts a second instance in a separate JVM, so that the page can show what a distributed lock is for.
+  second-instance: true
   # Each store has a database of its own, and so a cache of its own.
   cache-prefix: "seckill-${distributed-lock.store}:"
   # Every second, for whoever watches. Every few minutes is enough for a daily job.

@@ -1,5 +1,6 @@
 // The page of the sample: tabs, each with a button and its results. No framework, no build step.
 
+import { awaitInstances, refreshCluster } from './cluster.js';
 import { $, call, number, repeat } from './common.js';
 import { follow } from './details.js';
 import { clear, drawChart, showFinding, showProgress, showReport } from './results.js';
@@ -26,15 +27,14 @@ function moveByKey(event) {
   }
 }
 
-async function sell(card) {
-  const { instances } = await call('GET', 'api/cluster');
+async function sell(card, instances) {
   const sale = { stock: 100, users: 400, clicks: 2, lock: card.dataset.variant === 'locked', targets: instances };
   const { state, product, failure } = await follow(await call('POST', 'api/runs', sale),
     (view) => view.product && showProgress(card, `${number.format(view.product.orders)} sold`));
   if (state !== 'DONE' || !product) {
-    throw new Error(failure ?? 'The sale did not come to its end.');
+    throw new Error(failure ?? 'The sale did not complete.');
   }
-  const twice = product.buyersTwice ? `${number.format(product.buyersTwice)} buyers got two.` : 'Nobody bought twice.';
+  const twice = product.buyersTwice ? `${number.format(product.buyersTwice)} buyers ordered twice.` : 'No buyer ordered twice.';
   const oversold = product.oversold ? `${number.format(product.oversold)} orders cannot be delivered.` : 'Every order can be delivered.';
   showFinding(card, {
     holds: product.orders === sale.stock && !product.buyersTwice,
@@ -74,9 +74,10 @@ async function run(panel) {
   status.className = 'status';
   status.textContent = 'Running …';
   try {
+    const instances = await awaitInstances();
     for (const card of cards) {
       showProgress(card, '…');
-      reports.push(await (panel.id === 'start' ? sell(card) : prove(card, panel.id)));
+      reports.push(await (panel.id === 'start' ? sell(card, instances) : prove(card, panel.id)));
       if (chart) {
         drawChart(chart, cards, reports);
       }
@@ -91,13 +92,6 @@ async function run(panel) {
   }
 }
 
-async function showCluster() {
-  const cluster = await call('GET', 'api/cluster').catch(() => null);
-  const count = cluster?.instances.length;
-  $('cluster').textContent = cluster ? `${count} ${count === 1 ? 'instance' : 'instances'}, locks in ${cluster.store}` : 'no answer';
-  document.body.classList.toggle('alone', count === 1);
-}
-
 for (const tab of tabs) {
   tab.addEventListener('click', () => select(tab));
   tab.addEventListener('keydown', moveByKey);
@@ -107,4 +101,4 @@ for (const button of buttons) {
 }
 document.querySelectorAll('.result').forEach(clear);
 select(tabs[0]);
-repeat(showCluster, 2000);
+repeat(refreshCluster, 2000);

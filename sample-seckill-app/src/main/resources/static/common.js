@@ -20,7 +20,7 @@ export async function call(method, path, body) {
   });
   const answer = response.status === 204 ? null : await response.json().catch(() => null);
   if (!response.ok) {
-    throw Object.assign(new Error(answer?.detail ?? `${method} ${path} answered ${response.status}`), { status: response.status });
+    throw Object.assign(new Error(answer?.detail ?? `${method} ${path} returned HTTP ${response.status}`), { status: response.status });
   }
   return answer;
 }

@@ -1,5 +1,6 @@
 // The details of the first tab: a sale with figures of one's own choice, and its lock as the actuator shows it.
 
+import { awaitInstances } from './cluster.js';
 import { $, call, number, repeat } from './common.js';
 
 let run = null;        // the run that is followed
@@ -46,8 +47,8 @@ function showSilence() {
     box.classList.toggle('old', silent);
     note.hidden = !silent;
     if (silent) {
-      note.textContent = last ? `No answer since ${new Date(last).toLocaleTimeString('en-GB')}. What is shown here is older.`
-        : 'No answer yet.';
+      note.textContent = last ? `No response since ${new Date(last).toLocaleTimeString('en-GB')}. These values may be out of date.`
+        : 'No response yet.';
     }
   }
 }
@@ -79,7 +80,7 @@ async function setStock() {
   try {
     showProduct(await call('PUT', `api/products/${productId}`, { stock }));
     heard('sale');
-    say(`A new sale has begun: ${number.format(stock)} items, no orders.`);
+    say(`A new sale has started with ${number.format(stock)} items.`);
   } catch (error) {
     say(error.message, true);
   }
@@ -92,8 +93,9 @@ async function start(lock) {
   }
   busy(true);
   try {
-    follow(await call('POST', 'api/runs', { ...wanted, lock }));
-    say(lock ? 'Every order takes the lock first.' : 'Nothing keeps the buyers apart. Watch the orders pass the stock.');
+    const targets = wanted.targets.length ? wanted.targets : await awaitInstances();
+    follow(await call('POST', 'api/runs', { ...wanted, targets, lock }));
+    say(lock ? 'Every order acquires the lock first.' : 'Orders run concurrently without the lock, so they can exceed the stock.');
   } catch (error) {
     busy(false);
     say(error.message, true);
@@ -124,7 +126,7 @@ export function follow(started, onProgress = () => {}) {
       resolve(run);
     });
     events.onerror = () => {
-      const failure = 'The connection to this instance broke. Reload the page.';
+      const failure = 'The connection to this instance was lost. Reload the page.';
       failing.add('run');
       say(failure, true);
       resolve({ state: 'FAILED', failure });
@@ -172,7 +174,7 @@ function showProduct(product) {
   $('stock-note').textContent = `of ${number.format(product.initialStock)}`;
   $('orders-note').textContent = product.orders > product.initialStock
     ? `for ${number.format(product.initialStock)} items` : ' ';
-  $('oversold-note').textContent = product.oversold > 0 ? 'sold, but never there' : 'orders beyond the stock';
+  $('oversold-note').textContent = product.oversold > 0 ? 'sold without stock' : 'orders beyond the stock';
 }
 
 const milliseconds = (value) => (value >= 1000 ? `${(value / 1000).toFixed(2)} s` : `${value.toFixed(1)} ms`);
@@ -183,7 +185,7 @@ function showRun(view) {
   const unserved = buyers.gaveUp + buyers.failed;
   const share = (count) => `${(100 * count) / request.users}%`;
   $('run-title').textContent = `${view.id}, ${request.lock ? 'with the lock' : 'without the lock'}: `
-    + `${number.format(buyers.done)} of ${number.format(request.users)} buyers have gone`;
+    + `${number.format(buyers.done)} of ${number.format(request.users)} buyers finished`;
   $('bar-ordered').style.width = share(buyers.bought);
   $('bar-refused').style.width = share(buyers.soldOut);
   $('bar-failed').style.width = share(unserved);
@@ -308,14 +310,14 @@ function showInstance(here) {
   $('acquired').textContent = number.format(statistics?.acquired ?? 0);
   $('handoffs').textContent = number.format(statistics?.localHandoffs ?? 0);
   $('refused').textContent = number.format(statistics?.refused ?? 0)
-    + (statistics?.shed ? `, ${number.format(statistics.shed)} at once` : '');
+    + (statistics?.shed ? `, ${number.format(statistics.shed)} by load shedding` : '');
   $('lost').textContent = number.format(statistics?.lost ?? 0);
 }
 
 function showStored(stored) {
-  const states = { HELD: 'held', RESERVED: 'kept for the next in line', COOLING: 'kept for its minimum time', FREE: 'free' };
+  const states = { HELD: 'held', RESERVED: 'reserved for the next waiting instance', COOLING: 'in its minimum-hold period', FREE: 'free' };
   $('store-state').textContent = stored ? states[stored.state] ?? stored.state : 'free';
-  $('holder').textContent = stored?.holder ?? 'nobody';
+  $('holder').textContent = stored?.holder ?? 'none';
   $('token').textContent = stored?.lastToken ? `up to ${stored.lastToken}` : '–';
   $('queue').textContent = stored?.queue?.length ? stored.queue.map((entry) => entry.instance).join(', ') : 'none';
 }

@@ -3,12 +3,14 @@
 import { element, number } from './common.js';
 
 const CHARTED = {
-  'Orders per second': 'Orders per second (more is better)',
-  'p99, ms': 'p99 of answers, ms (less is better)',
+  'Orders per second': 'Orders per second (higher is better)',
+  'p99, ms': 'p99 latency, ms (lower is better)',
   'Oversold units': 'Oversold units (must be 0)',
 };
 
-const REASONS = { busy: 'lock not had in time', 'no-answer': 'an instance gave no answer' };
+const REASONS = { busy: 'lock wait timed out', 'no-answer': 'an instance did not respond' };
+
+const VERDICTS = { good: '✓ correct', bad: '✗ incorrect', inconclusive: 'inconclusive' };
 
 function fill(card, state, ...content) {
   card.className = `result ${state}`;
@@ -24,17 +26,30 @@ export function showProgress(card, text) {
   fill(card, 'running', element('strong', '', text));
 }
 
-export function showFinding(card, { holds, headline, figures }, sentence) {
+// The first card of a tab runs without protection. If nothing fails there, the run proves nothing, so that card is never green.
+function verdictOf(card, holds) {
+  if (!holds) {
+    return 'bad';
+  }
+  return card.previousElementSibling ? 'good' : 'inconclusive';
+}
+
+export function showFinding(card, { holds, headline, figures }, sentence, ranOnOneInstance = false) {
+  const verdict = verdictOf(card, holds);
   const list = figures.flatMap(({ label, value, wrong }) => [
     element('dt', '', label), element('dd', wrong ? 'wrong' : '', number.format(value))]);
-  fill(card, holds ? 'good' : 'bad', element('span', 'verdict', holds ? '✓ right' : '✗ wrong'),
+  fill(card, verdict, element('span', 'verdict', VERDICTS[verdict]),
     element('strong', '', headline), element('dl', '', ...list), element('p', '', sentence));
+  if (verdict === 'inconclusive') {
+    card.append(element('p', '', ranOnOneInstance ? 'This run did not have two working instances, so it could not show the failure.'
+      : 'The race condition did not occur in this run. Run the scenario again.'));
+  }
 }
 
 export function showReport(card, { finding, instances, elapsedMillis, retries }) {
   const again = Object.entries(retries).map(([reason, count]) => `${number.format(count)} (${REASONS[reason] ?? reason})`).join(', ');
   showFinding(card, finding, `${instances} ${instances === 1 ? 'instance' : 'instances'}, ${(elapsedMillis / 1000).toFixed(1)} s.`
-    + (again ? ` Requests sent again: ${again}.` : ''));
+    + (again ? ` Retries: ${again}.` : ''), instances === 1 || 'no-answer' in retries);
 }
 
 export function drawChart(chart, cards, reports) {

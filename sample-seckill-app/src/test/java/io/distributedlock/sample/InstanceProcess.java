@@ -20,13 +20,17 @@ final class InstanceProcess {
 	private final Process process;
 
 	InstanceProcess(String... arguments) throws IOException {
+		this(LOG, arguments);
+	}
+
+	InstanceProcess(Path log, String... arguments) throws IOException {
 		List<String> command = new ArrayList<>(
 				List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx512m",
 						"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
 						SeckillApplication.class.getName()));
 		command.addAll(List.of(arguments));
 		this.process = new ProcessBuilder(command).redirectErrorStream(true)
-			.redirectOutput(ProcessBuilder.Redirect.appendTo(LOG.toFile()))
+			.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
 			.start();
 	}
 
@@ -38,6 +42,10 @@ final class InstanceProcess {
 			.failFast("The instance has ended, see " + LOG, () -> !this.process.isAlive())
 			.until(() -> other.get("/api/cluster").as(200).get("instances"), (all) -> all.size() == 2);
 		return new Client(URI.create(instances.get(1).asString()).getPort());
+	}
+
+	List<ProcessHandle> children() {
+		return this.process.children().toList();
 	}
 
 	void kill() {

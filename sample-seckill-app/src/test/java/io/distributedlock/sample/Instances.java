@@ -37,7 +37,7 @@ final class Instances implements AutoCloseable {
 
 	static String[] arguments(String directory, String... properties) {
 		Map<String, String> arguments = new LinkedHashMap<>(
-				Map.of("server.port", "0", "seckill.servers.directory", directory));
+				Map.of("server.port", "0", "seckill.servers.directory", directory, "seckill.second-instance", "false"));
 		for (String server : List.of("redis", "postgres", "etcd", "zookeeper", "redlock")) {
 			arguments.put("seckill.servers." + server + "-port", "0");
 		}
@@ -76,7 +76,7 @@ final class Instances implements AutoCloseable {
 	 * @param server which server
 	 * @return its processes, at least one
 	 */
-	private static ProcessHandle[] processes(Path directory, String server) {
+	static ProcessHandle[] processes(Path directory, String server) {
 		String programs = directory.resolve(server) + "/";
 		ProcessHandle[] processes = ProcessHandle.allProcesses()
 			.filter((process) -> belongsTo(process, programs))

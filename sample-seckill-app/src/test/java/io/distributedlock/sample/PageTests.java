@@ -149,8 +149,8 @@ class PageTests {
 		ProcessHandle[] server = Instances.freeze(directory, List.of(name));
 		try {
 			new WebDriverWait(browser, Duration.ofSeconds(30)).until((driver) -> silent().equals(List.of(source)));
-			assertThat(browser.findElement(By.cssSelector(".old .silence")).getText()).contains("No answer since")
-				.contains("older");
+			assertThat(browser.findElement(By.cssSelector(".old .silence")).getText()).contains("No response since")
+				.contains("out of date");
 			screenshot("page-without-" + source + ".png");
 		}
 		finally {

@@ -83,7 +83,7 @@ class SystemsFailoverTests {
 		int stock = FULL ? 5000 : 1000;
 		Proofs.Report report = killDuring("flash-sale/" + stage, stock, stock / 2);
 		assertThat(report.figure("Orders")).isEqualTo(stock);
-		assertThat(report.figure("Taken in advance") > 0).isEqualTo(stage == 4);
+		assertThat(report.figure("Preallocated sales") > 0).isEqualTo(stage == 4);
 	}
 
 	static IntStream stages() {
@@ -95,7 +95,7 @@ class SystemsFailoverTests {
 		int sagas = 500;
 		long resumed = 0;
 		for (int run = 0; run < (FULL ? 10 : 1); run++) {
-			resumed += killDuring("saga/locked", sagas, sagas / 2).figure("Resumed later");
+			resumed += killDuring("saga/locked", sagas, sagas / 2).figure("Resumed by the recovery job");
 		}
 		assertThat(resumed).isPositive();
 	}
@@ -113,13 +113,13 @@ class SystemsFailoverTests {
 
 	@Test
 	void whatTheDeadInstanceHasAdmittedStillCounts() throws IOException {
-		assertThat(killDuring("rate-limit/locked", 1000, 500).figure("Admitted")).isEqualTo(100);
+		assertThat(killDuring("rate-limit/locked", 1000, 500).figure("Accepted")).isEqualTo(100);
 	}
 
 	@Test
 	void aDeathAmongPriceChangesLeavesNoOldPriceInTheCache() throws IOException {
 		int callers = FULL ? 1000 : 500;
-		assertThat(killDuring("cache/locked", callers, callers * 3 / 2).figure("Old prices after a newer one"))
+		assertThat(killDuring("cache/locked", callers, callers * 3 / 2).figure("Stale prices returned"))
 			.isZero();
 	}
 

@@ -57,10 +57,10 @@ class TabsTests {
 	@CsvSource(delimiter = '|', textBlock = """
 			0 | start         | 100 sold of 100
 			1 | flash-sale    | 2,000 sold of 2,000
-			2 | saga          | Stock and money add up
-			3 | transfer      | Every cent is there
+			2 | saga          | Stock and balances are consistent
+			3 | transfer      | The total balance is unchanged
 			4 | double-submit | 500 orders for 500 forms
-			5 | rate-limit    | 100 admitted, limit 100
+			5 | rate-limit    | 100 accepted, limit 100
 			6 | cache         | 1 load for 1,000 callers
 			7 | statistics    | The job ran once
 			""")
@@ -75,9 +75,9 @@ class TabsTests {
 		new WebDriverWait(browser, Duration.ofMinutes(3)).until((driver) -> !status.getText().startsWith("Running"));
 		assertThat(status.getText()).isEqualTo("Done.");
 		List<String> results = panel.findElements(By.className("result")).stream().map(WebElement::getText).toList();
-		assertThat(results.get(0)).contains("✗ wrong");
+		assertThat(results.get(0)).contains("✗ incorrect");
 		assertThat(results.subList(1, results.size())).isNotEmpty()
-			.allSatisfy((result) -> assertThat(result).contains("✓ right", headline));
+			.allSatisfy((result) -> assertThat(result).contains("✓ correct", headline));
 		assertThat(browser.manage().logs().get(LogType.BROWSER).getAll()).isEmpty();
 		fitsInto(390, tab + "-narrow.png");
 		fitsInto(1200, tab + ".png");

@@ -30,7 +30,7 @@ class DatabaseFence implements Fence {
 		LockKey lock = LockKey.of(name, key);
 		long token = LockContext.current(lock)
 			.orElseThrow(() -> new IllegalStateException(
-					"Lock " + lock + " is not held. Give the fence the name and key of the method's @DistributedLock."))
+					"Lock " + lock + " is not held. Pass the name and key of the method's @DistributedLock to Fence.enter."))
 			.fencingToken();
 		boolean entered = this.jdbc.sql("""
 				INSERT INTO fence (name, token) VALUES (?, ?)
@@ -38,7 +38,7 @@ class DatabaseFence implements Fence {
 				RETURNING set_config('idle_in_transaction_session_timeout', '10s', true)
 				""").params(lock.id(), token).query(String.class).optional().isPresent();
 		if (!entered) {
-			throw new ShopException.StaleToken("Lock " + lock + " has had a later token than " + token);
+			throw new ShopException.StaleToken("Stale fencing token " + token + " for lock " + lock);
 		}
 		return token;
 	}

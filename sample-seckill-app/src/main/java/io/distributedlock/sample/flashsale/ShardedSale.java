@@ -137,7 +137,7 @@ class ShardedSale {
 				this.shards.giveBack(shard.sale(), shard.number(), ALLOTMENT_LIFETIME);
 			}
 			catch (LockNotAcquiredException ex) {
-				logger.info("Allotments are given back in the next round: {}", ex.getMessage());
+				logger.info("Could not return preallocated stock. The next run will retry: {}", ex.getMessage());
 			}
 		}
 		this.itemsInHand.keySet().retainAll(this.sales.salesWithAllotments());

@@ -126,7 +126,7 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 			users.shutdown();
 			while (!users.awaitTermination(1, TimeUnit.SECONDS)) {
 				if (!lease.isHeld()) {
-					run.fail("The lock of this run was lost: another run may be storming the same product.");
+					run.fail("The lock of this load test was lost. Another test may be using the same product.");
 				}
 			}
 		}
@@ -138,7 +138,7 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 		finally {
 			run.end(productOf(run));
 			lease.release();
-			logger.info("Run {} has ended: {}", run.id(), view(run));
+			logger.info("Load test {} ended: {}", run.id(), view(run));
 		}
 	}
 
@@ -168,10 +168,10 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 		try {
 			HttpResponse<String> answer = this.http.send(order, HttpResponse.BodyHandlers.ofString());
 			run.answered(click, Outcome.of(answer.statusCode(), answer.body()), retryAfter(answer),
-					System.nanoTime() - start, target + " answered " + answer.statusCode() + ": " + answer.body());
+					System.nanoTime() - start, target + " returned HTTP " + answer.statusCode() + ": " + answer.body());
 		}
 		catch (IOException ex) {
-			run.answered(click, Outcome.FAILED, null, System.nanoTime() - start, target + " did not answer: " + ex);
+			run.answered(click, Outcome.FAILED, null, System.nanoTime() - start, target + " did not respond: " + ex);
 		}
 	}
 
@@ -210,7 +210,7 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 			return this.shop.product(run.request().productId());
 		}
 		catch (RuntimeException ex) {
-			logger.warn("The product of run {} cannot be read", run.id(), ex);
+			logger.warn("Could not read the product of load test {}", run.id(), ex);
 			return null;
 		}
 	}

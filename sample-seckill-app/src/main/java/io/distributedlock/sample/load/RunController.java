@@ -78,12 +78,12 @@ class RunController implements ApplicationListener<WebServerInitializedEvent> {
 
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> inProgress(RunInProgressException ex) {
-		return problem(HttpStatus.CONFLICT, "run-in-progress", "A run is under way", ex);
+		return problem(HttpStatus.CONFLICT, "run-in-progress", "Load test in progress", ex);
 	}
 
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> unknown(UnknownRunException ex) {
-		return problem(HttpStatus.NOT_FOUND, "unknown-run", "Unknown run", ex);
+		return problem(HttpStatus.NOT_FOUND, "unknown-run", "Unknown load test", ex);
 	}
 
 	private static ResponseEntity<ProblemDetail> problem(HttpStatus status, String type, String title,
@@ -102,7 +102,7 @@ class RunController implements ApplicationListener<WebServerInitializedEvent> {
 		private static final long serialVersionUID = 1L;
 
 		UnknownRunException(String id) {
-			super("This instance knows no run '" + id + "'. Runs are kept until it ends, the last 20 of them.");
+			super("This instance has no load test '" + id + "'. It keeps the last 20 tests until it stops.");
 		}
 
 	}

@@ -8,7 +8,7 @@ class RunInProgressException extends RuntimeException {
 	private static final long serialVersionUID = 1L;
 
 	RunInProgressException(String productId) {
-		super("A run of product '" + productId + "' is under way. Wait for its end, or choose another product.");
+		super("A load test for product '" + productId + "' is already running. Wait until it completes, or choose another product.");
 	}
 
 }

@@ -59,7 +59,7 @@ class RunProgress implements DisposableBean {
 			emitter.complete();
 		}
 		catch (IOException ex) {
-			logger.debug("A reader of run {} went away", run.id(), ex);
+			logger.debug("A client of load test {} disconnected", run.id(), ex);
 		}
 		catch (RuntimeException ex) {
 			emitter.completeWithError(ex);

@@ -43,7 +43,7 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 
 	RunRequest {
 		if (!PRODUCT_ID.matcher(productId).matches()) {
-			throw new InvalidRequestException("productId must be 1 to 64 letters, digits, dots, dashes, underscores.");
+			throw new InvalidRequestException("productId must be 1 to 64 letters, digits, dots, dashes or underscores.");
 		}
 		Checks.inRange("stock", stock, 0, MAX_STOCK);
 		Checks.inRange("users", users, 1, MAX_USERS);
@@ -53,7 +53,7 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 		for (URI target : targets) {
 			if (!LOOPBACK.matcher(target.toString()).matches()) {
 				throw new InvalidRequestException("Target '" + target + "' is not on this machine. Use base URLs such"
-						+ " as http://127.0.0.1:8081; nobody else's server is to be stormed from here.");
+						+ " as http://127.0.0.1:8081. Load tests are limited to loopback addresses.");
 			}
 			if (target.getPort() != -1) {
 				Checks.inRange("port of a target", target.getPort(), 1, MAX_PORT);

@@ -101,7 +101,7 @@ final class Balancer implements AutoCloseable {
 			Thread.sleep(pause.toMillis());
 		}
 		while (System.nanoTime() - deadline < 0);
-		throw new ProofException(method + " " + path + " was not served in " + PATIENCE.toSeconds() + " s (" + reason
+		throw new ProofException(method + " " + path + " did not succeed within " + PATIENCE.toSeconds() + " s (" + reason
 				+ "). See /actuator/health.");
 	}
 

@@ -41,10 +41,10 @@ class CacheProof implements Proof {
 		long version = trial.number("SELECT version FROM catalog_product WHERE id = :id");
 		long cached = trial.balancer().send(0, "GET", path).expect(200).json().get("version").asLong();
 		return Finding.of(Finding.text("%,d %s for %,d callers", loads, (loads == 1) ? "load" : "loads", trial.size()),
-				Figure.expecting(1, "Loads of the uncached page", loads),
-				Figure.of("Price changes after that", version),
-				Figure.expecting(0, "Old prices after a newer one", oldPrices),
-				Figure.expecting(0, "Changes missing in the cache", version - cached));
+				Figure.expecting(1, "Database loads on a cache miss", loads),
+				Figure.of("Subsequent price changes", version),
+				Figure.expecting(0, "Stale prices returned", oldPrices),
+				Figure.expecting(0, "Changes missing from the cache", version - cached));
 	}
 
 	private int countLoads(Trial trial, String path) throws InterruptedException, SQLException {

@@ -53,7 +53,7 @@ class Cluster {
 			this.jdbc.sql("DELETE FROM sample_instance WHERE port = ?").param(ownPort()).update();
 		}
 		catch (DataAccessException ex) {
-			logger.debug("The others will see by themselves that this instance is gone", ex);
+			logger.debug("Could not deregister this instance. Its registration will expire.", ex);
 		}
 	}
 
@@ -63,17 +63,24 @@ class Cluster {
 
 	/** Returns the ports of the instances that are alive, this one first. */
 	List<Integer> ports() {
-		List<Member> members = this.jdbc
-			.sql("SELECT port, pid FROM sample_instance WHERE seen_at > now() - interval '5 seconds' ORDER BY port")
-			.query(Member.class)
-			.list();
-		Stream<Integer> alive = members.stream()
-			.filter((member) -> ProcessHandle.of(member.pid()).isPresent())
-			.map(Member::port);
-		return Stream.concat(Stream.of(ownPort()), alive).distinct().toList();
+		return Stream.concat(Stream.of(ownPort()), members().map(Member::port)).distinct().toList();
 	}
 
-	private int ownPort() {
+	/** Returns whether this process has registered as an instance and is alive. */
+	boolean contains(long pid) {
+		return members().anyMatch((member) -> member.pid() == pid);
+	}
+
+	private Stream<Member> members() {
+		return this.jdbc
+			.sql("SELECT port, pid FROM sample_instance WHERE seen_at > now() - interval '5 seconds' ORDER BY port")
+			.query(Member.class)
+			.list()
+			.stream()
+			.filter((member) -> ProcessHandle.of(member.pid()).isPresent());
+	}
+
+	int ownPort() {
 		return this.environment.getProperty("local.server.port", Integer.class, 0);
 	}
 

@@ -41,7 +41,7 @@ class DoubleSubmitProof implements Proof {
 		long orders = trial.number("SELECT count(*) FROM submitted_order WHERE user_id = :id");
 		return Finding.of(Finding.text("%,d orders for %,d forms", orders, trial.size()),
 				Figure.of("Requests", trial.done()), Figure.expecting(trial.size(), "Orders", orders),
-				Figure.expecting(0, "Answers unlike the first", differing.get()));
+				Figure.expecting(0, "Inconsistent responses", differing.get()));
 	}
 
 }

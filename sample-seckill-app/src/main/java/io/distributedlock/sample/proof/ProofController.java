@@ -34,13 +34,16 @@ class ProofController {
 
 	private final Cluster cluster;
 
+	private final SecondInstance secondInstance;
+
 	private final String store;
 
-	ProofController(List<Proof> proofs, ProofRunner runner, Cluster cluster,
+	ProofController(List<Proof> proofs, ProofRunner runner, Cluster cluster, SecondInstance secondInstance,
 			@Value("${distributed-lock.store}") String store) {
 		this.proofs = proofs;
 		this.runner = runner;
 		this.cluster = cluster;
+		this.secondInstance = secondInstance;
 		this.store = store;
 	}
 
@@ -51,21 +54,21 @@ class ProofController {
 			.filter((each) -> each.name().equals(name))
 			.findFirst()
 			.orElseThrow(() -> new InvalidRequestException(
-					"The proofs are " + this.proofs.stream().map(Proof::name).toList() + "."));
+					"Unknown scenario. The scenarios are " + this.proofs.stream().map(Proof::name).toList() + "."));
 		if (!proof.variants().contains(variant)) {
-			throw new InvalidRequestException("The variants of " + name + " are " + proof.variants() + ".");
+			throw new InvalidRequestException("Unknown variant. The variants of " + name + " are " + proof.variants() + ".");
 		}
 		int size = Objects.requireNonNullElse(request.size(), proof.defaultSize());
 		Checks.inRange("size", size, 1, MAX_SIZE);
 		try {
 			return this.runner.run(proof, variant, size)
 				.<ResponseEntity<?>>map(ResponseEntity::ok)
-				.orElseGet(() -> Problems.problem(HttpStatus.CONFLICT, "run-in-progress", "A proof is under way",
-						"Another proof is under way. Wait for its end."));
+				.orElseGet(() -> Problems.problem(HttpStatus.CONFLICT, "run-in-progress", "Scenario in progress",
+						"Another scenario is running. Wait until it completes."));
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new ProofException("The proof was interrupted.");
+			throw new ProofException("The scenario was interrupted.");
 		}
 	}
 
@@ -76,13 +79,15 @@ class ProofController {
 
 	@GetMapping("/api/cluster")
 	ClusterView cluster() {
+		// The status is read first, so that RUNNING never comes with an older list.
+		SecondInstance.Status second = this.secondInstance.status();
 		return new ClusterView(this.store,
-				this.cluster.ports().stream().map((port) -> "http://127.0.0.1:" + port).toList());
+				this.cluster.ports().stream().map((port) -> "http://127.0.0.1:" + port).toList(), second);
 	}
 
 	@ExceptionHandler
 	ResponseEntity<?> notCarriedOut(ProofException ex) {
-		return Problems.problem(HttpStatus.BAD_GATEWAY, "proof-not-carried-out", "The proof could not be carried out",
+		return Problems.problem(HttpStatus.BAD_GATEWAY, "proof-not-carried-out", "The scenario could not be completed",
 				ex.getMessage());
 	}
 
@@ -92,7 +97,7 @@ class ProofController {
 	record Progress(int done) {
 	}
 
-	record ClusterView(String store, List<String> instances) {
+	record ClusterView(String store, List<String> instances, SecondInstance.Status secondInstance) {
 	}
 
 }

@@ -37,12 +37,12 @@ class RateLimitProof implements Proof {
 			}
 		});
 		if (System.nanoTime() - start > this.limit.window().toNanos()) {
-			throw new ProofException("The requests took longer than one window. Choose a smaller size.");
+			throw new ProofException("The requests took longer than one rate limit window. Choose a smaller size.");
 		}
-		return Finding.of(Finding.text("%,d admitted, limit %,d", admitted.get(), this.limit.requests()),
+		return Finding.of(Finding.text("%,d accepted, limit %,d", admitted.get(), this.limit.requests()),
 				Figure.of("Requests", trial.done()),
-				Figure.expecting(Math.min(trial.size(), this.limit.requests()), "Admitted", admitted.get()),
-				Figure.of("Told to come back", trial.done() - admitted.get()));
+				Figure.expecting(Math.min(trial.size(), this.limit.requests()), "Accepted", admitted.get()),
+				Figure.of("Rejected with HTTP 429", trial.done() - admitted.get()));
 	}
 
 }

@@ -58,15 +58,15 @@ class SagaProof implements Proof {
 				FROM account a WHERE id ^@ :id""");
 		int failing = trial.size() / 10;
 		return Finding.of(
-				(items == 0 && cents == 0) ? "Stock and money add up"
+				(items == 0 && cents == 0) ? "Stock and balances are consistent"
 						: Finding.text("Off by %,d items and %,d cents", items, cents),
 				Figure.expecting(trial.size() - failing, "Orders",
 						trial.number("SELECT count(*) FROM saga_order WHERE saga ^@ :id")),
-				Figure.expecting(failing, "Failed and undone", trial.number(SAGAS + " AND state = 'CANCELLED'")),
-				Figure.expecting(0, "Left half done", trial.number(HALF_DONE)),
+				Figure.expecting(failing, "Failed and compensated", trial.number(SAGAS + " AND state = 'CANCELLED'")),
+				Figure.expecting(0, "Incomplete sagas", trial.number(HALF_DONE)),
 				Figure.expecting(0, "Items unaccounted for", items),
 				Figure.expecting(0, "Cents unaccounted for", cents),
-				Figure.of("Resumed later", trial.number(SAGAS + " AND resumed > 0")));
+				Figure.of("Resumed by the recovery job", trial.number(SAGAS + " AND resumed > 0")));
 	}
 
 }

@@ -47,7 +47,7 @@ final class SlowTable implements AutoCloseable {
 			.sql("SELECT EXISTS (SELECT FROM pg_locks WHERE relation = ?::regclass AND NOT granted)")
 			.param(this.table);
 		if (!trial.await(() -> waiting.query(Boolean.class).single())) {
-			throw new ProofException("No instance has come to table " + this.table + ". See their logs.");
+			throw new ProofException("Timed out waiting for an instance to access table " + this.table + ". See the logs of the instances.");
 		}
 		Thread.sleep(delay.toMillis());
 	}

@@ -73,7 +73,7 @@ class StatisticsProof implements Proof {
 			.mapToLong((now) -> now.getValue() - skipsBefore.getOrDefault(now.getKey(), now.getValue()))
 			.sum();
 		return Finding.of((runs == 1) ? "The job ran once" : Finding.text("The job ran %,d times", runs),
-				Figure.expecting(1, "Reports of the day", runs), Figure.of("Times skipped", skipped),
+				Figure.expecting(1, "Reports for the day", runs), Figure.of("Skipped executions", skipped),
 				Figure.of("Purchases", purchases), Figure.expecting(purchases, "Purchases reported",
 						number(trial, day, "SELECT coalesce(sum(orders), 0) FROM daily_statistics WHERE day = :day")));
 	}

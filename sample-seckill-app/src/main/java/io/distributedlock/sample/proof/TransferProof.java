@@ -60,18 +60,18 @@ class TransferProof implements Proof {
 		String rows = " FROM transfer_audit WHERE id ^@ :id";
 		long done = trial.number("SELECT count(*)" + rows + " AND result = 'DONE'");
 		return Finding.of(
-				(gained == 0) ? "Every cent is there"
+				(gained == 0) ? "The total balance is unchanged"
 						: Finding.text("%,d cents %s", Math.abs(gained),
-								(gained > 0) ? "out of thin air" : "have vanished"),
+								(gained > 0) ? "were created" : "were lost"),
 				Figure.expecting(trial.size(), "Audit rows", trial.number("SELECT count(*)" + rows)),
-				new Figure("Done", done, done == 0 || done != confirmed),
-				Figure.of("Refused for risk or funds",
+				new Figure("Completed", done, done == 0 || done != confirmed),
+				Figure.of("Rejected (risk check or insufficient funds)",
 						trial.number("SELECT count(*)" + rows + " AND result <> 'DONE'")),
-				Figure.expecting(0, "Cents gained or lost", gained),
-				Figure.expecting(0, "Balances that contradict the audit", differing),
+				Figure.expecting(0, "Change of the total balance, cents", gained),
+				Figure.expecting(0, "Balances that differ from the audit log", differing),
 				Figure.expecting(0, "Deadlocks", trial.balancer().retries().getOrDefault("deadlock", 0)),
-				Figure.of("Longest wait to begin, ms", trial.number("SELECT max(waited_ms)" + rows)),
-				Figure.of("Slowest answer with retries, ms", slowest.toMillis()));
+				Figure.of("Longest wait before the transfer, ms", trial.number("SELECT max(waited_ms)" + rows)),
+				Figure.of("Slowest response with retries, ms", slowest.toMillis()));
 	}
 
 }

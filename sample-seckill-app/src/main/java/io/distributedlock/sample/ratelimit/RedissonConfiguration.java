@@ -22,7 +22,7 @@ class RedissonConfiguration {
 		if (server == null || redis.getSentinel() != null || redis.getCluster() != null
 				|| redis.getMasterReplica() != null || redis.getSslBundle() != null) {
 			throw new IllegalStateException(
-					"The sample's rate limit knows one Redis without TLS. Set spring.data.redis.host, or describe your servers in RedissonConfiguration.");
+					"The sample's rate limiter supports only a standalone Redis without TLS. Set spring.data.redis.host, or configure your servers in RedissonConfiguration.");
 		}
 		Config config = new Config().setUsername(redis.getUsername())
 			.setPassword(redis.getPassword())

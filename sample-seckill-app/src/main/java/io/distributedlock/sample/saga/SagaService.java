@@ -34,7 +34,7 @@ class SagaService {
 	Saga order(String id, String article, String account, String country) {
 		boolean begun = this.sagas.begin(id, article, account, country);
 		Saga saga = this.sagas.find(id)
-			.orElseThrow(() -> new ShopException.NotFound("article '" + article + "', or no account", account));
+			.orElseThrow(() -> new ShopException.NotFound("article '" + article + "' or account", account));
 		if (!saga.article().equals(article) || !saga.account().equals(account) || !saga.country().equals(country)) {
 			throw new ShopException.IdReused(id);
 		}
@@ -54,11 +54,11 @@ class SagaService {
 			}
 		}
 		catch (LockNotAcquiredException ex) {
-			logger.info("Saga {} will be resumed at {}: {}", saga.id(), saga.state(), ex.getMessage());
+			logger.info("Saga {} will be resumed in state {}: {}", saga.id(), saga.state(), ex.getMessage());
 		}
 		catch (RuntimeException ex) {
 			// No reason to undo anything: the step may have been committed.
-			logger.warn("Saga {} has failed at {} and will be resumed", saga.id(), saga.state(), ex);
+			logger.warn("Saga {} failed in state {} and will be resumed", saga.id(), saga.state(), ex);
 		}
 		return saga;
 	}
@@ -70,7 +70,7 @@ class SagaService {
 			case ORDERING -> this.steps.createOrder(saga);
 			case REFUNDING -> this.steps.refund(saga);
 			case RESTOCKING -> this.steps.restock(saga);
-			case COMPLETED, CANCELLED -> throw new IllegalStateException("Saga " + saga.id() + " has ended");
+			case COMPLETED, CANCELLED -> throw new IllegalStateException("Saga " + saga.id() + " has already ended");
 		}
 		return this.sagas.find(saga.id()).orElseThrow();
 	}

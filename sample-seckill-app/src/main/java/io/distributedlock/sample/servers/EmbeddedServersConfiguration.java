@@ -224,7 +224,7 @@ class EmbeddedServersConfiguration {
 					return ConditionOutcome.noMatch(message.because(this.prefix + "." + name + " is set"));
 				}
 			}
-			return ConditionOutcome.match(message.because(this.prefix + " names no server"));
+			return ConditionOutcome.match(message.because(this.prefix + " does not specify a server"));
 		}
 
 		private static boolean isSet(Binder binder, String name) {

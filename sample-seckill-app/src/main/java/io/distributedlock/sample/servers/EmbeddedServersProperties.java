@@ -22,7 +22,7 @@ import org.springframework.boot.system.ApplicationHome;
  * the others follow; 0 for free ones.
  */
 @ConfigurationProperties("seckill.servers")
-record EmbeddedServersProperties(@Nullable Path directory, @DefaultValue("16379") int redisPort,
+public record EmbeddedServersProperties(@Nullable Path directory, @DefaultValue("16379") int redisPort,
 		@DefaultValue("15432") int postgresPort, @DefaultValue("12379") int etcdPort,
 		@DefaultValue("12181") int zookeeperPort, @DefaultValue("16381") int redlockPort) {
 
@@ -32,7 +32,7 @@ record EmbeddedServersProperties(@Nullable Path directory, @DefaultValue("16379"
 	 * @param server name of the server
 	 * @return an absolute path, which may not exist yet
 	 */
-	Path directoryOf(String server) {
+	public Path directoryOf(String server) {
 		Path base = (this.directory != null) ? this.directory : defaultDirectory();
 		return base.toAbsolutePath().normalize().resolve(server);
 	}

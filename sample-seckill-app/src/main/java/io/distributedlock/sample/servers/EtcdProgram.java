@@ -59,9 +59,9 @@ final class EtcdProgram implements ServerProgram {
 	@Override
 	public void start(ServerSite site) throws IOException {
 		String program = this.program
-			.orElseThrow(() -> new ServerException("There is no etcd on the PATH, and no jar brings one. Install it"
-					+ " (Debian and Ubuntu: apt-get install etcd-server, macOS: brew install etcd), or name one that"
-					+ " runs with --distributed-lock.etcd.endpoints=http://host:2379.", null))
+			.orElseThrow(() -> new ServerException("etcd was not found on the PATH. Install it"
+					+ " (Debian and Ubuntu: apt-get install etcd-server, macOS: brew install etcd), or specify a running"
+					+ " server with --distributed-lock.etcd.endpoints=http://host:2379.", null))
 			.toString();
 		Path log = site.file("etcd.log");
 		String peer = "http://" + ServerSite.HOST + ":2380";
@@ -74,7 +74,7 @@ final class EtcdProgram implements ServerProgram {
 		long start = System.nanoTime();
 		while (!isHealthy(site)) {
 			if (!process.isAlive() || System.nanoTime() - start > START.toNanos()) {
-				throw new IOException("It does not answer: " + ServerSite.tail(log));
+				throw new IOException("The server did not respond: " + ServerSite.tail(log));
 			}
 			ServerSite.pause();
 		}
@@ -99,7 +99,7 @@ final class EtcdProgram implements ServerProgram {
 		ask(site, "auth/user/grant", "{\"user\":\"" + USER + "\",\"role\":\"root\"}");
 		int status = ask(site, "auth/enable", "{}");
 		if (status != 200) {
-			throw new IOException("It refuses to ask for passwords (HTTP " + status + ").");
+			throw new IOException("Authentication could not be enabled (HTTP " + status + ").");
 		}
 	}
 

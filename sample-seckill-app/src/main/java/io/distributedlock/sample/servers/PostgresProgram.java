@@ -121,7 +121,7 @@ final class PostgresProgram implements ServerProgram {
 		catch (SQLException ex) {
 			// Another instance may have been faster.
 			if (!DUPLICATE_DATABASE.equals(ex.getSQLState()) && !UNIQUE_VIOLATION.equals(ex.getSQLState())) {
-				throw new ServerException("The database " + database + " cannot be made: " + ex.getMessage(), ex);
+				throw new ServerException("The database " + database + " could not be created: " + ex.getMessage(), ex);
 			}
 		}
 	}
@@ -165,7 +165,7 @@ final class PostgresProgram implements ServerProgram {
 		for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
 			Path file = to.resolve(entry.getName()).normalize();
 			if (!file.startsWith(to)) {
-				throw new IOException("The archive has an entry outside of it: " + entry.getName());
+				throw new IOException("An archive entry is outside the target directory: " + entry.getName());
 			}
 			if (entry.isDirectory()) {
 				Files.createDirectories(file);

@@ -93,7 +93,7 @@ final class RedisProgram implements ServerProgram {
 		long start = System.nanoTime();
 		while (occupant(site) != Occupant.OURS) {
 			if (System.nanoTime() - start > Duration.ofSeconds(10).toNanos()) {
-				throw new IOException("It does not answer: " + ServerSite.tail(log));
+				throw new IOException("The server did not respond: " + ServerSite.tail(log));
 			}
 			ServerSite.pause();
 		}
@@ -121,7 +121,7 @@ final class RedisProgram implements ServerProgram {
 			// Redis answers by closing the connection.
 			String answer = redis.ask("SHUTDOWN NOSAVE");
 			if (!answer.isEmpty()) {
-				throw new IOException("It does not stop: " + answer);
+				throw new IOException("The server did not stop: " + answer);
 			}
 		}
 	}

@@ -11,7 +11,7 @@ class ServerFailureAnalyzer extends AbstractFailureAnalyzer<ServerException> {
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, ServerException cause) {
 		return new FailureAnalysis(cause.getMessage(), """
-				Do what is said above, or use servers of your own:
+				Follow the instructions above, or use external servers:
 				- Redis: --spring.data.redis.host=... --spring.data.redis.port=...
 				- PostgreSQL: --spring.datasource.url=jdbc:postgresql://... with .username and .password
 				- etcd: --distributed-lock.etcd.endpoints=http://...:2379

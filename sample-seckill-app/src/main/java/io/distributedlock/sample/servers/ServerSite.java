@@ -135,16 +135,16 @@ final class ServerSite {
 		try {
 			if (!process.waitFor(1, TimeUnit.MINUTES)) {
 				process.destroyForcibly();
-				throw new IOException(command + " did not end within a minute");
+				throw new IOException(command + " did not complete within a minute");
 			}
 		}
 		catch (InterruptedException ex) {
 			process.destroyForcibly();
 			Thread.currentThread().interrupt();
-			throw new IOException("Interrupted while " + command + " ran", ex);
+			throw new IOException("Interrupted while " + command + " was running", ex);
 		}
 		if (process.exitValue() != 0) {
-			throw new IOException(command + " ended with " + process.exitValue() + ": " + tail(output));
+			throw new IOException(command + " failed with exit code " + process.exitValue() + ": " + tail(output));
 		}
 	}
 
@@ -158,7 +158,7 @@ final class ServerSite {
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new IOException("Interrupted while a server started", ex);
+			throw new IOException("Interrupted while waiting for a server to start", ex);
 		}
 	}
 
@@ -215,10 +215,10 @@ final class ServerSite {
 			}
 			catch (InterruptedException ex) {
 				Thread.currentThread().interrupt();
-				throw new IOException("Interrupted while process " + process.pid() + " ended", ex);
+				throw new IOException("Interrupted while waiting for process " + process.pid() + " to stop", ex);
 			}
 			catch (ExecutionException | TimeoutException ex) {
-				throw new IOException("Process " + process.pid() + " does not end. Type: kill -9 " + process.pid(), ex);
+				throw new IOException("Process " + process.pid() + " did not stop. Run: kill -9 " + process.pid(), ex);
 			}
 		}
 	}
@@ -252,8 +252,8 @@ final class ServerSite {
 			Thread.currentThread().interrupt();
 		}
 		catch (ExecutionException | TimeoutException ex) {
-			throw new ServerException("Process " + process.pid() + ", left over by an earlier run, does not end."
-					+ " Type: kill -9 " + process.pid(), ex);
+			throw new ServerException("Process " + process.pid() + " from an earlier run did not stop."
+					+ " Run: kill -9 " + process.pid(), ex);
 		}
 	}
 

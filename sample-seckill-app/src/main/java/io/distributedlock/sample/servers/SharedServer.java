@@ -79,7 +79,7 @@ final class SharedServer implements AutoCloseable {
 			}
 		}
 		catch (IOException ex) {
-			throw new ServerException("The embedded " + program.name() + " in " + directory + " does not start: "
+			throw new ServerException("The embedded " + program.name() + " in " + directory + " failed to start: "
 					+ ex.getMessage() + " If its files are damaged, delete the directory.", ex);
 		}
 		finally {
@@ -94,16 +94,16 @@ final class SharedServer implements AutoCloseable {
 			occupant = program.occupant(site);
 		}
 		switch (occupant) {
-			case OURS -> logger.info("Joined the {} that runs on {}:{}", program.name(), ServerSite.HOST, site.port());
+			case OURS -> logger.info("Using the {} that is already running on {}:{}", program.name(), ServerSite.HOST, site.port());
 			case NOBODY -> {
 				long start = System.nanoTime();
 				program.start(site);
-				logger.info("Started {} on {}:{} in {} ms; password and data are in {}", program.name(),
+				logger.info("Started {} on {}:{} in {} ms. Its password and data are in {}", program.name(),
 						ServerSite.HOST, site.port(), (System.nanoTime() - start) / 1_000_000, site.directory());
 			}
 			case STRANGER -> throw new ServerException("Port " + site.port() + " of " + ServerSite.HOST
-					+ " is taken by something that is not this project's " + program.name()
-					+ ". Choose another port with --" + program.portProperty() + "=..., or end what runs there.", null);
+					+ " is in use by a process other than this project's " + program.name()
+					+ ". Choose another port with --" + program.portProperty() + "=..., or stop that process.", null);
 		}
 	}
 
@@ -127,7 +127,7 @@ final class SharedServer implements AutoCloseable {
 			try {
 				if (members.leave()) {
 					stop();
-					logger.info("Stopped {}: this was the last instance", this.program.name());
+					logger.info("Stopped {} because this was the last instance", this.program.name());
 				}
 			}
 			finally {
@@ -138,7 +138,7 @@ final class SharedServer implements AutoCloseable {
 			}
 		}
 		catch (IOException ex) {
-			logger.warn("The embedded {} was not stopped; the next start joins it", this.program.name(), ex);
+			logger.warn("The embedded {} could not be stopped. The next instance will reuse it.", this.program.name(), ex);
 		}
 		finally {
 			mutex.unlock();

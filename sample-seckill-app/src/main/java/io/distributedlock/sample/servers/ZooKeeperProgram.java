@@ -75,7 +75,7 @@ final class ZooKeeperProgram implements ServerProgram {
 		long start = System.nanoTime();
 		while (occupant(site) != Occupant.OURS) {
 			if (!process.isAlive() || System.nanoTime() - start > START.toNanos()) {
-				throw new IOException("It does not answer: " + ServerSite.tail(log));
+				throw new IOException("The server did not respond: " + ServerSite.tail(log));
 			}
 			ServerSite.pause();
 		}

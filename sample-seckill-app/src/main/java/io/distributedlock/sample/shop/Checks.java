@@ -23,7 +23,7 @@ public final class Checks {
 			throw new InvalidRequestException(what + " must have 1 to " + MAX_ID_LENGTH + " characters.");
 		}
 		if (id.chars().anyMatch(Character::isISOControl)) {
-			throw new InvalidRequestException(what + " must not have control characters.");
+			throw new InvalidRequestException(what + " must not contain control characters.");
 		}
 		return id;
 	}
@@ -37,7 +37,7 @@ public final class Checks {
 	 */
 	public static void inRange(String what, long value, long min, long max) {
 		if (value < min || value > max) {
-			throw new InvalidRequestException(what + " is " + value + ", it must be from " + min + " to " + max + ".");
+			throw new InvalidRequestException(what + " is " + value + ". It must be from " + min + " to " + max + ".");
 		}
 	}
 

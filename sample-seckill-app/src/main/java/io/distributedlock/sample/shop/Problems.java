@@ -50,18 +50,18 @@ public class Problems extends ResponseEntityExceptionHandler {
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> refused(ShopException ex) {
 		if (ex instanceof ShopException.StaleToken) {
-			log.warn("A late holder was refused: {}", ex.getMessage());
-			return problem(HttpStatus.CONFLICT, "stale-token", "Refused by the fence",
-					"Others were served meanwhile, and the order was not made. Try again.");
+			log.warn("Rejected a stale fencing token: {}", ex.getMessage());
+			return problem(HttpStatus.CONFLICT, "stale-token", "Stale fencing token",
+					"Another request acquired the lock in the meantime. The order was not created. Try again.");
 		}
 		if (ex instanceof ShopException.SoldOut) {
 			return problem(HttpStatus.CONFLICT, "sold-out", "Sold out", ex.getMessage());
 		}
 		if (ex instanceof ShopException.BoughtAlready) {
-			return problem(HttpStatus.CONFLICT, "bought-already", "Bought already", ex.getMessage());
+			return problem(HttpStatus.CONFLICT, "bought-already", "Already purchased", ex.getMessage());
 		}
 		if (ex instanceof ShopException.IdReused) {
-			return problem(HttpStatus.CONFLICT, "id-reused", "The id is taken", ex.getMessage());
+			return problem(HttpStatus.CONFLICT, "id-reused", "The id is already in use", ex.getMessage());
 		}
 		if (ex instanceof ShopException.TooManyRequests limit) {
 			return retryAfter(limit.window(),
@@ -85,14 +85,14 @@ public class Problems extends ResponseEntityExceptionHandler {
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> busy(LockNotAcquiredException ex) {
 		boolean shed = ex.reason() == LockNotAcquiredException.Reason.PREDICTED_TIMEOUT;
-		return retryable(shed ? "shed" : "busy", "Too many buyers", "Others are before you. Try again in a moment.",
+		return retryable(shed ? "shed" : "busy", "Too many buyers", "Too many requests are waiting. Try again in a moment.",
 				SOON);
 	}
 
 	/** A mistake in the order of locks. The others have gone on, so another try helps. */
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> deadlock(DeadlockDetectedException ex) {
-		log.error("Callers have waited for each other", ex);
+		log.error("Deadlock detected", ex);
 		return retryable("deadlock", "Deadlock", "Try again in a moment.", SOON);
 	}
 
@@ -106,8 +106,8 @@ public class Problems extends ResponseEntityExceptionHandler {
 	/** Outage of the lock store: without the lock nothing was sold. */
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> outage(LockStoreException ex) {
-		log.warn("No lock, no sale", ex);
-		return retryable("lock-store-unavailable", "Locks are unavailable", "Nothing was sold. Try again later.",
+		log.warn("Rejected a request because the lock store is unavailable", ex);
+		return retryable("lock-store-unavailable", "The lock store is unavailable", "Nothing was sold. Try again later.",
 				LATER);
 	}
 
@@ -118,7 +118,7 @@ public class Problems extends ResponseEntityExceptionHandler {
 	ResponseEntity<ProblemDetail> lost(LockLostException ex) {
 		log.warn("The lock of an order was lost", ex);
 		return problem(HttpStatus.CONFLICT, "lock-lost", "The lock was lost",
-				"The order may not have been made. Look at your orders before you try again.");
+				"The order may not have been created. Check your orders before you try again.");
 	}
 
 	/**

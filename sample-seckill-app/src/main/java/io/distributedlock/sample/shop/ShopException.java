@@ -19,7 +19,7 @@ public abstract sealed class ShopException extends RuntimeException {
 		private static final long serialVersionUID = 1L;
 
 		UnknownProduct(String productId) {
-			super("There is no product '" + productId + "'. Set its stock first: PUT /api/products/" + productId);
+			super("Product '" + productId + "' does not exist. Set its stock first: PUT /api/products/" + productId);
 		}
 
 	}
@@ -50,7 +50,7 @@ public abstract sealed class ShopException extends RuntimeException {
 		 * @param userId who has bought it
 		 */
 		public BoughtAlready(String productId, String userId) {
-			super("User '" + userId + "' has bought product '" + productId + "' already.");
+			super("User '" + userId + "' has already bought product '" + productId + "'.");
 		}
 
 	}
@@ -81,7 +81,7 @@ public abstract sealed class ShopException extends RuntimeException {
 		 * @param id its id
 		 */
 		public NotFound(String what, String id) {
-			super("There is no " + what + " '" + id + "'.");
+			super("Could not find " + what + " '" + id + "'.");
 		}
 
 	}
@@ -96,7 +96,7 @@ public abstract sealed class ShopException extends RuntimeException {
 		 * @param id the id
 		 */
 		public IdReused(String id) {
-			super("The id '" + id + "' has been used for another request. Choose a new one.");
+			super("The id '" + id + "' was already used for a different request. Use a new id.");
 		}
 
 	}
@@ -114,7 +114,7 @@ public abstract sealed class ShopException extends RuntimeException {
 		 * @param window in which time
 		 */
 		public TooManyRequests(int requests, Duration window) {
-			super("At most " + requests + " requests in " + window.toSeconds() + " s are admitted.");
+			super("The rate limit of " + requests + " requests in " + window.toSeconds() + " s was exceeded.");
 			this.window = window;
 		}
 

@@ -50,8 +50,7 @@ class ShopRepository {
 
 	private void refuseStale(String productId, long token) {
 		find(productId).ifPresent((product) -> {
-			throw new ShopException.StaleToken("Stale fencing token " + token + " for product " + productId + ": "
-					+ product.fence() + " has been seen");
+			throw new ShopException.StaleToken("Stale fencing token " + token + " for product " + productId + ". The latest token is " + product.fence() + ".");
 		});
 	}
 

@@ -113,7 +113,7 @@ public class ShopService {
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new IllegalStateException("Interrupted in the middle of an order", ex);
+			throw new IllegalStateException("Interrupted while processing an order", ex);
 		}
 	}
 

@@ -28,7 +28,7 @@ class StatisticsController {
 	@GetMapping
 	StatisticsService.Statistics find(@PathVariable LocalDate day) {
 		return this.statistics.find(past(day))
-			.orElseThrow(() -> new ShopException.NotFound("report of day", day.toString()));
+			.orElseThrow(() -> new ShopException.NotFound("a report for", day.toString()));
 	}
 
 	/** Runs the job by hand; 202 if somebody else is at it. */

@@ -17,7 +17,7 @@ record Transfer(String id, String userId, String from, String to, long amount) {
 	Transfer {
 		Checks.inRange("amount", amount, 1, Integer.MAX_VALUE);
 		if (from.equals(to)) {
-			throw new InvalidRequestException("from and to must be two accounts.");
+			throw new InvalidRequestException("from and to must be different accounts.");
 		}
 	}
 

@@ -130,7 +130,7 @@ class LoadRunTests {
 					{"productId": "run-down", "users": 4, "concurrency": 2, "targets": ["%s"]}""".formatted(target));
 			assertThat(result.get("outcomes").get("FAILED").asInt()).isEqualTo(4);
 			assertThat(result.get("buyers").get("failed").asInt()).isEqualTo(4);
-			assertThat(result.get("failure").asString()).contains(target + " did not answer");
+			assertThat(result.get("failure").asString()).contains(target + " did not respond");
 		}
 	}
 

@@ -31,7 +31,7 @@ class RunRequestTests {
 	void aPortThatCannotBeIsRefusedBeforeTheRun() {
 		assertThat(to("http://127.0.0.1:65535").targets()).hasSize(1);
 		assertThatExceptionOfType(InvalidRequestException.class).isThrownBy(() -> to("http://127.0.0.1:65536"))
-			.withMessage("port of a target is 65536, it must be from 1 to 65535.");
+			.withMessage("port of a target is 65536. It must be from 1 to 65535.");
 	}
 
 	private static RunRequest to(String target) {

@@ -128,7 +128,7 @@ class SharedServerTests {
 			answering.start();
 			assertThatExceptionOfType(ServerException.class)
 				.isThrownBy(() -> SharedServer.join(kind.program, this.directory, stranger.getLocalPort()))
-				.withMessageContaining("is taken by something that is not this project's " + kind.program.name())
+				.withMessageContaining("is in use by a process other than this project's " + kind.program.name())
 				.withMessageContaining("--seckill.servers." + kind.name().toLowerCase(Locale.ROOT) + "-port");
 		}
 		finally {
@@ -143,7 +143,7 @@ class SharedServerTests {
 			int port = theirs.site().port();
 			assertThatExceptionOfType(ServerException.class)
 				.isThrownBy(() -> SharedServer.join(kind.program, this.directory, port))
-				.withMessageContaining("is taken by something that is not this project's " + kind.program.name());
+				.withMessageContaining("is in use by a process other than this project's " + kind.program.name());
 			assertThat(kind.program.occupant(theirs.site())).isEqualTo(Occupant.OURS);
 		}
 	}

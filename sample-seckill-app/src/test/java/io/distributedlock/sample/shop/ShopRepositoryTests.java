@@ -34,7 +34,7 @@ class ShopRepositoryTests {
 	void aStaleTokenIsRefusedBeforeAnythingIsRead() {
 		this.repository.enter(PRODUCT, 1001);
 		assertThatExceptionOfType(ShopException.StaleToken.class).isThrownBy(() -> this.repository.enter(PRODUCT, 1000))
-			.withMessageContaining("Stale fencing token 1000 for product fence: 1001 has been seen");
+			.withMessageContaining("Stale fencing token 1000 for product fence. The latest token is 1001.");
 	}
 
 	@Test
