@@ -119,8 +119,7 @@ class SystemsFailoverTests {
 	@Test
 	void aDeathAmongPriceChangesLeavesNoOldPriceInTheCache() throws IOException {
 		int callers = FULL ? 1000 : 500;
-		assertThat(killDuring("cache/locked", callers, callers * 3 / 2).figure("Stale prices returned"))
-			.isZero();
+		assertThat(killDuring("cache/locked", callers, callers * 3 / 2).figure("Stale prices returned")).isZero();
 	}
 
 	@Test

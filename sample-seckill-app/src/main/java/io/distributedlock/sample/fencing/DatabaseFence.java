@@ -29,8 +29,8 @@ class DatabaseFence implements Fence {
 	public long enter(String name, Object... key) {
 		LockKey lock = LockKey.of(name, key);
 		long token = LockContext.current(lock)
-			.orElseThrow(() -> new IllegalStateException(
-					"Lock " + lock + " is not held. Pass the name and key of the method's @DistributedLock to Fence.enter."))
+			.orElseThrow(() -> new IllegalStateException("Lock " + lock
+					+ " is not held. Pass the name and key of the method's @DistributedLock to Fence.enter."))
 			.fencingToken();
 		boolean entered = this.jdbc.sql("""
 				INSERT INTO fence (name, token) VALUES (?, ?)

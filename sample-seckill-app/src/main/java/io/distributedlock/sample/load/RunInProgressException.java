@@ -8,7 +8,8 @@ class RunInProgressException extends RuntimeException {
 	private static final long serialVersionUID = 1L;
 
 	RunInProgressException(String productId) {
-		super("A load test for product '" + productId + "' is already running. Wait until it completes, or choose another product.");
+		super("A load test for product '" + productId
+				+ "' is already running. Wait until it completes, or choose another product.");
 	}
 
 }

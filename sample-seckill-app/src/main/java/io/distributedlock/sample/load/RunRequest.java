@@ -43,7 +43,8 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 
 	RunRequest {
 		if (!PRODUCT_ID.matcher(productId).matches()) {
-			throw new InvalidRequestException("productId must be 1 to 64 letters, digits, dots, dashes or underscores.");
+			throw new InvalidRequestException(
+					"productId must be 1 to 64 letters, digits, dots, dashes or underscores.");
 		}
 		Checks.inRange("stock", stock, 0, MAX_STOCK);
 		Checks.inRange("users", users, 1, MAX_USERS);

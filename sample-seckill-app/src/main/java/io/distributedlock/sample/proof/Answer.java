@@ -27,7 +27,8 @@ record Answer(int status, String body, Duration retryAfter) {
 
 	Answer expect(int... statuses) {
 		if (IntStream.of(statuses).noneMatch((expected) -> expected == this.status)) {
-			throw new ProofException("An instance returned the unexpected HTTP status " + this.status + ": " + this.body);
+			throw new ProofException(
+					"An instance returned the unexpected HTTP status " + this.status + ": " + this.body);
 		}
 		return this;
 	}

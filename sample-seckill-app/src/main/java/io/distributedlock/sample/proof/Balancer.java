@@ -101,8 +101,8 @@ final class Balancer implements AutoCloseable {
 			Thread.sleep(pause.toMillis());
 		}
 		while (System.nanoTime() - deadline < 0);
-		throw new ProofException(method + " " + path + " did not succeed within " + PATIENCE.toSeconds() + " s (" + reason
-				+ "). See /actuator/health.");
+		throw new ProofException(method + " " + path + " did not succeed within " + PATIENCE.toSeconds() + " s ("
+				+ reason + "). See /actuator/health.");
 	}
 
 	/** Asks each instance once, and returns the answers that come, by port. */

@@ -42,8 +42,7 @@ class CacheProof implements Proof {
 		long cached = trial.balancer().send(0, "GET", path).expect(200).json().get("version").asLong();
 		return Finding.of(Finding.text("%,d %s for %,d callers", loads, (loads == 1) ? "load" : "loads", trial.size()),
 				Figure.expecting(1, "Database loads on a cache miss", loads),
-				Figure.of("Subsequent price changes", version),
-				Figure.expecting(0, "Stale prices returned", oldPrices),
+				Figure.of("Subsequent price changes", version), Figure.expecting(0, "Stale prices returned", oldPrices),
 				Figure.expecting(0, "Changes missing from the cache", version - cached));
 	}
 

@@ -59,11 +59,13 @@ class FlashSaleProof implements Proof {
 				Figure.expecting(0, "Oversold units", Math.max(0, orders - trial.size())),
 				Figure.expecting(0, "Duplicate purchases", twice.get()),
 				Figure.expecting(0, "Lost orders", served.size()),
-				Figure.expecting(0, "Remaining stock", trial.number("SELECT sum(stock) FROM sale_shard WHERE sale ^@ :id")),
+				Figure.expecting(0, "Remaining stock",
+						trial.number("SELECT sum(stock) FROM sale_shard WHERE sale ^@ :id")),
 				Figure.of("Orders per second", Math.round(orders * 1e9 / untilLastOrder.get())),
 				Figure.of("p99, ms", Math.round(latencies.p99Millis())),
-				Figure.of("Shards", trial.number("SELECT count(*) FROM sale_shard WHERE sale ^@ :id")), Figure
-					.of("Preallocated sales", trial.number("SELECT count(allotment) FROM sale_order WHERE sale ^@ :id")));
+				Figure.of("Shards", trial.number("SELECT count(*) FROM sale_shard WHERE sale ^@ :id")),
+				Figure.of("Preallocated sales",
+						trial.number("SELECT count(allotment) FROM sale_order WHERE sale ^@ :id")));
 	}
 
 }

@@ -56,7 +56,8 @@ class ProofController {
 			.orElseThrow(() -> new InvalidRequestException(
 					"Unknown scenario. The scenarios are " + this.proofs.stream().map(Proof::name).toList() + "."));
 		if (!proof.variants().contains(variant)) {
-			throw new InvalidRequestException("Unknown variant. The variants of " + name + " are " + proof.variants() + ".");
+			throw new InvalidRequestException(
+					"Unknown variant. The variants of " + name + " are " + proof.variants() + ".");
 		}
 		int size = Objects.requireNonNullElse(request.size(), proof.defaultSize());
 		Checks.inRange("size", size, 1, MAX_SIZE);

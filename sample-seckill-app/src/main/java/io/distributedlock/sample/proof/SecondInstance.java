@@ -44,8 +44,7 @@ class SecondInstance implements DisposableBean {
 	private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
 	/** Debuggers and JMX listen on a port, which two JVMs cannot share. */
-	private static final Pattern INHERITED_JVM_OPTION = Pattern
-		.compile("-(?!Xrunjdwp|Dcom\\.sun\\.management)[DX].*");
+	private static final Pattern INHERITED_JVM_OPTION = Pattern.compile("-(?!Xrunjdwp|Dcom\\.sun\\.management)[DX].*");
 
 	/** Spring Boot would join the values of a repeated argument with a comma. */
 	private static final Pattern REPLACED_ARGUMENT = Pattern
@@ -182,7 +181,9 @@ class SecondInstance implements DisposableBean {
 		}
 	}
 
-	/** Signals the second instance early, so that both instances shut down in parallel. */
+	/**
+	 * Signals the second instance early, so that both instances shut down in parallel.
+	 */
 	@EventListener(ContextClosedEvent.class)
 	synchronized void requestStop() {
 		this.stopping = true;

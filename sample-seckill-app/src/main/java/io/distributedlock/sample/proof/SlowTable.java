@@ -47,7 +47,8 @@ final class SlowTable implements AutoCloseable {
 			.sql("SELECT EXISTS (SELECT FROM pg_locks WHERE relation = ?::regclass AND NOT granted)")
 			.param(this.table);
 		if (!trial.await(() -> waiting.query(Boolean.class).single())) {
-			throw new ProofException("Timed out waiting for an instance to access table " + this.table + ". See the logs of the instances.");
+			throw new ProofException("Timed out waiting for an instance to access table " + this.table
+					+ ". See the logs of the instances.");
 		}
 		Thread.sleep(delay.toMillis());
 	}

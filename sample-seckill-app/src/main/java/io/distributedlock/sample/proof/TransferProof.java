@@ -61,8 +61,7 @@ class TransferProof implements Proof {
 		long done = trial.number("SELECT count(*)" + rows + " AND result = 'DONE'");
 		return Finding.of(
 				(gained == 0) ? "The total balance is unchanged"
-						: Finding.text("%,d cents %s", Math.abs(gained),
-								(gained > 0) ? "were created" : "were lost"),
+						: Finding.text("%,d cents %s", Math.abs(gained), (gained > 0) ? "were created" : "were lost"),
 				Figure.expecting(trial.size(), "Audit rows", trial.number("SELECT count(*)" + rows)),
 				new Figure("Completed", done, done == 0 || done != confirmed),
 				Figure.of("Rejected (risk check or insufficient funds)",

@@ -58,10 +58,9 @@ final class EtcdProgram implements ServerProgram {
 
 	@Override
 	public void start(ServerSite site) throws IOException {
-		String program = this.program
-			.orElseThrow(() -> new ServerException("etcd was not found on the PATH. Install it"
-					+ " (Debian and Ubuntu: apt-get install etcd-server, macOS: brew install etcd), or specify a running"
-					+ " server with --distributed-lock.etcd.endpoints=http://host:2379.", null))
+		String program = this.program.orElseThrow(() -> new ServerException("etcd was not found on the PATH. Install it"
+				+ " (Debian and Ubuntu: apt-get install etcd-server, macOS: brew install etcd), or specify a running"
+				+ " server with --distributed-lock.etcd.endpoints=http://host:2379.", null))
 			.toString();
 		Path log = site.file("etcd.log");
 		String peer = "http://" + ServerSite.HOST + ":2380";

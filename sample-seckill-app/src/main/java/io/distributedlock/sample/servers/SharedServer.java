@@ -94,16 +94,19 @@ final class SharedServer implements AutoCloseable {
 			occupant = program.occupant(site);
 		}
 		switch (occupant) {
-			case OURS -> logger.info("Using the {} that is already running on {}:{}", program.name(), ServerSite.HOST, site.port());
+			case OURS -> logger.info("Using the {} that is already running on {}:{}", program.name(), ServerSite.HOST,
+					site.port());
 			case NOBODY -> {
 				long start = System.nanoTime();
 				program.start(site);
 				logger.info("Started {} on {}:{} in {} ms. Its password and data are in {}", program.name(),
 						ServerSite.HOST, site.port(), (System.nanoTime() - start) / 1_000_000, site.directory());
 			}
-			case STRANGER -> throw new ServerException("Port " + site.port() + " of " + ServerSite.HOST
-					+ " is in use by a process other than this project's " + program.name()
-					+ ". Choose another port with --" + program.portProperty() + "=..., or stop that process.", null);
+			case STRANGER -> throw new ServerException(
+					"Port " + site.port() + " of " + ServerSite.HOST
+							+ " is in use by a process other than this project's " + program.name()
+							+ ". Choose another port with --" + program.portProperty() + "=..., or stop that process.",
+					null);
 		}
 	}
 
@@ -138,7 +141,8 @@ final class SharedServer implements AutoCloseable {
 			}
 		}
 		catch (IOException ex) {
-			logger.warn("The embedded {} could not be stopped. The next instance will reuse it.", this.program.name(), ex);
+			logger.warn("The embedded {} could not be stopped. The next instance will reuse it.", this.program.name(),
+					ex);
 		}
 		finally {
 			mutex.unlock();

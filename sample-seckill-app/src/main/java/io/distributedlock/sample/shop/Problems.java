@@ -85,8 +85,8 @@ public class Problems extends ResponseEntityExceptionHandler {
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> busy(LockNotAcquiredException ex) {
 		boolean shed = ex.reason() == LockNotAcquiredException.Reason.PREDICTED_TIMEOUT;
-		return retryable(shed ? "shed" : "busy", "Too many buyers", "Too many requests are waiting. Try again in a moment.",
-				SOON);
+		return retryable(shed ? "shed" : "busy", "Too many buyers",
+				"Too many requests are waiting. Try again in a moment.", SOON);
 	}
 
 	/** A mistake in the order of locks. The others have gone on, so another try helps. */
@@ -107,8 +107,8 @@ public class Problems extends ResponseEntityExceptionHandler {
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> outage(LockStoreException ex) {
 		log.warn("Rejected a request because the lock store is unavailable", ex);
-		return retryable("lock-store-unavailable", "The lock store is unavailable", "Nothing was sold. Try again later.",
-				LATER);
+		return retryable("lock-store-unavailable", "The lock store is unavailable",
+				"Nothing was sold. Try again later.", LATER);
 	}
 
 	/**

@@ -50,7 +50,8 @@ class ShopRepository {
 
 	private void refuseStale(String productId, long token) {
 		find(productId).ifPresent((product) -> {
-			throw new ShopException.StaleToken("Stale fencing token " + token + " for product " + productId + ". The latest token is " + product.fence() + ".");
+			throw new ShopException.StaleToken("Stale fencing token " + token + " for product " + productId
+					+ ". The latest token is " + product.fence() + ".");
 		});
 	}
 
