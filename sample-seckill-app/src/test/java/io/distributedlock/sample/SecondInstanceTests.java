@@ -56,7 +56,7 @@ class SecondInstanceTests {
 		}
 		await().untilAsserted(() -> assertThat(this.processes).noneMatch(SecondInstanceTests::isRunning));
 		assertThat(servers.resolve("second-instance/started-by-" + client.base().getPort() + ".log")).content()
-			.contains("the first instance has stopped", "Stopped Redis", "Stopped PostgreSQL");
+			.contains("the first instance has stopped", "Stopped Redis", "Stopped Postgres");
 	}
 
 	/** A zombie process counts as alive, but it has no command. */
