@@ -151,7 +151,7 @@ class ZooKeeperLockStoreAutoConfigurationTests {
 
 	@Test
 	void unusablePropertiesAreErrorsThatSayWhatToType() {
-		assertThat(message("connect-string=")).contains("Use host:port");
+		assertThat(message("connect-string=")).contains("Use a comma-separated list of host:port pairs");
 		assertThat(message("connect-string=a:1/locks")).contains("distributed-lock.zookeeper.namespace");
 		assertThat(message("namespace=/x")).contains("distributed-lock.zookeeper.namespace is '/x'");
 		assertThat(message("connection-timeout=0s")).contains("distributed-lock.zookeeper.connection-timeout is 0ms");
