@@ -273,7 +273,8 @@ public final class LocksEndpoint {
 				"The lock is held with a different token, so its holder is not the one that you specified."
 						+ " Nothing was changed. Query the lock again and use the current token.";
 			case NOT_HELD -> "The lock '" + Printable.ofId(lock.id()) + "' is not held in store '" + lock.store()
-					+ "'. Nothing was changed.";
+					+ "'. Nothing was changed. If locks are scoped to tenants, the id must include the tenant,"
+					+ " as in 'stock:@tenant=acme:42'.";
 			case UNKNOWN -> "The store is unavailable or returned an error, so it is unknown whether the lock"
 					+ " was released. Query the lock again when the store is available.";
 		};

@@ -98,6 +98,14 @@ class RecipesTests {
 	}
 
 	@Test
+	@Example(page = Page.RECIPES, section = "Per-tenant locks",
+			classes = { "TenantConfiguration", "TestTenantConfiguration", "InvoiceController" })
+	void testConfigurationProvidesTenantOutsideOfRequests(ExampleProject project) {
+		assertThat(project.start(WebApplicationType.SERVLET).call("InvoiceController", "send", "42"))
+			.isEqualTo("Sent invoice 42");
+	}
+
+	@Test
 	@Example(page = Page.RECIPES, section = "HTTP responses", classes = "PaymentController")
 	void propertyEnablesHttpResponses(ExampleProject project) {
 		assertConflictAndUnavailable(project);
