@@ -27,6 +27,7 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 							        <artifactId>lock-test</artifactId>
 							    </dependency>
 
+							Unless you import lock-bom, also add the <version> of your lock starter.
 							Alternatively, to store locks on a server, remove distributed-lock.store=memory.""", cause);
 		}
 		Optional<String> needs = KnownStore.needs(cause.chosen());
