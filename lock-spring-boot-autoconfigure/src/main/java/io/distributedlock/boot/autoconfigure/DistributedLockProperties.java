@@ -90,9 +90,9 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		checkLeakThreshold("distributed-lock", leakDetectionThreshold);
 		locks.forEach((name, lock) -> checkLeakThreshold("distributed-lock.locks." + Printable.of(name),
 				lock.leakDetectionThreshold()));
-		above("distributed-lock.recheck", recheck);
+		checkEngineDuration("distributed-lock.recheck", recheck);
 		above("distributed-lock.reservation", reservation);
-		above("distributed-lock.command-timeout", commandTimeout);
+		checkEngineDuration("distributed-lock.command-timeout", commandTimeout);
 		if (maxWaiters < 1) {
 			throw new IllegalArgumentException(
 					"distributed-lock.max-waiters is " + maxWaiters + ". Use 1 or more; the default is 200000.");
@@ -133,6 +133,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		if (value.isNegative() || value.isZero()) {
 			throw new IllegalArgumentException(name + " is " + value.toMillis() + "ms. It must be greater than 0.");
 		}
+	}
+
+	private static void checkEngineDuration(String name, Duration value) {
+		above(name, value);
 		if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
 			throw new IllegalArgumentException(
 					name + " is " + value + ". It must not exceed " + LockSettings.MAX_DURATION.toDays() + " days.");
@@ -371,7 +375,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 				throw new IllegalArgumentException("distributed-lock.handoff.leases is " + leases
 						+ ". It must be at least 1. Use 1 to disable local handoff.");
 			}
-			above("distributed-lock.handoff.time", time);
+			checkEngineDuration("distributed-lock.handoff.time", time);
 		}
 
 	}

@@ -154,9 +154,8 @@ class DistributedLockPropertiesTests {
 
 	@Test
 	void durationOutOfRangeIsRejectedWithTheViolatedBound() {
-		for (String name : List.of("distributed-lock.recheck", "distributed-lock.reservation",
-				"distributed-lock.command-timeout", "distributed-lock.handoff.time",
-				"distributed-lock.redis.replica-timeout")) {
+		for (String name : List.of("distributed-lock.recheck", "distributed-lock.command-timeout",
+				"distributed-lock.handoff.time")) {
 			assertRefused(name, "3651d", name + " is PT87624H. It must not exceed 3650 days.");
 		}
 		assertRefused("distributed-lock.deadlock-detection.threshold", "3651d", "must be between 1ms and 3650 days");

@@ -195,7 +195,8 @@ final class Messages {
 		private void create(String path, CreateMode mode) {
 			this.session.zk()
 				.create(path, Session.NOTHING, Messages.this.context.acl(), mode, (int rc, String asked, Object ctx,
-						String made) -> StoreLog.logger().trace("Created {}: {}", asked, Code.get(rc)), null);
+						String made) -> StoreLog.logger().trace("Result of creating {}: {}", asked, Code.get(rc)),
+						null);
 		}
 
 		private void read() {

@@ -205,7 +205,7 @@ public final class EtcdErrors {
 		}
 		if (said.contains("leader changed") || said.contains("no leader") || said.contains("leader failure")
 				|| said.contains("not leader") || said.contains("connection lost")) {
-			return failure("etcd is electing a new leader (" + said
+			return failure("etcd has no leader or cannot reach it (" + said
 					+ "). The error is temporary if a majority of the members is running.", write, true, cause);
 		}
 		return failure("The connection to etcd was lost, or etcd does not respond: " + said + ".", write, true, cause);
