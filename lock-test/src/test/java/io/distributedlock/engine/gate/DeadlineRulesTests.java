@@ -122,7 +122,9 @@ class DeadlineRulesTests extends EngineFixture {
 		// The second try is granted, but that is known only when its ttl is over.
 		this.ticker.advance(Duration.ofMillis(10));
 		late.firstAnswer.completeExceptionally(new StoreException("The connection broke", true, true, null));
-		eventually().until(() -> late.acquires.size() == 2);
+		// The reply must be handled on this thread, because the third try blocks its
+		// thread.
+		eventually().until(() -> late.answer.getNumberOfDependents() > 0);
 		this.ticker.advance(Duration.ofMillis(500));
 		late.answer.complete(late.granted);
 		eventually().until(() -> late.acquires.size() >= 3);
