@@ -198,33 +198,23 @@ public abstract class KeyGate {
 
 	/**
 	 * Lets a caller re-enter a hold (rule E11), perhaps in another mode than before, or
-	 * queues it behind a parallel call that has re-entered the hold (rule E19).
-	 * @return the gate that decides about the caller; null if the hold has ended
-	 * meanwhile, or if the caller may not re-enter it in this mode any more
+	 * queues it behind a parallel call that has re-entered the hold (rule E19). Called
+	 * under the mutex.
+	 * @return the gate that decides about the caller, or null if the caller may not
+	 * re-enter the hold
 	 */
-	@Nullable KeyGate reenter(Hold held, Waiter waiter) {
-		Effects effects = new Effects(this.key);
-		KeyGate deciding = this;
-		mutex().lock();
-		try {
-			long now = now();
-			if (!mayReenter(held, waiter, now)) {
-				return null;
-			}
-			if (held.conflict(waiter, now) == null) {
-				nest(held, waiter, effects);
-			}
-			else {
-				NestedGate queue = this.gates.nestedGate(this.key);
-				queue.queueUp(waiter, held, effects);
-				deciding = queue;
-			}
+	@Nullable KeyGate reenter(Hold held, Waiter waiter, Effects effects) {
+		long now = now();
+		if (!mayReenter(held, waiter, now)) {
+			return null;
 		}
-		finally {
-			mutex().unlock();
+		if (held.conflict(waiter, now) == null) {
+			nest(held, waiter, effects);
+			return this;
 		}
-		effects.run();
-		return deciding;
+		NestedGate queue = this.gates.nestedGate(this.key);
+		queue.queueUp(waiter, held, effects);
+		return queue;
 	}
 
 	/** Returns whether a caller is entitled to re-enter a hold. Under the mutex. */

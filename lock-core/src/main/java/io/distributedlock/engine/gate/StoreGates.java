@@ -318,24 +318,30 @@ public final class StoreGates implements SignalReceiver {
 	}
 
 	/**
-	 * The owner may hold the lock in another way than it asks for now.
+	 * Lets a caller re-enter one of its open or enclosing leases, whose mode may differ
+	 * from the requested one. Another thread can close an enclosing lease at any time,
+	 * which may downgrade the hold and move it to another gate. Both happen under the
+	 * mutex, so a lease that is found open here still describes its hold.
+	 * @return the gate that decides about the caller, or null if there is no such lease
 	 */
 	private @Nullable KeyGate reenter(LockKey key, Waiter waiter) {
-		for (LeaseHandle held : openLeases(key, waiter.owner)) {
-			if (held.isHeld()) {
-				KeyGate gate = held.hold.grant.gate;
-				while (gate != null && isCompatible(held, gate, waiter)) {
-					KeyGate deciding = gate.reenter(held.hold, waiter);
-					if (deciding != null) {
-						return deciding;
-					}
-					// A writer may have become a reader meanwhile.
-					KeyGate next = held.hold.grant.gate;
-					gate = (next != gate || (next.onlyReads(held.hold) && held.isHeld())) ? next : null;
+		List<LeaseHandle> open = openLeases(key, waiter.owner);
+		Effects effects = new Effects(key);
+		KeyGate deciding = null;
+		mutex(key).lock();
+		try {
+			for (int i = 0; i < open.size() && deciding == null; i++) {
+				LeaseHandle held = open.get(i);
+				if (held.isHeld() && isCompatible(held, waiter)) {
+					deciding = held.gate().reenter(held.hold, waiter, effects);
 				}
 			}
 		}
-		return null;
+		finally {
+			mutex(key).unlock();
+		}
+		effects.run();
+		return deciding;
 	}
 
 	/**
@@ -344,7 +350,8 @@ public final class StoreGates implements SignalReceiver {
 	 * not have to wait for that call.
 	 * @throws HeldOtherwiseException if the caller would wait for itself
 	 */
-	private static boolean isCompatible(LeaseHandle held, KeyGate gate, Waiter waiter) {
+	private static boolean isCompatible(LeaseHandle held, Waiter waiter) {
+		KeyGate gate = held.gate();
 		boolean upgrades = gate.onlyReads(held.hold) && !waiter.profile.reads();
 		boolean wantsAllPermits = gate.isShared() && !gate.isForReaders() && waiter.profile.permits() <= 1;
 		if (!upgrades && !wantsAllPermits) {
