@@ -168,7 +168,7 @@ public final class LockContext {
 		if (innermost.isEmpty()) {
 			throw missing(name, "no lock with that name");
 		}
-		innermost.forEach(Lease::assertHeld);
+		innermost.forEach(LockContext::assertKeyIsHeld);
 	}
 
 	/**
@@ -178,7 +178,15 @@ public final class LockContext {
 	 * @throws LockLostException if it had one and lost it
 	 */
 	public static void assertHeld(LockKey key) {
-		current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key")).assertHeld();
+		assertKeyIsHeld(current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key")));
+	}
+
+	/** Accepts an outer lease of the key if another thread has closed the innermost. */
+	private static void assertKeyIsHeld(Lease innermost) {
+		if (!innermost.isHeld() && (innermost.state() == LeaseState.LOST
+				|| owner().leasesInScope(innermost.key()).stream().noneMatch(Lease::isHeld))) {
+			innermost.assertHeld();
+		}
 	}
 
 	private static IllegalStateException missing(String lock, String held) {

@@ -147,12 +147,15 @@ final class LockView implements Lock {
 		return false;
 	}
 
-	/** Closes the innermost lease of an owner, but never one that only encloses it. */
+	/**
+	 * Closes the innermost lease of an owner, but never one that only encloses it. A
+	 * lease that another thread is closing is still listed, and is skipped.
+	 */
 	private boolean unlock(LockRequest owned, LockOwner owner) {
 		List<LeaseHandle> leases = this.engine.openLeases(owned);
 		for (int i = leases.size() - 1; i >= 0; i--) {
-			if (leases.get(i).mode() == owned.mode() && leases.get(i).owner() == owner) {
-				leases.get(i).close();
+			LeaseHandle lease = leases.get(i);
+			if (lease.mode() == owned.mode() && lease.owner() == owner && lease.closeIfOpen()) {
 				return true;
 			}
 		}

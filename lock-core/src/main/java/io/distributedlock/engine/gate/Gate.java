@@ -430,11 +430,6 @@ public final class Gate extends LineGate {
 	}
 
 	@Override
-	protected boolean admits(Hold held, Waiter waiter) {
-		return super.admits(held, waiter) && (waiter.profile.reads() || !onlyReads(held));
-	}
-
-	@Override
 	boolean onlyReads(Hold held) {
 		Downgrade pending = this.downgrade;
 		return pending != null && pending.hold == held;

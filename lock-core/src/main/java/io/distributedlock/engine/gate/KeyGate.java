@@ -226,8 +226,8 @@ public abstract class KeyGate {
 	 * Tells whether the owner of a hold may enter once more in the way that it asks for.
 	 * Under the mutex.
 	 */
-	protected boolean admits(Hold held, Waiter waiter) {
-		return held.grant.gate == this;
+	protected final boolean admits(Hold held, Waiter waiter) {
+		return held.grant.gate == this && (waiter.profile.reads() || !onlyReads(held));
 	}
 
 	/**

@@ -464,12 +464,23 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 
 	@Override
 	public void close() {
-		if (this.stage != Stage.OPEN) {
-			return;
+		closeIfOpen();
+	}
+
+	/**
+	 * Closes this lease unless another call has done so or is doing so.
+	 * @return whether this call closed the lease
+	 * @throws LockLostException if this call closed the lease and it was lost
+	 */
+	public boolean closeIfOpen() {
+		KeyGate.Closing closing = beginRelease(!releasesInBackground());
+		if (closing == KeyGate.Closing.AGAIN) {
+			return false;
 		}
-		if (!release() && this.stage == Stage.LOST) {
+		if (!endRelease(closing) && this.stage == Stage.LOST) {
 			throw lost();
 		}
+		return true;
 	}
 
 	@Override

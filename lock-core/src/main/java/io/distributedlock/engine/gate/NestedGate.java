@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * A caller leaves the queue in one of three ways. It receives a nested lease when
  * {@link Hold#conflict} finds none. It is told to {@linkplain Waiter#mustRetry retry}
- * when its enclosing lease is closed or lost. Or it cancels its own wait.
+ * when its enclosing lease is closed or lost, or when it wants to write and the hold is
+ * downgraded. Or it cancels its own wait.
  * <p>
  * No wake-up is missed. All gates of a key share one mutex, so a caller is queued in the
  * same step that finds the conflict. A conflict ends only when a lease is closed, the

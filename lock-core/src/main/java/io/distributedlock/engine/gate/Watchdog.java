@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 
+import io.distributedlock.LockOwner;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.stats.Listeners;
@@ -217,14 +218,18 @@ public final class Watchdog implements Runnable {
 			hold.longHoldReported = true;
 			report(hold, now);
 		}
-		if (hold.owner().isGone() && !hold.ownerGoneReported) {
+		// The hold is read again after the check, because a thread may close its lease
+		// and
+		// terminate in the meantime.
+		LockOwner owner = hold.owner();
+		if (!hold.ownerGoneReported && owner.isGone() && hold.state == Hold.State.HELD && hold.owner() == owner) {
 			hold.ownerGoneReported = true;
 			EngineLog.logger.atError()
 				.addKeyValue("lock.key", hold.grant.gate.key.id())
 				.log("Lock '{}' is held by thread '{}', which terminated without"
 						+ " closing its lease. The lease is no longer renewed and"
 						+ " expires after its ttl. Use try-with-resources or execute().",
-						hold.grant.gate.key.toDisplayString(), hold.owner());
+						hold.grant.gate.key.toDisplayString(), owner);
 		}
 	}
 

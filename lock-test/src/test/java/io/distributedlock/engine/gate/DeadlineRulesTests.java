@@ -135,6 +135,8 @@ class DeadlineRulesTests extends EngineFixture {
 		assertThat(second).as("the ghost has the lock").isNotDone();
 		this.ticker.advance(Duration.ofMillis(491));
 		second.get(5, TimeUnit.SECONDS).close();
+		// The store records a command after executing it, so the grant can come first.
+		eventually().until(() -> late.abandoned.size() >= 2);
 		assertThat(late.abandoned).containsExactly(new Abandoned(attempt, Duration.ofMillis(510)),
 				new Abandoned(attempt, Duration.ofMillis(1001)));
 		assertThat(late.inspect(key(), Duration.ofSeconds(1)).toCompletableFuture().join()).isEmpty();

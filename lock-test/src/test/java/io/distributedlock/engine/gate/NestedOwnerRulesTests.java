@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 import io.distributedlock.DeadlockDetectedException;
@@ -150,27 +149,19 @@ class NestedOwnerRulesTests extends EngineFixture {
 	}
 
 	@Test
-	void writerWaitsForAReadingSiblingIfTheirParentEndsWhileItEnters() throws Exception {
-		Lease outer = acquire(this.parent, STOCK);
-		Lease reading = acquire(child(), STOCK.withMode(LockMode.READ));
-		LockOwner child = child();
-		ReentrantLock mutex = gates(this.engine).mutex(key());
-		Future<Lease> writer;
-		// The writer finds its parent's lease open, and the lock is downgraded before the
-		// writer obtains the mutex.
-		mutex.lock();
-		try {
-			writer = onThread(() -> acquire(child, STOCK));
-			eventually().until(mutex::hasQueuedThreads);
-			assertThat(outer.releaseAsync()).succeedsWithin(WAIT);
-		}
-		finally {
-			mutex.unlock();
-		}
-		eventually().until(() -> writer.isDone() || waiters(this.engine) == 1);
-		assertThat(writer).isNotDone();
-		reading.close();
-		assertThat(writer.get().fencingToken()).isGreaterThan(outer.fencingToken());
+	void waitingWriterIsRejectedWhenItsParentDowngradesTheLock() {
+		Lease writing = acquire(this.parent, STOCK);
+		acquire(this.parent, STOCK.withMode(LockMode.READ));
+		Lease sibling = acquire(child(), STOCK.withMode(LockMode.READ));
+		CompletableFuture<Lease> writer = waiting(child(), STOCK);
+		writing.close();
+		otherJvm("jvm-2").acquire(STOCK.withMode(LockMode.READ));
+		sibling.close();
+		assertThat(writer).failsWithin(WAIT)
+			.withThrowableThat()
+			.havingCause()
+			.isInstanceOf(IllegalStateException.class)
+			.withMessageContaining("cannot be upgraded");
 	}
 
 	@Test

@@ -1,0 +1,114 @@
+package io.distributedlock.engine.gate;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockMode;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+/**
+ * Calls that use a lease while another thread closes it. Each test holds the mutex of the
+ * key, which stops the other threads at a known point.
+ */
+class ConcurrentCloseTests extends EngineFixture {
+
+	private static final Duration WAIT = Duration.ofSeconds(10);
+
+	private static final LockRequest WRITE = stock().withWaitTime(WAIT);
+
+	private static final LockRequest READ = WRITE.withMode(LockMode.READ);
+
+	private final LockOwner parent = LockContext.owner().forCall("parent");
+
+	private final ReentrantLock mutex = gates(this.engine).mutex(key());
+
+	@Test
+	void writerWaitsForAReadingSiblingIfTheirParentEndsWhileItEnters() throws Exception {
+		Lease outer = this.engine.acquire(WRITE.withOwner(this.parent));
+		Lease reading = this.engine.acquire(READ.withOwner(this.parent.forCall("reader")));
+		LockOwner child = this.parent.forCall("writer");
+		Future<Lease> writer;
+		this.mutex.lock();
+		try {
+			writer = onThread(() -> this.engine.acquire(WRITE.withOwner(child)));
+			eventually().until(this.mutex::hasQueuedThreads);
+			outer.releaseAsync();
+		}
+		finally {
+			this.mutex.unlock();
+		}
+		eventually().until(() -> writer.isDone() || waiters(this.engine) == 1);
+		assertThat(writer).isNotDone();
+		reading.close();
+		assertThat(writer.get().fencingToken()).isGreaterThan(outer.fencingToken());
+	}
+
+	@Test
+	void concurrentUnlocksOfASharedOwnerCloseOneLeaseEach() {
+		Lock lock = this.engine.asLock(WRITE.withOwner(LockOwner.create("shared")));
+		lock.lock();
+		lock.lock();
+		assertReleasedByTwoConcurrentCalls(lock::unlock);
+	}
+
+	@Test
+	void concurrentUnlocksOfTheTasksOfOneCallCloseOneLeaseEach() {
+		Lock lock = this.engine.asLock(READ);
+		as(this.parent.forTask(), lock::lock);
+		as(this.parent.forTask(), lock::lock);
+		assertReleasedByTwoConcurrentCalls(() -> as(this.parent.forTask(), lock::unlock));
+	}
+
+	@Test
+	void lockIsHeldThroughAnOuterLeaseWhileTheInnerOneIsBeingClosed() {
+		LockOwner shared = LockOwner.create("shared");
+		this.engine.acquire(WRITE.withOwner(shared));
+		Lease inner = this.engine.acquire(WRITE.withOwner(shared));
+		this.mutex.lock();
+		try {
+			onThread(inner::release);
+			eventually().until(() -> !inner.isHeld());
+			assertThatNoException().isThrownBy(() -> as(shared, () -> LockContext.assertHeld(key())));
+			assertThatNoException().isThrownBy(() -> as(shared, () -> LockContext.assertHeld("stock")));
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	private void assertReleasedByTwoConcurrentCalls(Runnable unlock) {
+		List<Future<?>> calls;
+		this.mutex.lock();
+		try {
+			calls = List.of(this.threads.submit(unlock), this.threads.submit(unlock));
+			eventually().until(() -> this.mutex.getQueueLength() + calls.stream().filter(Future::isDone).count() >= 2);
+		}
+		finally {
+			this.mutex.unlock();
+		}
+		calls.forEach((call) -> assertThat(call).succeedsWithin(WAIT));
+		assertThat(this.engine.held()).isEmpty();
+	}
+
+	private static void as(LockOwner owner, Runnable work) {
+		LockContext.Scope scope = LockContext.bind(owner);
+		try {
+			work.run();
+		}
+		finally {
+			scope.close();
+		}
+	}
+
+}
