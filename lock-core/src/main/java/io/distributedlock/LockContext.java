@@ -2,6 +2,7 @@ package io.distributedlock;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -168,7 +169,7 @@ public final class LockContext {
 		if (innermost.isEmpty()) {
 			throw missing(name, "no lock with that name");
 		}
-		innermost.forEach(LockContext::assertKeyIsHeld);
+		innermost.forEach((lease) -> assertHeld(lease, (outer) -> outer.name().equals(name)));
 	}
 
 	/**
@@ -178,13 +179,14 @@ public final class LockContext {
 	 * @throws LockLostException if it had one and lost it
 	 */
 	public static void assertHeld(LockKey key) {
-		assertKeyIsHeld(current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key")));
+		Lease innermost = current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key"));
+		assertHeld(innermost, innermost.key()::equals);
 	}
 
-	/** Accepts an outer lease of the key if another thread has closed the innermost. */
-	private static void assertKeyIsHeld(Lease innermost) {
+	/** Accepts a matching outer lease if another thread has closed the innermost one. */
+	private static void assertHeld(Lease innermost, Predicate<LockKey> matches) {
 		if (!innermost.isHeld() && (innermost.state() == LeaseState.LOST
-				|| owner().leasesInScope(innermost.key()).stream().noneMatch(Lease::isHeld))) {
+				|| leases().stream().noneMatch((outer) -> matches.test(outer.key()) && outer.isHeld()))) {
 			innermost.assertHeld();
 		}
 	}

@@ -137,9 +137,14 @@ final class LockView implements Lock {
 		}
 	}
 
-	/** The operators of one reactive call may lock and unlock as different owners. */
+	/**
+	 * The operators of one reactive call may lock and unlock as different owners. The
+	 * newest lease is closed, because a concurrent call may know only the older ones.
+	 */
 	private boolean unlockInCall(LockRequest scoped, LockOwner owner) {
-		for (Lease locked : owner.keptInCall()) {
+		List<Lease> kept = owner.keptInCall();
+		for (int i = kept.size() - 1; i >= 0; i--) {
+			Lease locked = kept.get(i);
 			if (locked.key().equals(scoped.key()) && unlock(scoped.withOwner(locked.owner()), locked.owner())) {
 				return true;
 			}

@@ -96,13 +96,10 @@ final class CallerGate extends KeyGate {
 	// ---- What callers do
 
 	private boolean nestInHold(Waiter waiter, Effects effects) {
-		if (!waiter.sharesOwner) {
-			return false;
-		}
 		long now = now();
 		for (Seat seat : this.holding.of(waiter.owner)) {
 			Hold hold = seat.hold();
-			if (hold.isHeld(now) && hold.conflict(waiter, now) == null) {
+			if (canNest(hold, waiter, now)) {
 				nest(hold, waiter, effects);
 				return true;
 			}

@@ -222,6 +222,11 @@ public abstract class KeyGate {
 		return held.isHeld(now) && admits(held, waiter) && held.encloses(waiter.owner);
 	}
 
+	/** Returns whether a caller can re-enter a hold without waiting. Under the mutex. */
+	final boolean canNest(Hold held, Waiter waiter, long now) {
+		return mayReenter(held, waiter, now) && held.conflict(waiter, now) == null;
+	}
+
 	/**
 	 * Tells whether the owner of a hold may enter once more in the way that it asks for.
 	 * Under the mutex.

@@ -132,16 +132,20 @@ final class ReaderGate extends LineGate {
 	}
 
 	private boolean nestInHold(Waiter waiter, long now, Effects effects) {
-		SharedGrant shared = this.open;
-		Hold held = (shared != null) ? shared.readers.get(waiter.owner) : null;
+		Hold held = (this.open != null) ? holdToReenter(this.open, waiter, now) : null;
 		for (SharedGrant other : this.closed) {
-			held = (held != null) ? held : other.readers.get(waiter.owner);
+			held = (held != null) ? held : holdToReenter(other, waiter, now);
 		}
-		if (held == null || !held.isHeld(now)) {
+		if (held == null) {
 			return false;
 		}
 		nest(held, waiter, effects);
 		return true;
+	}
+
+	private @Nullable Hold holdToReenter(SharedGrant shared, Waiter waiter, long now) {
+		Hold held = shared.readers.get(waiter.owner);
+		return (held != null && canNest(held, waiter, now)) ? held : null;
 	}
 
 	/**
@@ -153,13 +157,13 @@ final class ReaderGate extends LineGate {
 		if (!waiter.grant(begun.opener)) {
 			return false;
 		}
-		Hold overdue = shared.readers.put(waiter.owner, begun);
-		if (overdue != null) {
+		Hold earlier = shared.readers.get(waiter.owner);
+		shared.add(begun);
+		if (earlier != null && earlier.isOverdue(now)) {
 			// Its owner has stayed too long and comes again.
-			shared.lostReaders++;
-			loseHold(overdue, LossReason.MAX_HOLD, effects);
+			loseReader(shared, earlier, effects);
 		}
-		if (shared.hold == null || shared.hold == overdue) {
+		if (shared.hold == null) {
 			shared.hold = begun;
 		}
 		effects.deliver(waiter);
@@ -209,7 +213,7 @@ final class ReaderGate extends LineGate {
 
 	private Closing leave(SharedGrant shared, LeaseHandle last, Effects effects) {
 		Hold ended = last.hold;
-		shared.readers.remove(ended.owner, ended);
+		shared.remove(ended);
 		if (!shared.readers.isEmpty()) {
 			ended.state = Hold.State.RELEASED;
 			if (shared.hold == ended) {
@@ -272,7 +276,7 @@ final class ReaderGate extends LineGate {
 		SharedGrant shared = new SharedGrant(this, share, former.ttl, former.deadline(), token,
 				now - context().handoff().time());
 		shared.inheritDoubt(former);
-		shared.readers.put(writer.owner, writer);
+		shared.add(writer);
 		shared.hold = writer;
 		writer.grant = shared;
 		SharedGrant before = this.open;
@@ -387,9 +391,8 @@ final class ReaderGate extends LineGate {
 		Waiter next = this.line.head();
 		while (next != null) {
 			this.line.pollHead();
-			Hold held = shared.readers.get(next.owner);
-			boolean entered = (held != null && held.isHeld(now)) ? nest(held, next, effects)
-					: join(shared, next, now, effects);
+			Hold held = holdToReenter(shared, next, now);
+			boolean entered = (held != null) ? nest(held, next, effects) : join(shared, next, now, effects);
 			if (entered) {
 				// Who has cancelled itself meanwhile reports that.
 				this.line.gone(next);
@@ -569,7 +572,7 @@ final class ReaderGate extends LineGate {
 	}
 
 	private void loseReader(SharedGrant shared, Hold reader, Effects effects) {
-		shared.readers.remove(reader.owner, reader);
+		shared.remove(reader);
 		shared.lostReaders++;
 		loseHold(reader, LossReason.MAX_HOLD, effects);
 		if (shared.hold == reader) {

@@ -3,7 +3,6 @@ package io.distributedlock.engine.gate;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-import io.distributedlock.LockOwner;
 import io.distributedlock.engine.settings.Profile;
 
 /**
@@ -12,8 +11,11 @@ import io.distributedlock.engine.settings.Profile;
  */
 final class SharedGrant extends Grant {
 
-	/** By owner: who enters again nests. */
-	final Map<LockOwner, Hold> readers = new LinkedHashMap<>();
+	/**
+	 * The holds by the owner that began them. A nested call can keep a hold open while
+	 * that owner begins another. The earlier hold is then its own key.
+	 */
+	final Map<Object, Hold> readers = new LinkedHashMap<>();
 
 	final long token;
 
@@ -34,6 +36,19 @@ final class SharedGrant extends Grant {
 		super(gate, attempt.id, ttl, deadline, token, 1, now);
 		this.token = token;
 		this.ghosts = attempt;
+	}
+
+	void add(Hold reader) {
+		Hold earlier = this.readers.put(reader.owner, reader);
+		if (earlier != null) {
+			this.readers.put(earlier, earlier);
+		}
+	}
+
+	void remove(Hold reader) {
+		if (!this.readers.remove(reader.owner, reader)) {
+			this.readers.remove(reader);
+		}
 	}
 
 	/** Under the mutex. */

@@ -152,7 +152,8 @@ public final class Waiter {
 
 	/**
 	 * Returns whether the caller was refused only because the lease that it waited to
-	 * re-enter has ended. It then requests the lock again, with the remaining wait time.
+	 * re-enter has ended or was downgraded. It then requests the lock again, with the
+	 * remaining wait time.
 	 */
 	public boolean mustRetry() {
 		return this.state == State.REFUSED && this.mustRetry;

@@ -218,9 +218,7 @@ public final class Watchdog implements Runnable {
 			hold.longHoldReported = true;
 			report(hold, now);
 		}
-		// The hold is read again after the check, because a thread may close its lease
-		// and
-		// terminate in the meantime.
+		// The state is read last, because a thread may close its lease and then end.
 		LockOwner owner = hold.owner();
 		if (!hold.ownerGoneReported && owner.isGone() && hold.state == Hold.State.HELD && hold.owner() == owner) {
 			hold.ownerGoneReported = true;

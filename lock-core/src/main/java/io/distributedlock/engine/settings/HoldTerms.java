@@ -32,9 +32,9 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	 * @param after how long after the start it came
 	 */
 	public HoldTerms with(HoldTerms nested, long after) {
-		return new HoldTerms(Math.max(this.ttl, nested.ttl), this.renew || nested.renew,
-				Math.max(this.minHold, after + nested.minHold), this.maxHold, this.floor, this.keepFor,
-				this.work || nested.work, this.backgroundRelease);
+		long least = (nested.minHold > 0) ? Math.max(this.minHold, after + nested.minHold) : this.minHold;
+		return new HoldTerms(Math.max(this.ttl, nested.ttl), this.renew || nested.renew, least, this.maxHold,
+				this.floor, this.keepFor, this.work || nested.work, this.backgroundRelease);
 	}
 
 	/**

@@ -84,6 +84,15 @@ class BackgroundReleaseTests extends ManualClockFixture {
 	}
 
 	@Test
+	void releaseOfAReenteredLockReturnsBeforeTheReply() {
+		Lease outer = this.local.acquire(request("stock"));
+		this.engineClock.advance(Duration.ofMillis(1));
+		this.local.acquire(request("stock").withOwner(outer.owner())).close();
+		assertThat(outer.releaseAsync().toCompletableFuture()).isCompletedWithValue(true);
+		assertThat(isFree("stock")).isFalse();
+	}
+
+	@Test
 	void expiredLeaseIsThrown() {
 		Lease lease = this.local.acquire(request("stock").withRenew(false));
 		this.engineClock.advance(TTL);

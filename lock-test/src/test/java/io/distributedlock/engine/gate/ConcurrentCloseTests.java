@@ -74,13 +74,23 @@ class ConcurrentCloseTests extends EngineFixture {
 	void lockIsHeldThroughAnOuterLeaseWhileTheInnerOneIsBeingClosed() {
 		LockOwner shared = LockOwner.create("shared");
 		this.engine.acquire(WRITE.withOwner(shared));
-		Lease inner = this.engine.acquire(WRITE.withOwner(shared));
+		assertPassesWhileAnInnerLeaseIsBeingClosed(shared, () -> LockContext.assertHeld(key()));
+	}
+
+	@Test
+	void nameIsHeldThroughAnotherKeyWhileTheInnerLeaseIsBeingClosed() {
+		LockOwner shared = LockOwner.create("shared");
+		this.engine.acquire(LockRequest.of("stock", 1).withOwner(shared));
+		assertPassesWhileAnInnerLeaseIsBeingClosed(shared, () -> LockContext.assertHeld("stock"));
+	}
+
+	private void assertPassesWhileAnInnerLeaseIsBeingClosed(LockOwner owner, Runnable check) {
+		Lease inner = this.engine.acquire(WRITE.withOwner(owner));
 		this.mutex.lock();
 		try {
 			onThread(inner::release);
 			eventually().until(() -> !inner.isHeld());
-			assertThatNoException().isThrownBy(() -> as(shared, () -> LockContext.assertHeld(key())));
-			assertThatNoException().isThrownBy(() -> as(shared, () -> LockContext.assertHeld("stock")));
+			assertThatNoException().isThrownBy(() -> as(owner, check));
 		}
 		finally {
 			this.mutex.unlock();

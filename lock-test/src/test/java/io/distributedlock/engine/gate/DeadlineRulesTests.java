@@ -135,7 +135,7 @@ class DeadlineRulesTests extends EngineFixture {
 		assertThat(second).as("the ghost has the lock").isNotDone();
 		this.ticker.advance(Duration.ofMillis(491));
 		second.get(5, TimeUnit.SECONDS).close();
-		// The store records a command after executing it, so the grant can come first.
+		// The acquisition can complete before the store has recorded the command.
 		eventually().until(() -> late.abandoned.size() >= 2);
 		assertThat(late.abandoned).containsExactly(new Abandoned(attempt, Duration.ofMillis(510)),
 				new Abandoned(attempt, Duration.ofMillis(1001)));

@@ -63,8 +63,9 @@ class NestedOwnerRaceTests extends EngineFixture {
 		try (lease) {
 			enter(call);
 			List<CompletableFuture<Void>> awaited = new ArrayList<>();
-			for (int i = (call.depth < 3 && !call.reads) ? random.nextInt(4) : 0; i > 0; i--) {
-				Call inner = new Call(call, call.owner.forCall("inner"), call.depth + 1, random.nextInt(4) == 0);
+			for (int i = (call.depth < 3) ? random.nextInt(4) : 0; i > 0; i--) {
+				boolean reads = call.reads || random.nextInt(4) == 0;
+				Call inner = new Call(call, call.owner.forCall("inner"), call.depth + 1, reads);
 				CompletableFuture<Void> running = start(inner, random.nextLong());
 				if (random.nextInt(4) > 0) {
 					awaited.add(running);

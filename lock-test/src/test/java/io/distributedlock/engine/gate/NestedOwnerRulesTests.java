@@ -35,6 +35,8 @@ class NestedOwnerRulesTests extends EngineFixture {
 
 	private static final LockRequest STOCK = stock().withWaitTime(WAIT);
 
+	private static final LockRequest READ = STOCK.withMode(LockMode.READ);
+
 	private final LockOwner parent = LockContext.owner().forCall("parent");
 
 	@Test
@@ -132,17 +134,17 @@ class NestedOwnerRulesTests extends EngineFixture {
 	@Test
 	void readersReenterTogetherAndExcludeAWriter() {
 		acquire(this.parent, STOCK);
-		acquire(child(), STOCK.withMode(LockMode.READ));
-		assertThat(isAvailable(child(), STOCK.withMode(LockMode.READ))).isTrue();
+		acquire(child(), READ);
+		assertThat(isAvailable(child(), READ)).isTrue();
 		assertThat(isAvailable(child(), STOCK)).isFalse();
 	}
 
 	@Test
 	void writerInsideAReaderFailsUnlessTheReaderIsAThread() {
-		Lease reading = acquire(this.parent, STOCK.withMode(LockMode.READ));
+		Lease reading = acquire(this.parent, READ);
 		assertThatIllegalStateException().isThrownBy(() -> acquire(child(), STOCK));
 		reading.close();
-		Lease ofThread = this.engine.acquire(STOCK.withMode(LockMode.READ).asWork());
+		Lease ofThread = this.engine.acquire(READ.asWork());
 		CompletableFuture<Lease> writer = waiting(LockContext.owner().forCall("writer"), STOCK);
 		ofThread.close();
 		assertThat(writer).succeedsWithin(WAIT);
@@ -151,17 +153,42 @@ class NestedOwnerRulesTests extends EngineFixture {
 	@Test
 	void waitingWriterIsRejectedWhenItsParentDowngradesTheLock() {
 		Lease writing = acquire(this.parent, STOCK);
-		acquire(this.parent, STOCK.withMode(LockMode.READ));
-		Lease sibling = acquire(child(), STOCK.withMode(LockMode.READ));
+		acquire(this.parent, READ);
+		Lease sibling = acquire(child(), READ);
 		CompletableFuture<Lease> writer = waiting(child(), STOCK);
 		writing.close();
-		otherJvm("jvm-2").acquire(STOCK.withMode(LockMode.READ));
+		otherJvm("jvm-2").acquire(READ);
 		sibling.close();
 		assertThat(writer).failsWithin(WAIT)
 			.withThrowableThat()
 			.havingCause()
 			.isInstanceOf(IllegalStateException.class)
 			.withMessageContaining("cannot be upgraded");
+	}
+
+	@Test
+	void parentThatReadsAgainDoesNotOvertakeAWriterThroughTheLeaseOfItsChild() {
+		Lease outer = acquire(this.parent, READ);
+		Lease inner = acquire(child(), READ);
+		outer.close();
+		CompletableFuture<Lease> writer = otherJvm("jvm-2").acquireAsync(STOCK);
+		eventually().until(() -> !isAvailable(LockOwner.create("other"), READ));
+		assertThat(isAvailable(this.parent, READ)).isFalse();
+		inner.close();
+		assertThat(writer).succeedsWithin(WAIT);
+	}
+
+	@Test
+	void parentThatReadsAgainHoldsTheLockIndependentlyOfItsChild() {
+		Lease outer = acquire(this.parent, READ);
+		Lease inner = acquire(child(), READ);
+		outer.close();
+		Lease later = acquire(this.parent, READ);
+		assertThat(this.engine.held()).hasSize(2);
+		inner.close();
+		assertThat(later.isHeld()).isTrue();
+		later.close();
+		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -230,6 +257,20 @@ class NestedOwnerRulesTests extends EngineFixture {
 		acquire(this.parent, STOCK);
 		assertThatExceptionOfType(IllegalMonitorStateException.class)
 			.isThrownBy(() -> as(this.parent.forTask(), unlock));
+	}
+
+	@Test
+	void taskUnlocksTheNewestLeaseOfItsCall() {
+		Lock lock = this.engine.asLock(READ);
+		LockOwner first = this.parent.forTask();
+		LockOwner second = this.parent.forTask();
+		assertThat(as(first, () -> lock.tryLock()) && as(second, () -> lock.tryLock())).isTrue();
+		as(this.parent.forTask(), () -> {
+			lock.unlock();
+			return true;
+		});
+		assertThat(first.leases()).hasSize(1);
+		assertThat(second.leases()).isEmpty();
 	}
 
 	@Test

@@ -55,6 +55,16 @@ class SharedOwnerRulesTests extends EngineFixture {
 	}
 
 	@Test
+	void threadReentersAFairLockThatAnotherCallIsAcquiringForIt() {
+		Lease first = this.engine.acquire(PATIENT.withFair(true));
+		// An asynchronous call holds the lock before its lease is added to the owner.
+		first.owner().closed(first);
+		try (first; Lease second = this.engine.acquire(stock().withFair(true).withWaitTime(Duration.ZERO))) {
+			assertThat(second.fencingToken()).isEqualTo(first.fencingToken());
+		}
+	}
+
+	@Test
 	void threadsThatActForTheSameThreadEnterTogether() throws Exception {
 		LockOwner owner = LockContext.owner();
 		Lease before = heldByAnother(this.engine, stock());
