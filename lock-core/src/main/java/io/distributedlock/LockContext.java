@@ -183,12 +183,24 @@ public final class LockContext {
 		assertHeld(innermost, innermost.key()::equals);
 	}
 
-	/** Accepts a matching outer lease if another thread has closed the innermost one. */
+	/** Checks the next matching lease if the innermost one is being closed. */
 	private static void assertHeld(Lease innermost, Predicate<LockKey> matches) {
-		if (!innermost.isHeld() && (innermost.state() == LeaseState.LOST
-				|| leases().stream().noneMatch((outer) -> matches.test(outer.key()) && outer.isHeld()))) {
-			innermost.assertHeld();
+		if (innermost.isHeld()) {
+			return;
 		}
+		if (innermost.state() != LeaseState.LOST) {
+			List<Lease> leases = leases();
+			for (int i = leases.size() - 1; i >= 0; i--) {
+				Lease outer = leases.get(i);
+				if (matches.test(outer.key()) && outer.isHeld()) {
+					return;
+				}
+				if (matches.test(outer.key()) && outer.state() == LeaseState.LOST) {
+					outer.assertHeld();
+				}
+			}
+		}
+		innermost.assertHeld();
 	}
 
 	private static IllegalStateException missing(String lock, String held) {

@@ -139,7 +139,7 @@ final class LockView implements Lock {
 
 	/**
 	 * The operators of one reactive call may lock and unlock as different owners. The
-	 * newest lease is closed, because a concurrent call may know only the older ones.
+	 * newest lease is closed, because a concurrent unlock() may see only older leases.
 	 */
 	private boolean unlockInCall(LockRequest scoped, LockOwner owner) {
 		List<Lease> kept = owner.keptInCall();

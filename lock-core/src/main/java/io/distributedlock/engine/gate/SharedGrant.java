@@ -13,7 +13,7 @@ final class SharedGrant extends Grant {
 
 	/**
 	 * The holds by the owner that began them. A nested call can keep a hold open while
-	 * that owner begins another. The earlier hold is then its own key.
+	 * that owner begins another. The map key of the earlier hold is then the hold itself.
 	 */
 	final Map<Object, Hold> readers = new LinkedHashMap<>();
 

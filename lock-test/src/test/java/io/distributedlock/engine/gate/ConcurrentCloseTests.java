@@ -8,6 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
+import io.distributedlock.LockLostException;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
@@ -15,6 +16,7 @@ import io.distributedlock.engine.EngineFixture;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /**
@@ -84,13 +86,28 @@ class ConcurrentCloseTests extends EngineFixture {
 		assertPassesWhileAnInnerLeaseIsBeingClosed(shared, () -> LockContext.assertHeld("stock"));
 	}
 
+	@Test
+	void lostLeaseIsReportedWhileTheInnerLeaseIsBeingClosed() {
+		LockOwner shared = LockOwner.create("shared");
+		this.engine.acquire(LockRequest.of("stock", 1).withOwner(shared));
+		Lease lost = this.engine.acquire(LockRequest.of("stock", 2).withOwner(shared));
+		this.engine.forceRelease(lost.key(), null, lost.fencingToken());
+		eventually().until(() -> !lost.isHeld());
+		assertThatExceptionOfType(LockLostException.class)
+			.isThrownBy(() -> whileAnInnerLeaseIsBeingClosed(shared, () -> LockContext.assertHeld("stock")));
+	}
+
 	private void assertPassesWhileAnInnerLeaseIsBeingClosed(LockOwner owner, Runnable check) {
+		assertThatNoException().isThrownBy(() -> whileAnInnerLeaseIsBeingClosed(owner, check));
+	}
+
+	private void whileAnInnerLeaseIsBeingClosed(LockOwner owner, Runnable check) {
 		Lease inner = this.engine.acquire(WRITE.withOwner(owner));
 		this.mutex.lock();
 		try {
 			onThread(inner::release);
 			eventually().until(() -> !inner.isHeld());
-			assertThatNoException().isThrownBy(() -> as(owner, check));
+			as(owner, check);
 		}
 		finally {
 			this.mutex.unlock();
