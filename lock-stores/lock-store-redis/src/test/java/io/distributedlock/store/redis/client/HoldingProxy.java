@@ -11,8 +11,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Stands between a client and a server. Answers on connections that exist when it is told
- * to hold them come later; new connections are not slowed down.
+ * A proxy between a client and a server that can hold back replies, either on all
+ * connections or only on those that already exist.
  */
 final class HoldingProxy implements AutoCloseable {
 
@@ -21,6 +21,8 @@ final class HoldingProxy implements AutoCloseable {
 	private final ServerSocket listening;
 
 	private final List<Relay> relays = new CopyOnWriteArrayList<>();
+
+	private volatile CountDownLatch sharedGate = new CountDownLatch(0);
 
 	HoldingProxy(int target) {
 		this.target = target;
@@ -53,7 +55,15 @@ final class HoldingProxy implements AutoCloseable {
 		this.relays.forEach((relay) -> relay.gate = new CountDownLatch(1));
 	}
 
+	/**
+	 * Also holds the replies on new connections, which a pool can open at any time.
+	 */
+	void holdAll() {
+		this.sharedGate = new CountDownLatch(1);
+	}
+
 	void letGo() {
+		this.sharedGate.countDown();
 		this.relays.forEach((relay) -> relay.gate.countDown());
 	}
 
@@ -79,7 +89,7 @@ final class HoldingProxy implements AutoCloseable {
 		}
 	}
 
-	private static final class Relay implements Closeable {
+	private final class Relay implements Closeable {
 
 		private final Socket client;
 
@@ -99,6 +109,7 @@ final class HoldingProxy implements AutoCloseable {
 			for (int read = this.server.getInputStream().read(buffer); read >= 0; read = this.server.getInputStream()
 				.read(buffer)) {
 				this.gate.await();
+				HoldingProxy.this.sharedGate.await();
 				this.client.getOutputStream().write(buffer, 0, read);
 			}
 		}

@@ -103,7 +103,7 @@ class JedisCallerThreadTests {
 	@Test
 	void asynchronousCallsDoNotBlock() {
 		Lease held = this.engine.acquire(LockRequest.of("order", 1).withTtl(Duration.ofMinutes(2)));
-		this.proxy.hold();
+		this.proxy.holdAll();
 		CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
 		assertThat(released).isNotDone();
 		CompletableFuture<Lease> acquired = this.engine
@@ -119,7 +119,7 @@ class JedisCallerThreadTests {
 	void backgroundReleaseDoesNotBlock() {
 		Lease lease = this.engine.acquire(LockRequest.of(LockKey.of("order", 1),
 				LockSettings.NONE.withTtl(Duration.ofMinutes(2)).withBackgroundRelease(true)));
-		this.proxy.hold();
+		this.proxy.holdAll();
 		lease.close();
 		assertThat(lease.state()).isEqualTo(LeaseState.HELD);
 		this.proxy.letGo();
@@ -128,7 +128,7 @@ class JedisCallerThreadTests {
 
 	@Test
 	void storeThatDelegatesIsNotBlocked() {
-		this.proxy.hold();
+		this.proxy.holdAll();
 		try (LockStore composite = InMemoryLockServer.create().connect("composite")) {
 			BlockedCaller.mark(composite);
 			CompletableFuture<AcquireReply> reply = acquire("order", LONG).toCompletableFuture();
@@ -140,7 +140,7 @@ class JedisCallerThreadTests {
 	@Test
 	void lateReplyIsNotReadByTheNextCommand() {
 		assertThat(asBlockedCaller(() -> acquire("taken", LONG)).join()).isInstanceOf(AcquireReply.Granted.class);
-		this.proxy.hold();
+		this.proxy.holdAll();
 		assertThat(asBlockedCaller(() -> acquire("free", Duration.ofMillis(100)))).failsWithin(LONG)
 			.withThrowableThat()
 			.havingCause()
@@ -153,7 +153,7 @@ class JedisCallerThreadTests {
 
 	@Test
 	void silentServerIsAnOutageAfterTheTimeoutOfTheCommand() {
-		this.proxy.hold();
+		this.proxy.holdAll();
 		// The timeout is a sixth of the ttl, far below the timeout of the connection.
 		LockRequest request = LockRequest.of("order", 1).withTtl(Duration.ofMillis(600)).withWaitTime(Duration.ZERO);
 		assertThat(CompletableFuture.runAsync(() -> assertThatExceptionOfType(LockStoreException.class)
@@ -162,7 +162,7 @@ class JedisCallerThreadTests {
 	}
 
 	private <T> T whileReadingFromSocket(Supplier<T> call, boolean interrupt) throws Exception {
-		this.proxy.hold();
+		this.proxy.holdAll();
 		FutureTask<T> result = new FutureTask<>(call::get);
 		Thread caller = new Thread(result);
 		caller.start();
