@@ -181,7 +181,7 @@ public final class Dispatcher implements AutoCloseable {
 	private List<Operation<?>> run(Batch batch) throws InterruptedException {
 		List<Operation<?>> operations = batch.operations();
 		for (int tries = 0;; tries++) {
-			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
+			operations = stillAwaited(operations);
 			if (operations.isEmpty() || this.closed) {
 				fail(operations, closed(false));
 				return List.of();
@@ -210,6 +210,10 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
+	private static List<Operation<?>> stillAwaited(List<Operation<?>> operations) {
+		return operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
+	}
+
 	private @Nullable Failure attempt(Lane lane, List<Operation<?>> operations, List<Runnable> answers) {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
@@ -223,12 +227,19 @@ public final class Dispatcher implements AutoCloseable {
 			session = this.sessions.open(fast != null, deadline);
 			this.open.add(session);
 			operations.forEach(Operation::markSent);
-			if (fast != null && quick != null) {
-				answers.addAll(runQuickly(fast, session, quick, operations, deadline));
+			// An operation that timed out before it was marked is reported as not sent.
+			List<Operation<?>> awaited = stillAwaited(operations);
+			if (awaited.isEmpty()) {
+				if (fast == null) {
+					session.rollback();
+				}
+			}
+			else if (fast != null && quick != null) {
+				answers.addAll(runQuickly(fast, session, quick, awaited, deadline));
 			}
 			else {
-				boolean wait = lane == Lane.LOOK && operations.stream().map(Operation::id).distinct().count() == 1;
-				answers.addAll(this.transaction.run(session, operations, wait, deadline));
+				boolean wait = lane == Lane.LOOK && awaited.stream().map(Operation::id).distinct().count() == 1;
+				answers.addAll(this.transaction.run(session, awaited, wait, deadline));
 			}
 			return null;
 		}

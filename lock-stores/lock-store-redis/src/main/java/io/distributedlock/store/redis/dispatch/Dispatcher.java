@@ -197,14 +197,15 @@ public final class Dispatcher implements AutoCloseable {
 	private void send(List<? extends Operation<?>> unordered, Runnable whenEnded) {
 		List<? extends Operation<?>> operations = unordered.get(0).inOrder(unordered);
 		Transmission call = new Transmission(operations, whenEnded);
+		// Before the watch can see the call, so that it cannot withdraw an operation.
+		for (int i = 0; i < operations.size(); i++) {
+			operations.get(i).markSent();
+		}
 		this.underWay.add(call);
 		wakeUp();
 		if (this.closed) {
 			failAll(call, new StoreException("The lock store is closed.", false, false, null));
 			return;
-		}
-		for (int i = 0; i < operations.size(); i++) {
-			operations.get(i).markSent();
 		}
 		transmit(call);
 	}
@@ -422,7 +423,7 @@ public final class Dispatcher implements AutoCloseable {
 		if (operation.deadline() - now > 0 || operation.isDone()) {
 			return false;
 		}
-		operation.fail(this.transport.timedOut(operation.wasSent()));
+		operation.fail(this.transport.timedOut(!operation.withdraw()));
 		return true;
 	}
 

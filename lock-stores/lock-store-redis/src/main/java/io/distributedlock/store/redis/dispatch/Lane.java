@@ -148,7 +148,7 @@ final class Lane {
 			if (next == null) {
 				break;
 			}
-			if (!next.isDone()) {
+			if (!next.isDone() && next.markSent()) {
 				batch.add(next);
 			}
 		}

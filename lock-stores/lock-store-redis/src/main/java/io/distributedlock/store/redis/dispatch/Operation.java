@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.dispatch;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
@@ -16,6 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Operation<R> extends CompletableFuture<R> {
 
+	private static final int WAITING = 0;
+
+	private static final int SENT = 1;
+
+	private static final int WITHDRAWN = 2;
+
+	@SuppressWarnings("rawtypes")
+	private static final AtomicIntegerFieldUpdater<Operation> STATE = AtomicIntegerFieldUpdater
+		.newUpdater(Operation.class, "state");
+
 	private final LockScript script;
 
 	private final String id;
@@ -24,8 +35,11 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	private final long deadline;
 
-	/** Whether a server may have seen it. */
-	private volatile boolean sent;
+	/**
+	 * Changes only once, from {@code WAITING}. So an operation that is reported as not
+	 * sent is never sent afterwards.
+	 */
+	private volatile int state;
 
 	/**
 	 * The thread that is submitting this operation and may be blocked by it. Only that
@@ -56,8 +70,24 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		return this.deadline;
 	}
 
-	final void markSent() {
-		this.sent = true;
+	/**
+	 * Records that a server may see this operation.
+	 * @return false if it has been withdrawn, and must not be sent
+	 */
+	final boolean markSent() {
+		return leaveWaiting(SENT);
+	}
+
+	/**
+	 * Prevents this operation from being sent.
+	 * @return false if a server may already have seen it
+	 */
+	final boolean withdraw() {
+		return leaveWaiting(WITHDRAWN);
+	}
+
+	private boolean leaveWaiting(int next) {
+		return STATE.compareAndSet(this, WAITING, next) || this.state == next;
 	}
 
 	final void blockedCaller(@Nullable Thread thread) {
@@ -66,10 +96,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	final boolean mayBlockCurrentThread() {
 		return this.blockedCaller == Thread.currentThread();
-	}
-
-	final boolean wasSent() {
-		return this.sent;
 	}
 
 	/**

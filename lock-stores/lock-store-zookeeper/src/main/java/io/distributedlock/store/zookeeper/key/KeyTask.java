@@ -47,6 +47,9 @@ public abstract class KeyTask<R> {
 
 	private volatile boolean sent;
 
+	/** Guarded by this task. Once it is set, {@code sent} no longer changes. */
+	private boolean givenUp;
+
 	/** Whether what is read now is no older than this task. */
 	private volatile boolean current;
 
@@ -80,7 +83,7 @@ public abstract class KeyTask<R> {
 	/** Starts the clock. */
 	void start() {
 		ScheduledFuture<?> timer = this.context.timer()
-			.schedule(() -> this.reply.completeExceptionally(this.context.failures().timedOut(this.sent)),
+			.schedule(() -> this.reply.completeExceptionally(this.context.failures().timedOut(giveUp())),
 					this.timeout.toNanos(), TimeUnit.NANOSECONDS);
 		this.reply.whenComplete((answer, failure) -> {
 			timer.cancel(false);
@@ -92,7 +95,21 @@ public abstract class KeyTask<R> {
 
 	/** The store is closed, and nobody waits for the answer any more. */
 	void close() {
-		this.reply.completeExceptionally(this.context.failures().closed(this.sent));
+		this.reply.completeExceptionally(this.context.failures().closed(giveUp()));
+	}
+
+	/** Returns whether a command was sent. If none was, none will be. */
+	private synchronized boolean giveUp() {
+		this.givenUp = true;
+		return this.sent;
+	}
+
+	/** Returns false if the task is reported as not sent, so that it must not send. */
+	private synchronized boolean markSent() {
+		if (!this.givenUp) {
+			this.sent = true;
+		}
+		return this.sent;
 	}
 
 	/**
@@ -199,11 +216,10 @@ public abstract class KeyTask<R> {
 	protected final CompletableFuture<Session> connection(SessionKeeper keeper) {
 		CompletableFuture<Session> result = new CompletableFuture<>();
 		Consumer<Session> action = (session) -> {
-			if (this.reply.isDone()) {
+			if (this.reply.isDone() || !markSent()) {
 				result.completeExceptionally(this.context.failures().timedOut(false));
 			}
 			else {
-				this.sent = true;
 				result.complete(session);
 			}
 		};

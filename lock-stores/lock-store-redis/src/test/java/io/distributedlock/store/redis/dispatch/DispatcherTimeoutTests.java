@@ -1,0 +1,73 @@
+package io.distributedlock.store.redis.dispatch;
+
+import java.time.Duration;
+import java.util.List;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.store.redis.client.RecordingTransport;
+import io.distributedlock.store.redis.protocol.Answer;
+import io.distributedlock.store.redis.protocol.KeyLayout;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests for an operation that times out at the moment when it could be sent.
+ */
+class DispatcherTimeoutTests {
+
+	private static final Duration LONG = Duration.ofSeconds(30);
+
+	@Test
+	void operationThatIsReportedAsNotSentIsNeverSent() {
+		RecordingTransport transport = new RecordingTransport() {
+
+			@Override
+			public StoreException timedOut(boolean sent) {
+				// Makes room in the lane just before the waiting operation fails.
+				answers().get(0).accept(null, new IllegalStateException("Connection disconnected"));
+				return super.timedOut(sent);
+			}
+
+		};
+		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
+				ReplicaRule.NONE, new Heartbeat(transport, LONG))) {
+			EmptyOperation late = new EmptyOperation(Duration.ZERO);
+			List.of(new EmptyOperation(LONG), new EmptyOperation(LONG), late).forEach(dispatcher::submit);
+			assertThat(transport.answers()).hasSize(2);
+			dispatcher.start();
+			assertThat(late).failsWithin(LONG)
+				.withThrowableThat()
+				.havingCause()
+				.isInstanceOfSatisfying(StoreException.class, (ex) -> assertThat(ex.mayHaveExecuted()).isFalse());
+			assertThat(transport.answers()).hasSize(2);
+		}
+	}
+
+	private static final class EmptyOperation extends Operation<String> {
+
+		EmptyOperation(Duration timeout) {
+			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + timeout.toNanos());
+		}
+
+		@Override
+		protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
+		}
+
+		@Override
+		protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		}
+
+		@Override
+		protected void answered(Answer answer, long sentAt, long receivedAt) {
+			throw new UnsupportedOperationException();
+		}
+
+	}
+
+}
