@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
@@ -62,6 +63,21 @@ class StopAndStartTests {
 		});
 	}
 
+	@Test
+	void redlockServerIsNotReportedAsFailingIfStopCancelsItsCommands() {
+		servers.application(Store.REDLOCK).run((context) -> {
+			servers.redis(2).freeze();
+			try (Warnings warnings = new Warnings()) {
+				assertThat(context.getBean(LockTemplate.class).acquire(LockRequest.of("cancelled")).release()).isTrue();
+				context.stop();
+				assertThat(warnings.messages()).isEmpty();
+			}
+			finally {
+				servers.redis(2).thaw();
+			}
+		});
+	}
+
 	@ParameterizedTest
 	@EnumSource(names = { "LETTUCE", "JEDIS" })
 	@Tag("timing")
@@ -94,9 +110,7 @@ class StopAndStartTests {
 				.join();
 			context.stop();
 			awaitNoConnection();
-			Duration remaining = lease.remaining();
-			await().until(() -> lease.remaining().compareTo(remaining.minusMillis(500)) < 0);
-			await().until(() -> lease.remaining().compareTo(remaining.minusMillis(500)) > 0);
+			awaitRenewal(lease);
 			awaitNoConnection();
 			assertThat(lease.release()).isTrue();
 			awaitNoConnection();
@@ -140,6 +154,14 @@ class StopAndStartTests {
 			context.stop();
 			context.start();
 			assertThat(context.getBean(EarlyPhase.class).locked).containsExactly("start", "stop", "start");
+		});
+	}
+
+	private static void awaitRenewal(Lease lease) {
+		AtomicReference<Duration> previous = new AtomicReference<>(lease.remaining());
+		await().until(() -> {
+			Duration remaining = lease.remaining();
+			return remaining.compareTo(previous.getAndSet(remaining)) > 0;
 		});
 	}
 

@@ -16,7 +16,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 
 /**
@@ -89,7 +88,7 @@ final class RedlockConnections {
 	void setSuspended(boolean suspended) {
 		this.suspended = suspended;
 		for (RedlockNode node : this.nodes.all()) {
-			node.ifConnected(suspended ? SuspendableTransport::suspend : SuspendableTransport::resume);
+			node.setSuspended(suspended);
 		}
 	}
 

@@ -77,6 +77,8 @@ final class RedlockNode implements AutoCloseable {
 
 	private volatile boolean excluded;
 
+	private volatile boolean suspended;
+
 	private volatile boolean failing;
 
 	private final AtomicLong nextTelling = new AtomicLong(System.nanoTime());
@@ -172,10 +174,18 @@ final class RedlockNode implements AutoCloseable {
 		}
 	}
 
-	void ifConnected(Consumer<SuspendableTransport> action) {
+	/**
+	 * Closes or reopens the connections. Closing them fails the commands that are still
+	 * running, which is not reported as a failure of the server.
+	 */
+	void setSuspended(boolean suspended) {
+		this.suspended = suspended;
 		Link opened = this.link;
-		if (opened != null) {
-			action.accept(opened.transport);
+		if (opened != null && suspended) {
+			opened.transport.suspend();
+		}
+		else if (opened != null) {
+			opened.transport.resume();
 		}
 	}
 
@@ -344,7 +354,7 @@ final class RedlockNode implements AutoCloseable {
 	private void tell(@Nullable Throwable failure) {
 		long now = System.nanoTime();
 		long next = this.nextTelling.get();
-		if ((failure != null) == this.failing || now - next < 0 || this.excluded
+		if ((failure != null) == this.failing || now - next < 0 || this.excluded || this.suspended
 				|| !this.nextTelling.compareAndSet(next, now + TELLING_PAUSE)) {
 			return;
 		}
