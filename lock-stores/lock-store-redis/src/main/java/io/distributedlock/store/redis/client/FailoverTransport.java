@@ -106,8 +106,10 @@ public final class FailoverTransport implements RedisTransport {
 			source.start(() -> opened.thenAccept((transport) -> transport.submit(transport::advance)));
 			FailoverTransport transport = new FailoverTransport(source, opener, timeout);
 			opened.complete(transport);
-			transport.background.scheduleWithFixedDelay(transport::lookUp, 0, LOOKUP_INTERVAL.toNanos(),
-					TimeUnit.NANOSECONDS);
+			// Not in the background, where a later lookup could miss a move of the name.
+			transport.lookUp();
+			transport.background.scheduleWithFixedDelay(transport::lookUp, LOOKUP_INTERVAL.toNanos(),
+					LOOKUP_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
 			return transport;
 		}
 		catch (RuntimeException ex) {
