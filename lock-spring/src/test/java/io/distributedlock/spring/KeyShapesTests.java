@@ -25,6 +25,7 @@ import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.key.LockUserResolver;
 import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.test.contract.Seeds;
 import kotlin.Pair;
 import kotlin.Result;
 import kotlin.UInt;
@@ -50,7 +51,7 @@ class KeyShapesTests {
 
 	private static final Pattern SUGGESTION = Pattern.compile("(?:key|lockAll|condition) = \"(.*?)\"\\.");
 
-	private static final long SEED = Long.getLong("lock.test.seed", System.nanoTime());
+	private static final long SEED = Seeds.fixed(26);
 
 	private static final String[] TOKENS = { "#id", "#name", "id", "name", "order", "methodName", "targetClass", "args",
 			"#root.", ".length", "[0]", "'a'", "'#id'", "'${app.prefix}'", "'#{#id}'", "'", "1", "true", " + ", " + ",

@@ -19,7 +19,6 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
 import org.assertj.core.api.InstanceOfAssertFactories;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -81,12 +80,12 @@ class FaultyLockStoreTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void aDelayedRequestIsExecutedLate() {
-		this.faulty.next(CommandKind.ACQUIRE, Fault.delay(Duration.ofMillis(20)));
-		CompletableFuture<AcquireReply> reply = acquire().toCompletableFuture();
-		assertThat(reply).isNotDone();
-		assertThat(reply.join()).isInstanceOf(AcquireReply.Granted.class);
+		Duration delay = Duration.ofMillis(20);
+		this.faulty.next(CommandKind.ACQUIRE, Fault.delay(delay));
+		long start = System.nanoTime();
+		assertThat(acquire().toCompletableFuture().join()).isInstanceOf(AcquireReply.Granted.class);
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(delay);
 	}
 
 	@Test

@@ -56,14 +56,14 @@ class FairRulesTests extends EngineFixture {
 		for (int i = 0; i < 8; i++) {
 			int number = i;
 			LockEngine jvm = (i % 3 == 0) ? one : two;
-			int before = waiters(one) + waiters(two);
 			callers.add(onThread(() -> {
 				Lease lease = jvm.acquire(fair());
 				served.add(number);
 				lease.close();
 				return null;
 			}));
-			eventually().until(() -> waiters(one) + waiters(two) > before);
+			// A caller has its place once the store knows it, not when it starts to wait.
+			eventually().until(() -> one.find(key(), null).orElseThrow().queue().size() > number);
 		}
 		holder.close();
 		for (Future<?> caller : callers) {

@@ -197,11 +197,12 @@ class LostHoldTests extends EngineFixture {
 	@Test
 	void aLostLeaseThatNobodyCanCloseAnyMoreIsForgotten() {
 		forgetToClose();
-		eventually().until(() -> {
+		// The thread that reports the loss may still reference the lease.
+		eventually().pollInSameThread().ignoreException(LockLostException.class).until(() -> {
 			System.gc();
-			return LockContext.leases().isEmpty();
+			return this.engine.acquire(stock()).release();
 		});
-		this.engine.acquire(stock()).close();
+		assertThat(LockContext.leases()).isEmpty();
 	}
 
 	private void forgetToClose() {

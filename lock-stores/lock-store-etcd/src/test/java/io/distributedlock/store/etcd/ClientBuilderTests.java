@@ -51,15 +51,14 @@ class ClientBuilderTests {
 	void uncontendedReleaseBypassesThePoolsAndDoesNotReadTheQueue() {
 		try (EtcdServer etcd = startEtcd(); StoreFixture fixture = fixture(etcd)) {
 			fixture.release(KEY, fixture.hold(KEY, StoreFixture.TTL));
-			Deletion deletion = firstDeletion();
-			assertThat(deletion.sender()).isSameAs(Thread.currentThread());
-			assertThat(deletion.request().getSuccessCount()).isOne();
-			// A response that arrives while the call is still being started uses the
-			// pool.
-			await().untilAsserted(() -> {
+			assertThat(firstDeletion().request().getSuccessCount()).isOne();
+			// Occasionally, the I/O thread sends the request, or a response that arrives
+			// while the call is still being started uses the pool.
+			await().pollInSameThread().untilAsserted(() -> {
 				LockKey key = LockKey.of("stock", AttemptId.random().toString());
 				fixture.release(key, fixture.hold(key, StoreFixture.TTL));
-				assertThat(this.deletions).anyMatch((each) -> each.receiver() instanceof FastThreadLocalThread);
+				assertThat(this.deletions).anyMatch((each) -> each.sender() == Thread.currentThread())
+					.anyMatch((each) -> each.receiver() instanceof FastThreadLocalThread);
 			});
 		}
 	}

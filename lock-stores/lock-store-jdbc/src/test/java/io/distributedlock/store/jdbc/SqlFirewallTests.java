@@ -119,7 +119,10 @@ class SqlFirewallTests {
 	}
 
 	private static StoreFixture store(DataSource pool) {
-		return new StoreFixture(StoreFixture.builder(pool).commandTimeout(StoreFixture.TIMEOUT).build());
+		return new StoreFixture(StoreFixture.builder(pool)
+			.commandTimeout(StoreFixture.TIMEOUT)
+			.queueEntryTtl(Duration.ofMinutes(1))
+			.build());
 	}
 
 	private static DruidDataSource druid(String url) throws SQLException {

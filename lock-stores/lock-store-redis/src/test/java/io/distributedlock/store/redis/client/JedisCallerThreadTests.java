@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.client;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
@@ -72,8 +73,27 @@ class JedisCallerThreadTests {
 			.commandTimeout(LONG)
 			.build();
 		this.engine = LockEngine.builder().store(this.store).commandTimeout(LONG).build();
-		await().pollInterval(Duration.ofMillis(5))
-			.until(() -> asBlockedCaller(() -> acquire(AttemptId.random().toString(), LONG)).isDone());
+		await().pollInterval(Duration.ofMillis(5)).until(this::hasConnectionForCallers);
+	}
+
+	/**
+	 * The first calls only borrow a connection in the background, and do not block.
+	 */
+	private boolean hasConnectionForCallers() throws Exception {
+		this.proxy.holdAll();
+		FutureTask<CompletableFuture<AcquireReply>> reply = new FutureTask<>(
+				() -> asBlockedCaller(() -> acquire(AttemptId.random().toString(), LONG)));
+		Thread caller = new Thread(reply);
+		caller.start();
+		await().pollInterval(Duration.ofMillis(5)).until(() -> reply.isDone() || isReading(caller));
+		boolean blocked = !reply.isDone();
+		this.proxy.letGo();
+		reply.get().join();
+		return blocked;
+	}
+
+	private static boolean isReading(Thread thread) {
+		return Arrays.stream(thread.getStackTrace()).anyMatch((frame) -> frame.getMethodName().equals("getOne"));
 	}
 
 	@AfterEach
@@ -166,9 +186,7 @@ class JedisCallerThreadTests {
 		FutureTask<T> result = new FutureTask<>(call::get);
 		Thread caller = new Thread(result);
 		caller.start();
-		await().pollInterval(Duration.ofMillis(5))
-			.untilAsserted(() -> assertThat(caller.getStackTrace())
-				.anyMatch((frame) -> frame.getMethodName().equals("getOne")));
+		await().pollInterval(Duration.ofMillis(5)).until(() -> isReading(caller));
 		if (interrupt) {
 			caller.interrupt();
 		}
