@@ -9,6 +9,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfigurat
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -29,7 +30,7 @@ class LocksEndpointWithoutStoreTests {
 
 	@Test
 	void redisOutOfReachIsUnavailableAndSaysWhy(CapturedOutput output) throws Exception {
-		int nowhere = RedisServerProcess.freePort();
+		int nowhere = FreePorts.reserve();
 		try (EndpointApplication application = start(RedisApplication.class, "spring.data.redis.host=127.0.0.1",
 				"spring.data.redis.port=" + nowhere)) {
 			String address = "127.0.0.1:" + nowhere;
@@ -50,7 +51,7 @@ class LocksEndpointWithoutStoreTests {
 
 	@Test
 	void redisThatComesBackIsFound() throws Exception {
-		int port = RedisServerProcess.freePort();
+		int port = FreePorts.reserve();
 		try (EndpointApplication application = start(RedisApplication.class, "spring.data.redis.host=127.0.0.1",
 				"spring.data.redis.port=" + port)) {
 			assertThat(application.get("/actuator/locks").statusCode()).isEqualTo(503);

@@ -7,6 +7,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfigurat
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,7 @@ class LockRedisConnectionFactoryTests {
 	@BeforeAll
 	static void start() {
 		locks = RedisServerProcess.start();
-		shop = RedisServerProcess.freePort();
+		shop = FreePorts.reserve();
 	}
 
 	@AfterAll

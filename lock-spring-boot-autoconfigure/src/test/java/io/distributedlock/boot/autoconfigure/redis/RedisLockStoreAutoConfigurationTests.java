@@ -20,6 +20,7 @@ import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.server.ServiceProxy;
+import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,7 +66,7 @@ class RedisLockStoreAutoConfigurationTests {
 	@BeforeAll
 	static void start() {
 		redis = RedisServerProcess.start();
-		nowhere = RedisServerProcess.freePort();
+		nowhere = FreePorts.reserve();
 	}
 
 	@AfterAll

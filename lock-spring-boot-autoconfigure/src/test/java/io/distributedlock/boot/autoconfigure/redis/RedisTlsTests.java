@@ -14,6 +14,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class RedisTlsTests {
 	static void start() throws Exception {
 		makeCertificate("server");
 		makeCertificate("stranger");
-		port = RedisServerProcess.freePort();
+		port = FreePorts.reserve();
 		redis = RedisServerProcess.start("--tls-port", String.valueOf(port), "--tls-cert-file",
 				files.resolve("server.crt").toString(), "--tls-key-file", files.resolve("server.key").toString(),
 				"--tls-ca-cert-file", files.resolve("server.crt").toString(), "--tls-auth-clients", "no");

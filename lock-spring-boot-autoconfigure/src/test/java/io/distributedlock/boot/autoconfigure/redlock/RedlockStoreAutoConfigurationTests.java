@@ -16,6 +16,7 @@ import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.server.RedisCertificate;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,7 +60,7 @@ class RedlockStoreAutoConfigurationTests {
 	static void start() {
 		certificate = RedisCertificate.create();
 		for (int number = 0; number < 3; number++) {
-			tlsPorts.add(RedisServerProcess.freePort());
+			tlsPorts.add(FreePorts.reserve());
 			servers
 				.add(certificate.start(tlsPorts.get(number), "--user", "locks", "on", ">secret", "~*", "&*", "+@all"));
 		}

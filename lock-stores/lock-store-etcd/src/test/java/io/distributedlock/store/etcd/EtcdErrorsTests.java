@@ -34,6 +34,7 @@ import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.etcd.server.EtcdServer;
+import io.distributedlock.testsupport.FreePorts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -197,7 +198,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aServerThatIsNotThereIsNamed() {
-		String nobody = "http://127.0.0.1:" + EtcdServer.freePort();
+		String nobody = "http://127.0.0.1:" + FreePorts.reserve();
 		Client client = EtcdLockStore.clientBuilder().endpoints(nobody).waitForReady(false).build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client).endpoints(List.of(nobody)).build()) {
@@ -211,7 +212,7 @@ class EtcdErrorsTests {
 
 	@Test
 	void aClientThatWaitsForItsConnectionTimesOutAndTheServersAreNamed() {
-		String nobody = "http://127.0.0.1:" + EtcdServer.freePort();
+		String nobody = "http://127.0.0.1:" + FreePorts.reserve();
 		Client client = EtcdLockStore.clientBuilder().endpoints(nobody).build();
 		this.resources.add(client::close);
 		try (EtcdLockStore store = EtcdLockStore.builder(client)

@@ -22,6 +22,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.bootstrap.Bootstrap;
@@ -268,7 +269,7 @@ class RedisFaultTests {
 	@Test
 	void replicaIsNamedAsSuch() {
 		StoreFixture one = connect("lettuce");
-		this.redis.command("REPLICAOF", "127.0.0.1", String.valueOf(RedisServerProcess.freePort()));
+		this.redis.command("REPLICAOF", "127.0.0.1", String.valueOf(FreePorts.reserve()));
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> one.acquire(KEY, this.a))
 			.withMessageContaining("replica")
 			.matches((ex) -> !ex.mayHaveExecuted() && ex.isRetryable());
@@ -288,7 +289,7 @@ class RedisFaultTests {
 
 	@Test
 	void unreachableServerIsNamedWhenTheStoreIsBuilt() {
-		int nobody = RedisServerProcess.freePort();
+		int nobody = FreePorts.reserve();
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> RedisLockStore.builder(StoreFixture.lettuceFactory(nobody)).build())
 			.withMessageContaining("127.0.0.1:" + nobody)

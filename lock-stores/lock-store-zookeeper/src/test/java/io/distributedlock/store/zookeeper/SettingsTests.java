@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -55,7 +55,7 @@ class SettingsTests {
 
 	@Test
 	void whereNobodyListensBuildingFailsInTimeAndNamesTheServers() throws IOException {
-		int port = ZooKeeperServerProcess.freePort();
+		int port = FreePorts.reserve();
 		long start = System.nanoTime();
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> ZooKeeperLockStore.builder("127.0.0.1:" + port)

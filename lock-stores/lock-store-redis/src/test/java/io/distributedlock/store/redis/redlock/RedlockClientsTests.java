@@ -35,6 +35,7 @@ import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.server.RedisCertificate;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -61,7 +62,7 @@ class RedlockClientsTests {
 		certificate = RedisCertificate.create();
 		List<RedisServerProcess> servers = new ArrayList<>();
 		for (int i = 0; i < 3; i++) {
-			tlsPorts.add(RedisServerProcess.freePort());
+			tlsPorts.add(FreePorts.reserve());
 			servers.add(certificate.start(tlsPorts.get(i)));
 		}
 		redlock = new RedlockFixture(servers);

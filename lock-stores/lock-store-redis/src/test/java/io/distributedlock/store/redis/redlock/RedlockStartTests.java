@@ -21,6 +21,7 @@ import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.client.MuteProxy;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,9 +61,7 @@ class RedlockStartTests {
 	}
 
 	private static List<LettuceConnectionFactory> nobodyOn(int count) {
-		return IntStream.range(0, count)
-			.mapToObj((i) -> StoreFixture.lettuceFactory(RedisServerProcess.freePort()))
-			.toList();
+		return IntStream.range(0, count).mapToObj((i) -> StoreFixture.lettuceFactory(FreePorts.reserve())).toList();
 	}
 
 	@Test
@@ -181,7 +180,7 @@ class RedlockStartTests {
 	@Test
 	void aServerThatTurnsOutLaterToBeAnotherIsLeftOutForGood() {
 		RedlockFixture redlock = servers(3);
-		int later = RedisServerProcess.freePort();
+		int later = FreePorts.reserve();
 		List<LettuceConnectionFactory> factories = new ArrayList<>();
 		redlock.servers().forEach((server) -> factories.add(StoreFixture.lettuceFactory(server.port())));
 		factories.add(StoreFixture.lettuceFactory(later));

@@ -25,6 +25,7 @@ import io.distributedlock.store.redis.client.LettuceSentinel;
 import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.server.RedisCertificate;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.FreePorts;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.SslOptions;
 import org.junit.jupiter.api.AfterEach;
@@ -117,7 +118,7 @@ class SentinelConnectionTests {
 				"sentinel config-epoch main " + epoch));
 		lines.addAll(List.of(settings));
 		Path file = Files.write(Files.createTempFile(this.directory, "sentinel", ".conf"), lines);
-		return started(RedisServerProcess.startSentinel(RedisServerProcess.freePort(), file));
+		return started(RedisServerProcess.startSentinel(FreePorts.reserve(), file));
 	}
 
 	private RedisServerProcess sentinel(RedisServerProcess primary, int epoch, String... settings) throws IOException {
@@ -279,9 +280,9 @@ class SentinelConnectionTests {
 	@Test
 	void sentinelAndPrimaryAreReachedWithTls() throws Exception {
 		try (RedisCertificate certificate = RedisCertificate.create()) {
-			int primaryPort = RedisServerProcess.freePort();
+			int primaryPort = FreePorts.reserve();
 			RedisServerProcess primary = started(certificate.start(primaryPort));
-			int sentinelPort = RedisServerProcess.freePort();
+			int sentinelPort = FreePorts.reserve();
 			RedisServerProcess sentinel = start(primaryPort, 1, "tls-port " + sentinelPort, "tls-replication yes",
 					"tls-auth-clients no", "tls-cert-file " + certificate.file(),
 					"tls-key-file " + certificate.keyFile(), "tls-ca-cert-file " + certificate.file());

@@ -3,6 +3,8 @@ package io.distributedlock.store.etcd.server;
 import java.util.ArrayList;
 import java.util.List;
 
+import io.distributedlock.testsupport.FreePorts;
+
 /**
  * Several etcd servers that form a cluster, all on 127.0.0.1.
  */
@@ -24,13 +26,13 @@ public final class EtcdCluster implements AutoCloseable {
 		List<Integer> peers = new ArrayList<>();
 		List<String> members = new ArrayList<>();
 		for (int i = 0; i < size; i++) {
-			peers.add(EtcdServer.freePort());
+			peers.add(FreePorts.reserve());
 			members.add("n" + i + "=http://127.0.0.1:" + peers.get(i));
 		}
 		for (int i = 0; i < size; i++) {
 			List<String> all = new ArrayList<>(List.of("--initial-cluster", String.join(",", members)));
 			all.addAll(List.of(arguments));
-			cluster.servers.add(new EtcdServer("n" + i, EtcdServer.freePort(), peers.get(i), all));
+			cluster.servers.add(new EtcdServer("n" + i, FreePorts.reserve(), peers.get(i), all));
 		}
 		cluster.servers.forEach(EtcdServer::launch);
 		cluster.servers.forEach(EtcdServer::awaitHealth);

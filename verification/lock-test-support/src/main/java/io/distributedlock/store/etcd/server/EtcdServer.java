@@ -3,9 +3,7 @@ package io.distributedlock.store.etcd.server;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,6 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.FreePorts;
 
 /**
  * An etcd server of its own process on 127.0.0.1, with its data in a temporary directory.
@@ -107,27 +106,13 @@ public final class EtcdServer implements AutoCloseable {
 	}
 
 	private static EtcdServer startOnFreePorts(String... arguments) {
-		int port = freePort();
-		int peerPort = freePort();
+		int port = FreePorts.reserve();
+		int peerPort = FreePorts.reserve();
 		List<String> all = new ArrayList<>(List.of("--initial-cluster", "one=http://127.0.0.1:" + peerPort));
 		all.addAll(List.of(arguments));
 		EtcdServer server = new EtcdServer("one", port, peerPort, all);
 		server.restart();
 		return server;
-	}
-
-	/**
-	 * Finds a port that nobody uses.
-	 * @return the port
-	 */
-	public static int freePort() {
-		try (ServerSocket socket = new ServerSocket()) {
-			socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-			return socket.getLocalPort();
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
 	}
 
 	/**

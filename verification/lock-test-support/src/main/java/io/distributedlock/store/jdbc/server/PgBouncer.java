@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+
+import io.distributedlock.testsupport.FreePorts;
 
 /**
  * A PgBouncer of its own process in front of a server. The program must be on the PATH or
@@ -65,7 +66,7 @@ public final class PgBouncer implements AutoCloseable {
 	 */
 	public static PgBouncer start(PostgresServer server, String mode) {
 		try {
-			int port = freePort();
+			int port = FreePorts.reserve();
 			Path directory = Files.createTempDirectory("lock-pgbouncer");
 			Path settings = directory.resolve("pgbouncer.ini");
 			Files.write(settings,
@@ -86,12 +87,6 @@ public final class PgBouncer implements AutoCloseable {
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
-		}
-	}
-
-	private static int freePort() throws IOException {
-		try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-			return free.getLocalPort();
 		}
 	}
 

@@ -22,6 +22,7 @@ import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.postgresql.ds.PGSimpleDataSource;
 
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.FreePorts;
 
 /**
  * A PostgreSQL server that can be killed, paused and started again on the same port with
@@ -44,7 +45,7 @@ public final class PostgresServer implements AutoCloseable {
 	private PostgresServer(Path directory, UnaryOperator<EmbeddedPostgres.Builder> customizer) throws IOException {
 		this.directory = directory;
 		this.customizer = customizer;
-		this.process = launch(0);
+		this.process = launch(FreePorts.reserve());
 		this.port = this.process.getPort();
 	}
 
@@ -100,6 +101,7 @@ public final class PostgresServer implements AutoCloseable {
 		EmbeddedPostgres.Builder builder = EmbeddedPostgres.builder()
 			.setDataDirectory(this.directory.resolve("data"))
 			.setCleanDataDirectory(false)
+			.setPort(port)
 			.setServerConfig("listen_addresses", "127.0.0.1")
 			.setServerConfig("fsync", "on")
 			.setServerConfig("synchronous_commit", "on")
@@ -109,9 +111,6 @@ public final class PostgresServer implements AutoCloseable {
 			.setPGStartupWait(PATIENCE)
 			.setOutputRedirector(ProcessBuilder.Redirect.DISCARD)
 			.setErrorRedirector(ProcessBuilder.Redirect.DISCARD);
-		if (port != 0) {
-			builder.setPort(port);
-		}
 		return this.customizer.apply(builder).start();
 	}
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
+import io.distributedlock.testsupport.FreePorts;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -63,7 +64,7 @@ public final class RedisGroup implements AutoCloseable {
 	 */
 	public static RedisGroup startWithSentinels(int replicas, String... arguments) {
 		RedisGroup group = new RedisGroup(replicas, arguments);
-		List<Integer> ports = Stream.generate(RedisServerProcess::freePort).distinct().limit(SENTINELS).toList();
+		List<Integer> ports = Stream.generate(FreePorts::reserve).limit(SENTINELS).toList();
 		for (int port : ports) {
 			group.sentinels.add(RedisServerProcess.startSentinel(port, group.sentinelFile(port, ports)));
 		}

@@ -4,9 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.FreePorts;
 
 /**
  * A Redis server of its own process, without persistence. It can be stopped in its tracks
@@ -62,13 +61,7 @@ public final class RedisServerProcess implements AutoCloseable {
 	 * @return the running server
 	 */
 	public static RedisServerProcess start(String... arguments) {
-		try {
-			return startOn(freePort(), arguments);
-		}
-		catch (IllegalStateException ex) {
-			// Somebody may have taken the port meanwhile.
-			return startOn(freePort(), arguments);
-		}
+		return startOn(FreePorts.reserve(), arguments);
 	}
 
 	/**
@@ -114,26 +107,6 @@ public final class RedisServerProcess implements AutoCloseable {
 	 */
 	public static RedisServerProcess startSentinel(int port, Path configuration) {
 		return startOn(port, configuration.toString(), "--sentinel");
-	}
-
-	/**
-	 * Finds a port that nobody uses.
-	 * @return the port
-	 */
-	public static int freePort() {
-		// A cluster bus takes port + 10000.
-		for (int i = 0; i < 100; i++) {
-			try (ServerSocket socket = new ServerSocket()) {
-				socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-				if (socket.getLocalPort() < 55_000) {
-					return socket.getLocalPort();
-				}
-			}
-			catch (IOException ex) {
-				throw new UncheckedIOException(ex);
-			}
-		}
-		throw new IllegalStateException("No free port below 55000");
 	}
 
 	/**

@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+import io.distributedlock.testsupport.FreePorts;
+
 /**
  * Three ZooKeeper servers that form an ensemble.
  */
@@ -19,7 +21,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
 		Set<Integer> ports = new HashSet<>();
 		List<Integer> all = new ArrayList<>();
 		while (all.size() < 9) {
-			int port = ZooKeeperServerProcess.freePort();
+			int port = FreePorts.reserve();
 			if (ports.add(port)) {
 				all.add(port);
 			}

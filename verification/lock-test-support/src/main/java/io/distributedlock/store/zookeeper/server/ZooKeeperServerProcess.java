@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.test.outage.Freezer;
+import io.distributedlock.testsupport.FreePorts;
 
 /**
  * A ZooKeeper server in a process of its own, alone or of an ensemble. It can be stopped
@@ -123,23 +123,9 @@ public final class ZooKeeperServerProcess implements AutoCloseable {
 
 	private static ZooKeeperServerProcess startOnFreePort(Duration tick, Map<String, String> settings,
 			List<String> options) {
-		ZooKeeperServerProcess server = new ZooKeeperServerProcess(freePort(), "", 0, tick, settings, options);
+		ZooKeeperServerProcess server = new ZooKeeperServerProcess(FreePorts.reserve(), "", 0, tick, settings, options);
 		server.restart();
 		return server;
-	}
-
-	/**
-	 * Finds a port that nobody uses.
-	 * @return the port
-	 */
-	public static int freePort() {
-		try (ServerSocket socket = new ServerSocket()) {
-			socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-			return socket.getLocalPort();
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
 	}
 
 	/**
