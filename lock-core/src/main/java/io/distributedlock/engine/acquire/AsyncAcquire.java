@@ -172,11 +172,11 @@ public final class AsyncAcquire {
 			pending.cancel(false);
 		}
 		trustAgain();
+		if ((this.waiting && this.waiter.isBusy()) || this.waiter.hasWaitedForGrant()) {
+			this.context.hasWaited(this.request.key(), this.gates, this.waiter.enteredAt());
+		}
 		if (this.waiting) {
 			this.gates.waitEnded();
-			if (this.waiter.isBusy()) {
-				this.context.hasWaited(this.request.key(), this.gates, this.waiter.enteredAt());
-			}
 			this.context.listeners()
 				.notify((listener) -> listener.onWaitingEnded(this.request.key(), this.gates.name()));
 		}

@@ -176,8 +176,7 @@ public final class BlockingAcquire {
 			if (suspected != null) {
 				this.context.deadlocks().ended(suspected);
 			}
-			if (told || (this.entered != null && this.waiter.isBusy())) {
-				// What was entered on behalf of this thread may be had before it wakes.
+			if (told || this.waiter.hasWaitedForGrant()) {
 				this.context.hasWaited(this.key, this.gates, this.waiter.enteredAt());
 			}
 			if (told) {

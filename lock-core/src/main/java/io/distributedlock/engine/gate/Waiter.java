@@ -171,6 +171,14 @@ public final class Waiter {
 	}
 
 	/**
+	 * Returns whether the caller has the lock after another owner held it. The lock can
+	 * be granted before the caller has noticed that it has to wait.
+	 */
+	public boolean hasWaitedForGrant() {
+		return this.busy && (this.state == State.GRANTED || this.state == State.TAKEN);
+	}
+
+	/**
 	 * The thread is about to park, or awake again. After the first it has to look at its
 	 * state once more.
 	 */

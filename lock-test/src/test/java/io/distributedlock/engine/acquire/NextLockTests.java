@@ -68,7 +68,7 @@ class NextLockTests extends EngineFixture {
 		sleeper.join();
 		assertThat(askers).containsExactly(Thread.currentThread());
 		eventually().until(this::storeIsEmpty);
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test

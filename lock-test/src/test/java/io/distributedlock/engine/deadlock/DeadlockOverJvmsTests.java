@@ -245,8 +245,9 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		LockEngine one = jvm("one");
 		LockEngine two = jvm("two");
 		Queue<String> late = new ConcurrentLinkedQueue<>();
-		this.stores.values()
-			.forEach((store) -> store.loseMessages((message) -> !isProbe(message) && late.add(message)));
+		// Only confirmations that the reader's instance has yet to check are delayed.
+		this.stores.get("one").loseMessages((message) -> !isProbe(message) && late.add(message));
+		this.stores.get("two").loseMessages((message) -> !isProbe(message));
 		LockOwner reader = LockOwner.create("reader");
 		LockOwner bystander = LockOwner.create("bystander");
 		LockOwner writer = LockOwner.create("writer");

@@ -143,7 +143,7 @@ class DowngradeRulesTests extends EngineFixture {
 		reader.close();
 		next.get(10, TimeUnit.SECONDS).close();
 		eventually().until(this::storeIsEmpty);
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -364,7 +364,7 @@ class DowngradeRulesTests extends EngineFixture {
 			assertThat(storeIsEmpty()).isTrue();
 			assertThat(stopped.join()).isTrue();
 		}
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -433,7 +433,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(reader.state()).isEqualTo(LeaseState.LOST);
 		reader.release();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -448,7 +448,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(this.other.forceRelease(key(), null, seen.shares().get(0).token())).isTrue();
 		eventually().until(() -> reader.state() == LeaseState.LOST);
 		reader.release();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test

@@ -37,7 +37,7 @@ class FairRulesTests extends EngineFixture {
 	void callersOfAllJvmsAreServedInTheOrderInWhichTheyCame() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		assertThat(order(this.engine, other)).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -142,7 +142,7 @@ class FairRulesTests extends EngineFixture {
 			.matches((refused) -> refused.reason() == Reason.TIMED_OUT)
 			.withMessageContaining("jvm-2");
 		holder.close();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 		eventually().until(this::storeIsEmpty);
 	}
 

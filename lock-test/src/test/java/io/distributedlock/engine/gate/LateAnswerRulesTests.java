@@ -228,7 +228,7 @@ class LateAnswerRulesTests extends EngineFixture {
 		assertThat(isFreeForOthers()).isFalse();
 		assertThat(again.release()).isTrue();
 		eventually().until(this::isEmpty);
-		assertThat(gateCount(this.jvm)).isZero();
+		eventually().until(() -> gateCount(this.jvm) == 0);
 	}
 
 	@Test

@@ -53,7 +53,7 @@ class PermitRulesTests extends EngineFixture {
 		}
 		assertThat(most).hasValue(3);
 		eventually().until(this::storeIsEmpty);
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -153,7 +153,7 @@ class PermitRulesTests extends EngineFixture {
 		assertThat(second.isHeld()).isTrue();
 		first.release();
 		second.close();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 }

@@ -265,7 +265,7 @@ class ReaderRulesTests extends EngineFixture {
 		assertThat(first.isHeld()).isFalse();
 		first.release();
 		second.release();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test

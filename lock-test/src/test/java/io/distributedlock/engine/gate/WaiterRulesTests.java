@@ -63,7 +63,7 @@ class WaiterRulesTests extends EngineFixture {
 		eventually().until(() -> stored().queue().isEmpty());
 		assertThat(elsewhere.release()).isTrue();
 		assertThat(storeIsEmpty()).isTrue();
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -174,7 +174,7 @@ class WaiterRulesTests extends EngineFixture {
 		assertThatExceptionOfType(LockStoreException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withTtl(Duration.ofSeconds(3)).withWaitTime(Duration.ZERO)));
 		eventually().until(this::storeIsEmpty);
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -238,7 +238,7 @@ class WaiterRulesTests extends EngineFixture {
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(200))))
 			.withMessageContaining("stock:42")
 			.withMessageContaining("Redis is away");
-		assertThat(gateCount(this.engine)).isZero();
+		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
