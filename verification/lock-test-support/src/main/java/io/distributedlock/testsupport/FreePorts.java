@@ -39,9 +39,11 @@ public final class FreePorts {
 		for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
 			int port = FIRST + ThreadLocalRandom.current().nextInt(COUNT);
 			try {
-				// First, so that the probe cannot block the server of another reservation.
+				// First, so that the probe cannot block the server of another
+				// reservation.
 				reservations.add(new DatagramSocket(port, loopback));
 				new ServerSocket(port, 1, loopback).close();
+				new ServerSocket(port + COUNT, 1, loopback).close();
 				return port;
 			}
 			catch (IOException ex) {

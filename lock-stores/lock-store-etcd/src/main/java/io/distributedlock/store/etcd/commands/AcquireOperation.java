@@ -200,14 +200,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	 * The lock is shared, or all shares have ended.
 	 */
 	private void meetShares() {
-		ExclusiveScripts.acquirePlain(this.context, this.command, timeLeft(), this.enqueue)
-			.start()
-			.whenComplete((reply, failure) -> attempt(() -> {
-				if (failure != null) {
-					throw this.context.errors().translate(failure);
-				}
-				succeed(reply);
-			}));
+		delegate(ExclusiveScripts.acquirePlain(this.context, this.command, timeLeft(), this.enqueue), this::succeed);
 	}
 
 	/**

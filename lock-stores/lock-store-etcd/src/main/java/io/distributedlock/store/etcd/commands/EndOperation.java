@@ -95,14 +95,7 @@ public final class EndOperation extends Operation<Boolean> {
 	 * then.
 	 */
 	private void followScript() {
-		Scripts.abandon(this.context, this.key, this.attempt, timeLeft())
-			.start()
-			.whenComplete((ended, failure) -> attempt(() -> {
-				if (failure != null) {
-					throw this.context.errors().translate(failure);
-				}
-				done();
-			}));
+		delegate(Scripts.abandon(this.context, this.key, this.attempt, timeLeft()), (ended) -> done());
 	}
 
 	/**

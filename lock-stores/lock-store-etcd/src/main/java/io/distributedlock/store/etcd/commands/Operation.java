@@ -40,6 +40,8 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	private volatile boolean usesWindowLease;
 
+	private volatile boolean delegated;
+
 	Operation(Context context, LockKey key, Duration timeout) {
 		this.context = context;
 		this.key = key;
@@ -147,7 +149,7 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 			return;
 		}
 		Request last = this.request;
-		boolean sent = last != null && !last.cancel();
+		boolean sent = (last != null && !last.cancel()) || this.delegated;
 		unanswered(sent);
 		completeExceptionally(failure.apply(sent));
 	}
@@ -185,6 +187,20 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 			next.cancel();
 		}
 		this.context.transactions().submit(next);
+	}
+
+	/**
+	 * Starts another operation, and continues with its result. The other operation can
+	 * write at any time, so a timeout of this one no longer means that nothing was sent.
+	 */
+	final <T> void delegate(Operation<T> other, Consumer<T> next) {
+		this.delegated = true;
+		other.start().whenComplete((result, failure) -> attempt(() -> {
+			if (failure != null) {
+				throw this.context.errors().translate(failure);
+			}
+			next.accept(result);
+		}));
 	}
 
 	/**

@@ -127,20 +127,15 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	 * Those wait who want a share, or strict order.
 	 */
 	private void meetOthers() {
-		ExclusiveScripts.releasePlain(this.context, this.command, timeLeft(), this.successor)
-			.start()
-			.whenComplete((reply, failure) -> attempt(() -> {
-				if (failure != null) {
-					throw this.context.errors().translate(failure);
-				}
-				if (reply.isEmpty()) {
-					readLock(this::found);
-				}
-				else {
-					ended();
-					succeed(reply.get());
-				}
-			}));
+		delegate(ExclusiveScripts.releasePlain(this.context, this.command, timeLeft(), this.successor), (reply) -> {
+			if (reply.isEmpty()) {
+				readLock(this::found);
+			}
+			else {
+				ended();
+				succeed(reply.get());
+			}
+		});
 	}
 
 	private void freed(Request.Answer answer, boolean readsQueue) {
@@ -288,8 +283,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 		else if (view.isHeldBy(own.attempt()) || view.isReservedFor(own.attempt())) {
 			AcquireCommand again = new AcquireCommand(this.key, own.attempt(), own.ttl(), own.tokens(), true,
 					this.command.timeout());
-			new AcquireOperation(this.context, again, false).start()
-				.whenComplete((reply, failure) -> attempt(() -> repeated(reply, failure)));
+			delegate(new AcquireOperation(this.context, again, false), this::repeated);
 		}
 		else {
 			read((answer) -> {
@@ -309,10 +303,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 		}
 	}
 
-	private void repeated(@Nullable AcquireReply reply, @Nullable Throwable failure) {
-		if (failure != null) {
-			throw this.context.errors().translate(failure);
-		}
+	private void repeated(AcquireReply reply) {
 		if (reply instanceof AcquireReply.Granted granted) {
 			succeed(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
 		}
@@ -334,13 +325,8 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			succeed(new ReleaseReply.NotOwner());
 			return;
 		}
-		new EndOperation(this.context, this.key, own.attempt(), this.command.timeout()).start()
-			.whenComplete((done, failure) -> attempt(() -> {
-				if (failure != null) {
-					throw this.context.errors().translate(failure);
-				}
-				succeed(new ReleaseReply.NotOwner());
-			}));
+		delegate(new EndOperation(this.context, this.key, own.attempt(), this.command.timeout()),
+				(done) -> succeed(new ReleaseReply.NotOwner()));
 	}
 
 	/**

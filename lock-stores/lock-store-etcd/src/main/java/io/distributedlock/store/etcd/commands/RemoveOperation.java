@@ -81,12 +81,7 @@ public final class RemoveOperation extends Operation<Boolean> {
 	}
 
 	private void follow(Script<Boolean> script) {
-		script.start().whenComplete((removed, failure) -> attempt(() -> {
-			if (failure != null) {
-				throw this.context.errors().translate(failure);
-			}
-			succeed(removed);
-		}));
+		delegate(script, this::succeed);
 	}
 
 	private void removed(Request.Answer answer, @Nullable QueueEntry next) {

@@ -227,8 +227,9 @@ public final class Dispatcher implements AutoCloseable {
 			session = this.sessions.open(fast != null, deadline);
 			this.open.add(session);
 			operations.forEach(Operation::markSent);
-			// An operation that timed out before it was marked is reported as not sent.
-			List<Operation<?>> awaited = stillAwaited(operations);
+			// A timeout or close() before the mark has reported the operation as not
+			// sent.
+			List<Operation<?>> awaited = this.closed ? List.of() : stillAwaited(operations);
 			if (awaited.isEmpty()) {
 				if (fast == null) {
 					session.rollback();

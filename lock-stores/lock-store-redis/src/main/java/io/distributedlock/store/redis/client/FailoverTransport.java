@@ -106,10 +106,7 @@ public final class FailoverTransport implements RedisTransport {
 			source.start(() -> opened.thenAccept((transport) -> transport.submit(transport::advance)));
 			FailoverTransport transport = new FailoverTransport(source, opener, timeout);
 			opened.complete(transport);
-			// Not in the background, where a later lookup could miss a move of the name.
-			transport.lookUp();
-			transport.background.scheduleWithFixedDelay(transport::lookUp, LOOKUP_INTERVAL.toNanos(),
-					LOOKUP_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+			transport.startLookups();
 			return transport;
 		}
 		catch (RuntimeException ex) {
@@ -277,6 +274,18 @@ public final class FailoverTransport implements RedisTransport {
 
 	private static StoreException closedError() {
 		return new StoreException("The lock store is closed.", false, false, null);
+	}
+
+	/**
+	 * Waits for the first lookup, because it tells which addresses are connected. A later
+	 * one could already return the addresses of another server.
+	 */
+	private void startLookups() {
+		CompletableFuture.runAsync(this::lookUp, this.background)
+			.completeOnTimeout(null, this.timeout.toNanos(), TimeUnit.NANOSECONDS)
+			.join();
+		this.background.scheduleWithFixedDelay(this::lookUp, LOOKUP_INTERVAL.toNanos(), LOOKUP_INTERVAL.toNanos(),
+				TimeUnit.NANOSECONDS);
 	}
 
 	private void lookUp() {

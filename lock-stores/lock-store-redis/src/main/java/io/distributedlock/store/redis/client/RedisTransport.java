@@ -146,6 +146,18 @@ public interface RedisTransport extends AutoCloseable {
 	}
 
 	/**
+	 * Creates the exception for a script call that failed. Jedis repeats a Cluster
+	 * command after a lost connection, so a rejection does not prove that the script did
+	 * not run.
+	 */
+	default StoreException failed(Throwable error) {
+		StoreException failure = RedisErrors.translate(error, address());
+		return (cluster() && !pipelines() && !failure.mayHaveExecuted())
+				? new StoreException(String.valueOf(failure.getMessage()), true, failure.isRetryable(), error)
+				: failure;
+	}
+
+	/**
 	 * Resolves the host name of the server in the same way as for a new connection. May
 	 * block.
 	 * @return the addresses; empty if there is no single host name, or the lookup failed

@@ -326,7 +326,7 @@ public final class Dispatcher implements AutoCloseable {
 			}
 		}
 		else {
-			failAll(call, RedisErrors.translate(error, this.transport.address()));
+			failAll(call, this.transport.failed(error));
 		}
 	}
 

@@ -13,13 +13,15 @@ import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests for an operation that times out at the moment when it could be sent.
+ * Tests for whether a failed operation is reported as possibly executed.
  */
-class DispatcherTimeoutTests {
+class DispatcherFailureTests {
 
 	private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -35,18 +37,52 @@ class DispatcherTimeoutTests {
 			}
 
 		};
-		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
-				ReplicaRule.NONE, new Heartbeat(transport, LONG))) {
+		try (Dispatcher dispatcher = dispatcher(transport)) {
 			EmptyOperation late = new EmptyOperation(Duration.ZERO);
 			List.of(new EmptyOperation(LONG), new EmptyOperation(LONG), late).forEach(dispatcher::submit);
 			assertThat(transport.answers()).hasSize(2);
 			dispatcher.start();
-			assertThat(late).failsWithin(LONG)
-				.withThrowableThat()
-				.havingCause()
-				.isInstanceOfSatisfying(StoreException.class, (ex) -> assertThat(ex.mayHaveExecuted()).isFalse());
+			assertFails(late, false);
 			assertThat(transport.answers()).hasSize(2);
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "true, false, true", "true, true, false", "false, false, false" })
+	void rejectedOperationMayHaveBeenExecutedOnlyIfTheClientRepeatsCommands(boolean cluster, boolean pipelines,
+			boolean mayHaveExecuted) {
+		RecordingTransport transport = new RecordingTransport() {
+
+			@Override
+			public boolean cluster() {
+				return cluster;
+			}
+
+			@Override
+			public boolean pipelines() {
+				return pipelines;
+			}
+
+		};
+		try (Dispatcher dispatcher = dispatcher(transport)) {
+			EmptyOperation operation = new EmptyOperation(LONG);
+			dispatcher.submit(operation);
+			transport.answers().get(0).accept(null, new IllegalStateException("CLUSTERDOWN The cluster is down"));
+			assertFails(operation, mayHaveExecuted);
+		}
+	}
+
+	private static Dispatcher dispatcher(RecordingTransport transport) {
+		return new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)), ReplicaRule.NONE,
+				new Heartbeat(transport, LONG));
+	}
+
+	private static void assertFails(EmptyOperation operation, boolean mayHaveExecuted) {
+		assertThat(operation).failsWithin(LONG)
+			.withThrowableThat()
+			.havingCause()
+			.isInstanceOfSatisfying(StoreException.class,
+					(ex) -> assertThat(ex.mayHaveExecuted()).isEqualTo(mayHaveExecuted));
 	}
 
 	private static final class EmptyOperation extends Operation<String> {
