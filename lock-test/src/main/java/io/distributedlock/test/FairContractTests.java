@@ -225,6 +225,12 @@ public interface FairContractTests extends ContractBench {
 			List<AcquireReply> replies = client.line(key(), own.toArray(AttemptId[]::new));
 			assertThat(replies.get(0)).as("acquisition %s", turn).isInstanceOf(Granted.class);
 			assertThat(replies.subList(1, replies.size())).allMatch(Refused.class::isInstance);
+			waiting.forEach((other, callers) -> {
+				if (other != client && !callers.isEmpty()) {
+					assertThat(other.line(key(), callers.toArray(AttemptId[]::new)))
+						.allMatch(Refused.class::isInstance);
+				}
+			});
 			client.releaseInLine(key(), own.removeFirst());
 		}
 		client("jvm-4").hold(key());

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -21,6 +23,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedLockStore;
+import io.distributedlock.spi.StoreException;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -216,9 +219,24 @@ public final class RandomCallers {
 		}
 
 		private Runnable ask(boolean again) {
-			CompletionStage<AcquireReply> reply = this.kind.ask(store(), this.lock.key, this.attempt, Commands.LONG_TTL,
-					again);
+			CompletionStage<AcquireReply> first = request(again);
+			CompletionStage<AcquireReply> reply = (this.state == State.WAITING)
+					? first.exceptionallyCompose(this::retry) : first;
 			return () -> asked(again ? "requests again" : "requests", Commands.reply(reply), State.WAITING);
+		}
+
+		private CompletionStage<AcquireReply> request(boolean again) {
+			return this.kind.ask(store(), this.lock.key, this.attempt, Commands.LONG_TTL, again);
+		}
+
+		/**
+		 * A request can fail temporarily if the caller's queue entry expires while the
+		 * request is in progress. The engine then repeats it.
+		 */
+		private CompletionStage<AcquireReply> retry(Throwable failure) {
+			Throwable cause = (failure instanceof CompletionException) ? failure.getCause() : failure;
+			return (cause instanceof StoreException ex && ex.isRetryable()) ? request(true)
+					: CompletableFuture.failedStage(failure);
 		}
 
 		private Runnable passBy() {
