@@ -135,10 +135,10 @@ class ReactiveMethodTests extends LockedProxies {
 
 	@Test
 	void timeoutOfTheCallerLeavesTheLockToTheWork() {
-		assertThat(this.shop.buy().timeout(Duration.ofMillis(50)).toFuture()).failsWithin(PATIENCE)
+		Mono<Long> afterStart = Mono.fromFuture(this.target.subscribed, true).then(Mono.delay(Duration.ofMillis(1)));
+		assertThat(this.shop.buy().timeout(afterStart).toFuture()).failsWithin(PATIENCE)
 			.withThrowableThat()
 			.withCauseInstanceOf(TimeoutException.class);
-		eventually().until(this.target.subscribed::isDone);
 		assertThat(held()).isEqualTo(1);
 		this.target.sale.tryEmitValue("sold");
 		eventually().until(() -> held() == 0);
@@ -183,9 +183,9 @@ class ReactiveMethodTests extends LockedProxies {
 	@Test
 	@Tag("timing")
 	void idleFluxIsReleasedATtlAfterItsCancellation() {
-		this.target.source = Flux.never();
+		this.target.source = Flux.<String>never().doOnRequest((demand) -> this.target.subscribed.complete(null));
 		Disposable subscription = this.shop.brief().subscribe();
-		eventually().until(() -> held() == 1);
+		eventually().until(this.target.subscribed::isDone);
 		subscription.dispose();
 		assertThat(held()).isEqualTo(1);
 		eventually().until(() -> held() == 0);

@@ -107,7 +107,8 @@ class InstancesTests {
 
 	private JsonNode stormWithoutALock(String property) {
 		Class<?>[] sources = { SeckillApplication.class, EverybodyConfiguration.class };
-		String[] properties = { "seckill.pause=3ms", property,
+		// The sale must last until both instances have handled their first request.
+		String[] properties = { "seckill.pause=20ms", property,
 				"distributed-lock.locks.sale-in-database.store=everybody",
 				"distributed-lock.locks.sale-in-redis.store=everybody" };
 		Client one = client(start(sources, "target/test-servers", properties));
