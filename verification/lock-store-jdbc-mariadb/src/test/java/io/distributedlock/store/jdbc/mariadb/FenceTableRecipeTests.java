@@ -94,11 +94,17 @@ class FenceTableRecipeTests {
 		List<Callable<Integer>> holders = new ArrayList<>();
 		for (int i = 0; i < HOLDERS; i++) {
 			String name = "order:" + (10_000 + round * HOLDERS + i);
+			// Borrowed in advance, so that no holder waits for the pool to grow.
+			Connection connection = pool.getConnection();
 			holders.add(() -> {
-				try (Connection connection = pool.getConnection()) {
+				try (connection) {
 					connection.setAutoCommit(false);
-					update(connection, statements.get(0), name, 33);
-					between.await(20, TimeUnit.SECONDS);
+					try {
+						update(connection, statements.get(0), name, 33);
+					}
+					finally {
+						between.await(20, TimeUnit.SECONDS);
+					}
 					assertThat(update(connection, statements.get(1), name, 33)).isOne();
 					connection.commit();
 					return 0;
