@@ -89,16 +89,21 @@ final class JedisCallerConnections implements CallerConnections {
 
 	private static CommandArguments command(ScriptText script, boolean withSource, List<byte[]> keys,
 			List<byte[]> arguments) {
-		CommandArguments command = new CommandArguments(withSource ? Command.EVAL : Command.EVALSHA)
-			.add(new Bytes(withSource ? script.source() : script.digest()))
-			.add(new Bytes(Ascii.bytes(keys.size())));
+		CommandArguments command = new CommandArguments(withSource ? Command.EVAL : Command.EVALSHA);
+		add(command, withSource ? script.source() : script.digest());
+		add(command, Ascii.bytes(keys.size()));
 		for (int i = 0; i < keys.size(); i++) {
-			command.add(new Bytes(keys.get(i)));
+			add(command, keys.get(i));
 		}
 		for (int i = 0; i < arguments.size(); i++) {
-			command.add(new Bytes(arguments.get(i)));
+			add(command, arguments.get(i));
 		}
 		return command;
+	}
+
+	// Jedis 5.0 has no overload for Rawable.
+	private static void add(CommandArguments command, byte[] argument) {
+		command.add((Object) new Bytes(argument));
 	}
 
 	private void failed(Borrowed borrowed, Throwable failure) {

@@ -16,6 +16,7 @@ import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.RedisProtocol;
 
 import org.springframework.data.redis.connection.RedisConfiguration;
@@ -25,6 +26,7 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfigBuilderCustomizer;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -44,6 +46,11 @@ public final class JedisClient implements BlockingClient {
 
 	/** A subscription that hears nothing of the heartbeat for so long is dead. */
 	private static final Duration LONGEST_SILENCE = Heartbeat.PERIOD.multipliedBy(5).dividedBy(2);
+
+	/** Spring Data Redis 3.3 and earlier cannot set the timeout of a subscription. */
+	private static final boolean CUSTOMIZABLE = ClassUtils.isPresent(
+			"org.springframework.data.redis.connection.jedis.JedisClientConfigBuilderCustomizer",
+			JedisClient.class.getClassLoader());
 
 	private final Supplier<JedisConnectionFactory> opener;
 
@@ -170,6 +177,12 @@ public final class JedisClient implements BlockingClient {
 
 	@Override
 	public Listening listening(byte[] channel, RedisTransport.Subscriber subscriber) {
+		if (!CUSTOMIZABLE) {
+			logger.info("With Jedis and Spring Data Redis 3.3 or earlier, an unresponsive subscription to Redis at {}"
+					+ " is replaced only when TCP gives up. Until then, waiting callers notice a release after up to"
+					+ " distributed-lock.recheck. To avoid this delay, use Lettuce, or Spring Boot 3.4 or later.",
+					this.address);
+		}
 		return listening(new byte[][] { channel }, subscriber);
 	}
 
@@ -255,12 +268,22 @@ public final class JedisClient implements BlockingClient {
 				((JedisClientConfigBuilderCustomizer) theirs.get()).customize(builder);
 			}
 			builder.blockingSocketTimeoutMillis((int) LONGEST_SILENCE.toMillis());
-			this.sharesLogin = builder.build().getAuthXManager() != null;
+			this.sharesLogin = hasTokenLogin(builder.build());
 			if (this.sharesLogin) {
 				// With the older protocol Jedis does not subscribe then.
 				builder.protocol(RedisProtocol.RESP3);
 			}
 		};
+	}
+
+	private static boolean hasTokenLogin(DefaultJedisClientConfig settings) {
+		try {
+			return settings.getAuthXManager() != null;
+		}
+		catch (NoSuchMethodError ex) {
+			// Jedis 5 has no token-based authentication.
+			return false;
+		}
 	}
 
 }

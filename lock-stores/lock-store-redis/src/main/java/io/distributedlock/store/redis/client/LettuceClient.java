@@ -2,7 +2,6 @@ package io.distributedlock.store.redis.client;
 
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -10,14 +9,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
-import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SocketOptions;
+import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.ClusterClientOptions;
@@ -26,9 +24,6 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.metrics.CommandLatencyRecorder;
-import io.lettuce.core.protocol.CommandType;
-import io.lettuce.core.protocol.ProtocolKeyword;
-import io.lettuce.core.protocol.RedisCommand;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultClientResources;
@@ -143,13 +138,30 @@ public final class LettuceClient implements AutoCloseable {
 			.ifPresent(
 					(factory) -> builder.redisCredentialsProviderFactory(new LettuceCredentials(factory, configured)));
 		if (theirs.isUseSsl()) {
-			LettuceClientConfiguration.LettuceSslClientConfigurationBuilder ssl = builder.useSsl()
-				.verifyPeer(theirs.getVerifyMode());
+			LettuceClientConfiguration.LettuceSslClientConfigurationBuilder ssl = builder.useSsl();
+			SslVerifyMode mode = verifyMode(theirs);
+			if (mode == SslVerifyMode.NONE) {
+				ssl.disablePeerVerification();
+			}
+			else if (mode != SslVerifyMode.FULL) {
+				ssl.verifyPeer(mode);
+			}
 			if (theirs.isStartTls()) {
 				ssl.startTls();
 			}
 		}
 		return builder.build();
+	}
+
+	@SuppressWarnings("deprecation")
+	static SslVerifyMode verifyMode(LettuceClientConfiguration settings) {
+		try {
+			return settings.getVerifyMode();
+		}
+		catch (NoSuchMethodError ex) {
+			// Spring Data Redis 3.3 and earlier verify everything or nothing.
+			return settings.isVerifyPeer() ? SslVerifyMode.FULL : SslVerifyMode.NONE;
+		}
 	}
 
 	/**
@@ -269,12 +281,16 @@ public final class LettuceClient implements AutoCloseable {
 	private static <B extends ClientOptions.Builder> B own(B builder, boolean reconnect) {
 		builder.autoReconnect(reconnect)
 			.disconnectedBehavior(ClientOptions.DisconnectedBehavior.REJECT_COMMANDS)
-			.replayFilter(new NoReplay())
 			.suspendReconnectOnProtocolFailure(false)
 			.requestQueueSize(Integer.MAX_VALUE)
-			// The index costs each command, and helps only if very many are pending.
-			.useHashIndexQueue(false)
 			.timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build());
+		try {
+			// The index costs each command, and helps only if very many are pending.
+			builder.useHashIndexQueue(false);
+		}
+		catch (NoSuchMethodError ex) {
+			// Lettuce 6.5 and earlier have no index.
+		}
 		return builder;
 	}
 
@@ -411,25 +427,6 @@ public final class LettuceClient implements AutoCloseable {
 
 		private LettuceConnectionProvider provider(AbstractRedisClient client) {
 			return doCreateConnectionProvider(client, ByteArrayCodec.INSTANCE);
-		}
-
-	}
-
-	/**
-	 * Keeps Lettuce from sending a script again on the next connection, and tells its
-	 * caller at once that it is lost.
-	 */
-	private static final class NoReplay implements Predicate<RedisCommand<?, ?, ?>> {
-
-		private static final List<ProtocolKeyword> SCRIPTS = List.of(CommandType.EVALSHA, CommandType.EVAL);
-
-		@Override
-		public boolean test(@Nullable RedisCommand<?, ?, ?> command) {
-			if (command == null || !SCRIPTS.contains(command.getType())) {
-				return false;
-			}
-			command.completeExceptionally(new RedisConnectionException("Connection disconnected"));
-			return true;
 		}
 
 	}

@@ -63,7 +63,7 @@ public final class LettuceSentinel implements Sentinel {
 		RedisURI all = LettuceConverters.sentinelConfigurationToRedisURI(configuration);
 		for (RedisURI uri : all.getSentinels()) {
 			uri.setSsl(settings.isUseSsl());
-			uri.setVerifyPeer(settings.getVerifyMode());
+			uri.setVerifyPeer(LettuceClient.verifyMode(settings));
 			uri.setStartTls(settings.isStartTls());
 			uri.setTimeout(timeout);
 			settings.getClientName().ifPresent(uri::setClientName);

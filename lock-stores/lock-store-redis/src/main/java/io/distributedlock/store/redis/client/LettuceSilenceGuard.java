@@ -107,6 +107,7 @@ final class LettuceSilenceGuard extends ChannelDuplexHandler {
 		public void afterChannelInitialized(Channel channel) {
 			this.theirs.afterChannelInitialized(channel);
 			channel.pipeline().addFirst(new LettuceSilenceGuard(this.patience));
+			LettuceReplayGuard.install(channel);
 		}
 
 	}

@@ -217,7 +217,7 @@ public final class LettuceTransport implements RedisTransport {
 		}
 		if (this.connection instanceof StatefulRedisClusterConnection<byte[], byte[]> nodes) {
 			for (RedisClusterNode node : nodes.getPartitions()) {
-				if (node.is(RedisClusterNode.NodeFlag.UPSTREAM) && !node.hasNoSlots()) {
+				if (node.is(RedisClusterNode.NodeFlag.UPSTREAM) && !node.getSlots().isEmpty()) {
 					nodes.getConnectionAsync(node.getUri().getHost(), node.getUri().getPort())
 						.thenAccept(LettuceTransport::ping);
 				}
