@@ -22,6 +22,7 @@ import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.KeyBeans;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.MethodVariables;
+import io.distributedlock.spring.method.DurationText;
 import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
@@ -35,7 +36,6 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 
@@ -254,7 +254,7 @@ final class LockOperationParser {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" has no unit.", advice);
 		}
 		try {
-			return DurationFormatterUtils.detectAndParse(text);
+			return DurationText.parse(text);
 		}
 		catch (IllegalArgumentException ex) {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.", advice);

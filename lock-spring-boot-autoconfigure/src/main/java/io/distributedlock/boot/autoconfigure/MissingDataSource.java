@@ -2,6 +2,8 @@ package io.distributedlock.boot.autoconfigure;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
+
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
@@ -40,11 +42,12 @@ final class MissingDataSource {
 					"""
 							Add the JDBC driver of your database to the classpath, and declare a DataSource for locks:
 
-							    @Bean(defaultCandidate = false)
+							    %s
 							    @LockDataSource
 							    DataSource lockDataSource() {
 							        return DataSourceBuilder.create().url("jdbc:...").username("...").password("...").build();
-							    }""");
+							    }"""
+						.formatted(DedicatedClients.beanAnnotation()));
 		}
 	}
 

@@ -95,7 +95,7 @@ final class CurrentUser {
 		if (target == null || method == null) {
 			return null;
 		}
-		Method accessible = ClassUtils.getPubliclyAccessibleMethodIfPossible(method, target.getClass());
+		Method accessible = ClassUtils.getInterfaceMethodIfPossible(method, target.getClass());
 		ReflectionUtils.makeAccessible(accessible);
 		return ReflectionUtils.invokeMethod(accessible, target);
 	}

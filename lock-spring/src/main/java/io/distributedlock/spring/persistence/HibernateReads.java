@@ -15,7 +15,6 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.CollectionKey;
 import org.hibernate.engine.spi.EntityEntry;
-import org.hibernate.engine.spi.EntityHolder;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
@@ -193,9 +192,10 @@ final class HibernateReads implements RememberedReads {
 			boolean readOnly = entry.isReadOnly();
 			BytecodeEnhancementMetadata enhancement = persister.getBytecodeEnhancementMetadata();
 			if (enhancement.isEnhancedForLazyLoading() && enhancement.extractInterceptor(entity) != null) {
-				enhancement.extractInterceptor(entity).clearInitializedLazyFields();
+				enhancement.extractInterceptor(entity).getInitializedLazyAttributeNames().clear();
 			}
-			EntityHolder holder = this.context.removeEntityHolder(entry.getEntityKey());
+			Object proxy = this.context.removeProxy(entry.getEntityKey());
+			this.context.removeEntity(entry.getEntityKey());
 			this.context.removeEntry(entity);
 			if (persister.load(entry.getId(), entity, LockMode.NONE, this.session) == null) {
 				Map<PersistentCollection<?>, CollectionEntry> collections = this.context.getCollectionEntries();
@@ -209,8 +209,8 @@ final class HibernateReads implements RememberedReads {
 				}
 				return false;
 			}
-			if (holder != null && holder.getProxy() != null) {
-				this.context.addProxy(entry.getEntityKey(), holder.getProxy());
+			if (proxy != null) {
+				this.context.addProxy(entry.getEntityKey(), proxy);
 			}
 			this.session.setReadOnly(entity, readOnly);
 			return true;

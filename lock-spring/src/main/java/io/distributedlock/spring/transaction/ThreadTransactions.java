@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
@@ -63,6 +64,20 @@ public final class ThreadTransactions {
 	}
 
 	/**
+	 * Records the savepoint of a nested transaction. Spring 6.1 does not report
+	 * savepoints to synchronizations.
+	 */
+	public static void nestedBegun(TransactionExecution status) {
+		innermost().ifPresent((transaction) -> transaction.savepoint(status));
+	}
+
+	private static Optional<ThreadTransaction> innermost() {
+		ThreadTransactions thread = CURRENT.get();
+		return (thread != null) ? thread.transactions.stream().filter(ThreadTransaction::isInnermost).findFirst()
+				: Optional.empty();
+	}
+
+	/**
 	 * Records that a transaction is about to be committed.
 	 */
 	public static void committing(TransactionExecution status) {
@@ -79,6 +94,9 @@ public final class ThreadTransactions {
 		ThreadTransaction transaction = find(status);
 		if (transaction != null) {
 			transaction.rollingBack();
+		}
+		else if (status.isNested() && !status.isNewTransaction()) {
+			innermost().ifPresent((outer) -> outer.savepointRollback(status));
 		}
 		ThreadTransactions thread = CURRENT.get();
 		if (thread != null && !status.isReadOnly()) {

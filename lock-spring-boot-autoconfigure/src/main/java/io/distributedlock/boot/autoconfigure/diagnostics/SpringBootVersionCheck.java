@@ -11,7 +11,8 @@ import org.springframework.util.ClassUtils;
  */
 final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
 
-	private static final String MARK_OF_BOOT_3 = "io.distributedlock.boot3.autoconfigure.LockHealthIndicator";
+	/** This class has no supertype, so it loads without any optional dependency. */
+	private static final String MARK_OF_BOOT_3 = "io.distributedlock.boot3.autoconfigure.LockHealthContributorAutoConfiguration";
 
 	@Override
 	public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
@@ -28,21 +29,25 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		String[] parts = version.split("\\.");
 		int major = Integer.parseInt(parts[0]);
 		int minor = Integer.parseInt(parts[1]);
-		if (major < 3 || (major == 3 && minor < 5)) {
+		if (major < 3 || (major == 3 && minor < 2)) {
 			throw new UnsupportedSpringBootException(version,
-					"Use Spring Boot 3.5 with lock-spring-boot-3-starter, or 4.0 and later with lock-spring-boot-starter.");
+					"Use Spring Boot 3.2 to 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
+							+ " lock-spring-boot-starter.");
 		}
 		if (major == 3 && !forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"Spring Boot 3.5 requires separate starters."
+					"Spring Boot 3 requires separate starters."
 							+ " Replace lock-spring-boot-starter with lock-spring-boot-3-starter, and"
-							+ " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc.");
+							+ " lock-spring-boot-starter-jdbc with lock-spring-boot-3-starter-jdbc. For etcd and"
+							+ " ZooKeeper, keep the starter and add the dependency"
+							+ " io.distributedlock:lock-spring-boot-3-autoconfigure.");
 		}
 		if (major > 3 && forBoot3) {
 			throw new UnsupportedSpringBootException(version,
-					"lock-spring-boot-3-starter is for Spring Boot 3.5. Replace it with"
+					"lock-spring-boot-3-starter is for Spring Boot 3. Replace it with"
 							+ " lock-spring-boot-starter, and"
-							+ " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc.");
+							+ " lock-spring-boot-3-starter-jdbc with lock-spring-boot-starter-jdbc."
+							+ " Remove any dependency on lock-spring-boot-3-autoconfigure.");
 		}
 	}
 

@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(after = LockIncidentAutoConfiguration.class)
 @ConditionalOnClass({ Endpoint.class, ConditionalOnAvailableEndpoint.class })
-@ConditionalOnAvailableEndpoint(LocksEndpoint.class)
+@ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
 @ConditionalOnBean(ServerHistory.class)
 @EnableConfigurationProperties(LockMetricsProperties.class)
 public final class LockAdvisorAutoConfiguration {

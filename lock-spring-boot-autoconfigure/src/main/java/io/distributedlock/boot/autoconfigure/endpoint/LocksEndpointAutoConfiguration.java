@@ -9,15 +9,8 @@ import io.distributedlock.boot.autoconfigure.incident.Breaches;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
-import org.springframework.boot.actuate.endpoint.Access;
-import org.springframework.boot.actuate.endpoint.EndpointId;
-import org.springframework.boot.actuate.endpoint.Operation;
-import org.springframework.boot.actuate.endpoint.OperationFilter;
-import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
-import org.springframework.boot.actuate.endpoint.jmx.JmxOperation;
-import org.springframework.boot.actuate.endpoint.web.WebOperation;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -25,15 +18,16 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 
 /**
  * {@link EnableAutoConfiguration Auto-configuration} of the {@link LocksEndpoint}.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass({ Endpoint.class, ConditionalOnAvailableEndpoint.class })
-@ConditionalOnAvailableEndpoint(LocksEndpoint.class)
+@ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
+@Import({ ForceReleaseAccess.Filters.class, ForceReleaseAccess.Guard.class })
 public final class LocksEndpointAutoConfiguration {
 
 	@Bean
@@ -45,27 +39,6 @@ public final class LocksEndpointAutoConfiguration {
 		return new LocksEndpoint(inspector, instance.getIfAvailable(() -> LockInstanceId.create(null)).value(),
 				sanitizingFunctions.orderedStream().toList(), publisher, breaches.getIfAvailable(),
 				advisor.getIfAvailable());
-	}
-
-	@Bean
-	OperationFilter<WebOperation> locksEndpointWebOperationFilter(Environment environment) {
-		return readOnlyUnlessAsked(environment);
-	}
-
-	@Bean
-	OperationFilter<JmxOperation> locksEndpointJmxOperationFilter(Environment environment) {
-		return readOnlyUnlessAsked(environment);
-	}
-
-	/**
-	 * Whoever opens all endpoints, with {@code management.endpoints.access.default} for
-	 * instance, has not thought of this one, which can take locks from running code.
-	 */
-	private static <O extends Operation> OperationFilter<O> readOnlyUnlessAsked(Environment environment) {
-		EndpointId locks = EndpointId.of("locks");
-		Access asked = environment.getProperty("management.endpoint.locks.access", Access.class, Access.READ_ONLY);
-		return (operation, endpoint, defaultAccess) -> !endpoint.equals(locks) || asked == Access.UNRESTRICTED
-				|| operation.getType() == OperationType.READ;
 	}
 
 	@Bean

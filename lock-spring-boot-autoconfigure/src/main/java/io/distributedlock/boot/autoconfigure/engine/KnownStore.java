@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
+import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.SpringBootVersion;
@@ -23,7 +24,8 @@ public enum KnownStore {
 	/** A database. */
 	JDBC("the dependency " + starter()
 			+ "-jdbc, and a DataSource, for example from spring.datasource.url. With R2DBC, Spring Boot does"
-			+ " not create a DataSource, so declare one with @Bean(defaultCandidate = false) @LockDataSource"),
+			+ " not create a DataSource, so declare one with " + DedicatedClients.beanAnnotation()
+			+ " @LockDataSource"),
 
 	/** An etcd cluster. */
 	ETCD("the dependency io.distributedlock:lock-spring-boot-starter-etcd, and distributed-lock.etcd.endpoints"),

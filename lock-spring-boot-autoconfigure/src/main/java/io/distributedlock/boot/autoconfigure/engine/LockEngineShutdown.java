@@ -58,6 +58,8 @@ public final class LockEngineShutdown
 
 	private volatile boolean running;
 
+	private volatile boolean closing;
+
 	/**
 	 * Creates the shutdown.
 	 * @param context contains the engine
@@ -105,8 +107,11 @@ public final class LockEngineShutdown
 	 */
 	@Override
 	public void onApplicationEvent(ContextClosedEvent event) {
-		if (event.getApplicationContext() == this.context && !this.running) {
-			start();
+		if (event.getApplicationContext() == this.context) {
+			this.closing = true;
+			if (!this.running) {
+				start();
+			}
 		}
 	}
 
@@ -119,7 +124,7 @@ public final class LockEngineShutdown
 	@Override
 	public void stop() {
 		this.running = false;
-		if (this.context.isClosed()) {
+		if (this.closing) {
 			new DestructionOrder(this.beanFactory).destroyLast(this.beanName, engineNames());
 			return;
 		}
@@ -135,7 +140,7 @@ public final class LockEngineShutdown
 	@Override
 	public void destroy() {
 		// After a failed startup, the engine is closed without waiting.
-		if (this.context.isClosed()) {
+		if (this.closing) {
 			for (LockEngine engine : engines().stream().filter(LockEngine::isRunning).toList()) {
 				spend(() -> new DrainingExecutors(this.beanFactory).await(engine, this.remaining));
 				finish(engine);

@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
+import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
 import io.distributedlock.spi.LockStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,11 +34,11 @@ public final class MovableClients {
 
 	private static final List<Kind> KINDS = List.of(
 			new Kind("org.springframework.data.redis.connection.RedisConnectionFactory", "Redis connection factory",
-					"Declare a dedicated singleton connection factory for locks with"
-							+ " @Bean(defaultCandidate = false) @LockRedisConnectionFactory"),
+					"Declare a dedicated singleton connection factory for locks with "
+							+ DedicatedClients.declaration("LockRedisConnectionFactory")),
 			new Kind("javax.sql.DataSource", "DataSource",
-					"Declare a dedicated singleton DataSource for locks with"
-							+ " @Bean(defaultCandidate = false) @LockDataSource"),
+					"Declare a dedicated singleton DataSource for locks with "
+							+ DedicatedClients.declaration("LockDataSource")),
 			new Kind("io.etcd.jetcd.Client", "etcd client", UNSCOPED),
 			new Kind(PACKAGE + "etcd.EtcdConnectionDetails", "etcd connection details bean", UNSCOPED),
 			new Kind(PACKAGE + "redlock.RedlockConnections", "Redlock connections bean", UNSCOPED),

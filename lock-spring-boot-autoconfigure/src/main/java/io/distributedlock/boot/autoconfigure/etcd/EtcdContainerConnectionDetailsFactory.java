@@ -47,7 +47,13 @@ class EtcdContainerConnectionDetailsFactory
 
 		@Override
 		public @Nullable SslBundle getSslBundle() {
-			return super.getSslBundle();
+			try {
+				return super.getSslBundle();
+			}
+			catch (NoSuchMethodError ex) {
+				// Service connections support TLS since Spring Boot 3.5.
+				return null;
+			}
 		}
 
 	}

@@ -8,9 +8,9 @@ import io.distributedlock.spring.integration.DistributedLockRegistry;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -23,8 +23,8 @@ import org.springframework.integration.support.locks.LockRegistry;
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass({ LockRegistry.class, DistributedLock.class })
-@ConditionalOnBooleanProperty(name = "distributed-lock.enabled", matchIfMissing = true)
-@ConditionalOnBooleanProperty(name = "distributed-lock.integration.enabled", matchIfMissing = true)
+@ConditionalOnProperty(name = { "distributed-lock.enabled", "distributed-lock.integration.enabled" },
+		havingValue = "true", matchIfMissing = true)
 @EnableConfigurationProperties(IntegrationLockProperties.class)
 public final class IntegrationLockAutoConfiguration {
 

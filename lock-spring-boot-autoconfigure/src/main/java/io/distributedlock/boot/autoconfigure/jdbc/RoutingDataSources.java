@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,9 +74,9 @@ final class RoutingDataSources {
 		return new LockStoreSetupException(
 				"The DataSource does not provide a connection to the threads of the lock store (" + reason
 						+ "). It may select the database based on the calling thread, for example by tenant.",
-				"Configure a default target database, or declare a dedicated DataSource for locks"
-						+ " with @Bean(defaultCandidate = false) @LockDataSource."
-						+ " Tenants share the locks in that database, unless the tenant is part of the key.",
+				"Configure a default target database, or declare a dedicated DataSource for locks" + " with "
+						+ DedicatedClients.declaration("LockDataSource")
+						+ ". Tenants share the locks in that database, unless the tenant is part of the key.",
 				cause);
 	}
 

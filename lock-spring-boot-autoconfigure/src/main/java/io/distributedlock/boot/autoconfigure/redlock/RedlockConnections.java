@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
+import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.SocketOptions;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,11 @@ final class RedlockConnections implements DisposableBean {
 
 	RedlockConnections(RedlockConnectionDetails details, Duration timeout, boolean lettuce) {
 		RedlockNode.check(details.getNodes());
+		if (!lettuce && !ClassUtils.isPresent("redis.clients.jedis.Jedis", RedlockConnections.class.getClassLoader())) {
+			throw new LockStoreSetupException(
+					"The Redlock store connects to its servers with Lettuce or Jedis, but neither is on the classpath.",
+					"Add the dependency io.lettuce:lettuce-core. Redisson's starter excludes it, but works alongside it.");
+		}
 		SslBundle bundle = details.getSslBundle();
 		for (String text : details.getNodes()) {
 			RedlockNode node = RedlockNode.parse(text)

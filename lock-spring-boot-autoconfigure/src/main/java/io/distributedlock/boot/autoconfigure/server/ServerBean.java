@@ -10,7 +10,6 @@ import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.support.AbstractBeanDefinition;
 
 /**
  * A bean that leads to a server, as the rest of the application sees it.
@@ -52,7 +51,7 @@ record ServerBean(String name, boolean marked, boolean injected, boolean open, b
 			return new ServerBean(name, marked, true, true, false);
 		}
 		boolean injected = definition.isAutowireCandidate();
-		boolean open = injected && !(definition instanceof AbstractBeanDefinition known && !known.isDefaultCandidate());
+		boolean open = injected && DedicatedClients.isDefaultCandidate(definition);
 		return new ServerBean(name, marked, injected, open, definition.isPrimary());
 	}
 
