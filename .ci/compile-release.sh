@@ -6,7 +6,7 @@
 set -eu -o pipefail
 
 # Oldest first.
-readonly RELEASES=(04e1e32 780daa8)
+readonly RELEASES=(04e1e32 780daa8 8a1b021a)
 readonly MODULES=lock-test,lock-spring-boot-autoconfigure
 
 directory=${1:?which directory}

@@ -20,6 +20,7 @@ import io.distributedlock.spring.method.LockOperation;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.mock.env.MockEnvironment;
+import org.springframework.util.StringValueResolver;
 
 /**
  * Applies annotations that are created at run time to the methods of {@link Shop}.
@@ -27,6 +28,8 @@ import org.springframework.mock.env.MockEnvironment;
 public final class KeyShapes {
 
 	final DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+
+	final StringValueResolver placeholders;
 
 	private final LockOperationParser parser;
 
@@ -39,8 +42,8 @@ public final class KeyShapes {
 		this.beans.registerSingleton("keys", new Keys());
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER);
-		this.parser = new LockOperationParser(() -> settings, environment::resolveRequiredPlaceholders,
-				() -> this.beans);
+		this.placeholders = environment::resolveRequiredPlaceholders;
+		this.parser = new LockOperationParser(() -> settings, this.placeholders, () -> this.beans);
 	}
 
 	public static String hash(Isbn isbn) {

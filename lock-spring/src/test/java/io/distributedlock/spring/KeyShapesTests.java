@@ -95,26 +95,50 @@ class KeyShapesTests {
 
 	@Test
 	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
-	void releaseGivesTheRecordedIdsAndNoOthers() throws Exception {
-		try (ReleasedKeys release = ReleasedKeys.load()) {
+	void release780daa8GivesTheRecordedIdsAndNoOthers() throws Exception {
+		try (ReleasedKeys release = ReleasedKeys.of780daa8()) {
 			for (Row row : rows()) {
-				if (row.outcome().matches("R|=|rejected")) {
+				if (row.outcome().matches("R|=|N|rejected")) {
 					assertThat(release.id(row.method(), row.parts())).as(row.key())
 						.isEqualTo(row.outcome().equals("R") ? row.expectedKey().id() : null);
 				}
 			}
-			Random random = new Random(SEED);
-			int accepted = 0;
-			for (int i = 0; i < 20_000; i++) {
-				String text = randomText(random);
-				String id = release.id("ids", text);
-				if (id != null) {
-					accepted++;
-					assertThat(key("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);
+			assertRandomKeysKeepTheirIds(release);
+		}
+	}
+
+	@Test
+	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
+	void release8a1b021aGivesTheRecordedIdsAndNoOthers() throws Exception {
+		try (ReleasedKeys release = ReleasedKeys.of8a1b021a()) {
+			for (Row row : rows()) {
+				String id = release.id(row.method(), row.parts());
+				if (!row.outcome().equals("warned")) {
+					assertThat(id).as(row.key())
+						.isEqualTo(row.outcome().matches("R|=") ? row.expectedKey().id() : null);
+				}
+				else if (id != null) {
+					assertThat(key(row.method(), row.parts()).id()).as(row.key()).isEqualTo(id);
 				}
 			}
-			assertThat(accepted).isGreaterThan(1000);
+			assertRandomKeysKeepTheirIds(release);
 		}
+	}
+
+	private void assertRandomKeysKeepTheirIds(ReleasedKeys release) throws ReflectiveOperationException {
+		Random random = new Random(SEED);
+		Map<String, Long> occurrences = Stream.generate(() -> randomText(random))
+			.limit(20_000)
+			.collect(Collectors.groupingBy((text) -> text, Collectors.counting()));
+		long accepted = 0;
+		for (String text : occurrences.keySet()) {
+			String id = release.id("ids", text);
+			if (id != null) {
+				accepted += occurrences.get(text);
+				assertThat(key("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);
+			}
+		}
+		assertThat(accepted).isGreaterThan(1000);
 	}
 
 	@Test
