@@ -20,6 +20,9 @@ for index in "${!RELEASES[@]}"; do
   checkout=$(printf '%s/%02d-%s' "$directory" $((index + 1)) "${RELEASES[index]}")
   git clone --quiet --no-hardlinks --no-checkout "$root" "$checkout"
   git -C "$checkout" checkout --quiet --detach "${RELEASES[index]}"
-  # The format of a release was checked when it was made.
-  (cd "$checkout" && mvn -B -q -T 2 compile -Dspring-javaformat.skip -pl "$MODULES" -am)
+  # The format, the warnings and the Javadoc of a release were checked when it was made. No property disables the last two.
+  sed -e '/<arg>-Xlint:/d' -e '/<arg>-Werror</d' -e 's/<arg>-Xdoclint:[^<]*</<arg>-Xdoclint:none</' "$checkout/pom.xml" >"$checkout/pom.tmp"
+  mv "$checkout/pom.tmp" "$checkout/pom.xml"
+  # The annotation processors only write Spring Boot's metadata, which the comparison does not read.
+  (cd "$checkout" && mvn -B -q -T 2 compile -Dspring-javaformat.skip -Denforcer.skip -Dmaven.compiler.proc=none -pl "$MODULES" -am)
 done
