@@ -8,6 +8,7 @@ set -eu -o pipefail
 # Oldest first.
 readonly RELEASES=(04e1e32 780daa8 8a1b021a)
 readonly MODULES=lock-test,lock-spring-boot-autoconfigure
+readonly BOOT_3_MODULE=lock-spring-boot-3/lock-spring-boot-3-autoconfigure
 
 directory=${1:?which directory}
 root=$(git -C "$(dirname "${BASH_SOURCE[0]}")" rev-parse --show-toplevel)
@@ -20,9 +21,11 @@ for index in "${!RELEASES[@]}"; do
   checkout=$(printf '%s/%02d-%s' "$directory" $((index + 1)) "${RELEASES[index]}")
   git clone --quiet --no-hardlinks --no-checkout "$root" "$checkout"
   git -C "$checkout" checkout --quiet --detach "${RELEASES[index]}"
+  modules=$MODULES
+  [[ ! -d $checkout/$BOOT_3_MODULE ]] || modules+=,$BOOT_3_MODULE
   # The format, the warnings and the Javadoc of a release were checked when it was made. No property disables the last two.
   sed -e '/<arg>-Xlint:/d' -e '/<arg>-Werror</d' -e 's/<arg>-Xdoclint:[^<]*</<arg>-Xdoclint:none</' "$checkout/pom.xml" >"$checkout/pom.tmp"
   mv "$checkout/pom.tmp" "$checkout/pom.xml"
   # The annotation processors only write Spring Boot's metadata, which the comparison does not read.
-  (cd "$checkout" && mvn -B -q -T 2 compile -Dspring-javaformat.skip -Denforcer.skip -Dmaven.compiler.proc=none -pl "$MODULES" -am)
+  (cd "$checkout" && mvn -B -q -T 2 compile -Dspring-javaformat.skip -Denforcer.skip -Dmaven.compiler.proc=none -pl "$modules" -am)
 done

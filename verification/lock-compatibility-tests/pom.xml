@@ -28,6 +28,19 @@
 			<version>${japicmp.version}</version>
 			<scope>test</scope>
 		</dependency>
+		<!-- Its classes are compared, but never loaded. Spring Boot 3 stays off the class path. -->
+		<dependency>
+			<groupId>io.distributedlock</groupId>
+			<artifactId>lock-spring-boot-3-autoconfigure</artifactId>
+			<version>${project.version}</version>
+			<scope>test</scope>
+			<exclusions>
+				<exclusion>
+					<groupId>*</groupId>
+					<artifactId>*</artifactId>
+				</exclusion>
+			</exclusions>
+		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
 			<artifactId>lock-spring-boot-starter</artifactId>

@@ -27,6 +27,9 @@ record Release(Path checkout) {
 			"lock-stores/lock-store-redis", "lock-stores/lock-store-jdbc", "lock-stores/lock-store-etcd",
 			"lock-stores/lock-store-zookeeper");
 
+	/** Modules that the oldest releases do not have. */
+	private static final List<String> LATER_MODULES = List.of("lock-spring-boot-3/lock-spring-boot-3-autoconfigure");
+
 	/**
 	 * Modules that hold classes of another module of an earlier release, and that this
 	 * other module depends on. Both are compared as one.
@@ -60,7 +63,8 @@ record Release(Path checkout) {
 	 * @return pairs of a release and the name of a module
 	 */
 	static Stream<Arguments> allModules() {
-		return all().stream().flatMap((release) -> MODULES.stream().map((module) -> Arguments.of(release, module)));
+		return all().stream()
+			.flatMap((release) -> release.moduleNames().stream().map((module) -> Arguments.of(release, module)));
 	}
 
 	/**
@@ -80,7 +84,7 @@ record Release(Path checkout) {
 	 */
 	Map<String, Classes> modules() {
 		Map<String, Classes> modules = new LinkedHashMap<>();
-		for (String module : MODULES) {
+		for (String module : moduleNames()) {
 			List<String> parts = Stream.concat(Stream.of(module), Stream.ofNullable(SPLIT_OFF.get(module))).toList();
 			List<Path> released = parts.stream()
 				.filter((part) -> part.equals(module) || Files.isDirectory(this.checkout.resolve(part)))
@@ -89,6 +93,12 @@ record Release(Path checkout) {
 			modules.put(module, new Classes(released, parts.stream().map(Release::now).toList()));
 		}
 		return modules;
+	}
+
+	private List<String> moduleNames() {
+		Stream<String> later = LATER_MODULES.stream()
+			.filter((module) -> Files.isDirectory(this.checkout.resolve(module)));
+		return Stream.concat(MODULES.stream(), later).toList();
 	}
 
 	/**

@@ -27,6 +27,7 @@ import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import javassist.bytecode.AnnotationDefaultAttribute;
+import javassist.bytecode.ClassFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,6 +71,23 @@ class ReleasedApiTests {
 		assertThat(breaksOfRemovingAMethod(MARKER, "For applications.")).isEmpty();
 	}
 
+	@Test
+	void removedSupertypeIsReportedAlthoughItIsNotOnTheClassPath() throws IOException {
+		Path released = compileWithMissingSupertypes("released", "extends Machine implements Drawer");
+		Path now = compileWithMissingSupertypes("now", "");
+		assertThat(breaks(new Release.Classes(List.of(released), List.of(now)), released.toString()))
+			.containsExactlyInAnyOrder("shop.Till: SUPERTYPE_REMOVED shop.Machine",
+					"shop.Till: SUPERTYPE_REMOVED shop.Drawer");
+	}
+
+	private Path compileWithMissingSupertypes(String version, String supertypes) throws IOException {
+		Path classes = compileSource(version, "",
+				"public class Till " + supertypes + " {} class Machine {} interface Drawer {}");
+		Files.delete(classes.resolve("shop/Machine.class"));
+		Files.delete(classes.resolve("shop/Drawer.class"));
+		return classes;
+	}
+
 	private List<String> breaksOfRemovingAMethod(String commentBefore, String commentNow) throws IOException {
 		Path released = compile("released", commentBefore, "public void open() {}");
 		return breaks(new Release.Classes(List.of(released), List.of(compile("now", commentNow, ""))),
@@ -77,10 +95,13 @@ class ReleasedApiTests {
 	}
 
 	private Path compile(String version, String packageComment, String members) throws IOException {
+		return compileSource(version, packageComment, "public class Till {" + members + "}");
+	}
+
+	private Path compileSource(String version, String packageComment, String source) throws IOException {
 		Path sources = Files.createDirectories(this.directory.resolve(version).resolve("src/main/java/shop"));
 		Files.writeString(sources.resolve("package-info.java"), "/** " + packageComment + " */\npackage shop;");
-		Path type = Files.writeString(sources.resolve("Till.java"),
-				"package shop; public class Till {" + members + "}");
+		Path type = Files.writeString(sources.resolve("Till.java"), "package shop; " + source);
 		Path classes = this.directory.resolve(version).resolve("target/classes");
 		assertThat(ToolProvider.findFirst("javac")
 			.orElseThrow()
@@ -103,7 +124,7 @@ class ReleasedApiTests {
 		Set<String> internal = internalPackages(classes);
 		return types.stream()
 			.filter((type) -> type.getOldClass().isPresent() && isPublic(type) && !internal.contains(packageOf(type)))
-			.flatMap(ReleasedApiTests::breaks)
+			.flatMap((type) -> Stream.concat(breaks(type), removedSupertypes(type)))
 			.toList();
 	}
 
@@ -175,6 +196,27 @@ class ReleasedApiTests {
 				&& method.getNewMethod()
 					.filter((added) -> added.getMethodInfo().getAttribute(AnnotationDefaultAttribute.tag) != null)
 					.isPresent();
+	}
+
+	/**
+	 * Compares the supertypes by name, because japicmp ignores those that are not on the
+	 * class path, such as the types of Spring Boot 3.
+	 */
+	private static Stream<String> removedSupertypes(JApiClass type) {
+		return type.getNewClass().stream().flatMap((now) -> {
+			List<String> remaining = supertypes(now).toList();
+			CtClass released = type.getOldClass().orElseThrow();
+			return supertypes(released)
+				.filter((name) -> released.getClassPool().getOrNull(name) == null && !remaining.contains(name))
+				.map((name) -> type.getFullyQualifiedName() + ": SUPERTYPE_REMOVED " + name);
+		});
+	}
+
+	private static Stream<String> supertypes(CtClass type) {
+		ClassFile file = type.getClassFile2();
+		return Stream.concat(Stream.ofNullable(file.getSuperclass()), Stream.of(file.getInterfaces()))
+			.flatMap((name) -> Stream.concat(Stream.of(name),
+					Stream.ofNullable(type.getClassPool().getOrNull(name)).flatMap(ReleasedApiTests::supertypes)));
 	}
 
 	private static Stream<String> breaks(JApiClass type) {
