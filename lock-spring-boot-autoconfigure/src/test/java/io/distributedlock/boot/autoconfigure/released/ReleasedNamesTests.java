@@ -2,25 +2,45 @@ package io.distributedlock.boot.autoconfigure.released;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
+import java.text.MessageFormat;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
+import io.distributedlock.DeadlockDetectedException;
+import io.distributedlock.LockException;
+import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
+import io.distributedlock.LockLostException;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.LossReason;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor;
 import io.distributedlock.boot.autoconfigure.metrics.LockMetricsAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.observation.LockObservationDocumentation;
 import io.distributedlock.boot.autoconfigure.support.LockEvents;
 import io.distributedlock.boot.autoconfigure.support.StubLease;
+import io.distributedlock.boot.autoconfigure.web.LockProblemDetails;
+import io.distributedlock.boot.autoconfigure.web.LockProblemDetailsAutoConfiguration;
+import io.distributedlock.boot.test.autoconfigure.AutoConfigureDistributedLock;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.DistributedLocks;
 import io.distributedlock.test.InMemoryLockServer;
+import io.micrometer.common.docs.KeyName;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -28,10 +48,17 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.actuate.autoconfigure.endpoint.jackson.JacksonEndpointAutoConfiguration;
 import org.springframework.boot.actuate.endpoint.jackson.EndpointJsonMapper;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.MessageSource;
+import org.springframework.context.support.AbstractMessageSource;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.http.converter.json.ProblemDetailJacksonMixin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -109,6 +136,70 @@ class ReleasedNamesTests {
 			});
 	}
 
+	@Test
+	void everyAnnotationAttributeExistsWithItsTypeAndDefault() throws IOException {
+		Set<String> now = new TreeSet<>();
+		for (Class<?> annotation : List.of(DistributedLock.class, DistributedLocks.class,
+				AutoConfigureDistributedLock.class)) {
+			for (Method attribute : annotation.getDeclaredMethods()) {
+				Object value = attribute.getDefaultValue();
+				now.add(annotation.getSimpleName() + "." + attribute.getName() + " "
+						+ attribute.getGenericReturnType().getTypeName()
+						+ ((value != null) ? " = " + JsonMapper.shared().writeValueAsString(value) : ""));
+			}
+		}
+		assertReleased(now, "annotations.txt");
+	}
+
+	@Test
+	void everyObservationExistsWithItsKeys() throws IOException {
+		Set<String> now = new TreeSet<>();
+		for (LockObservationDocumentation observation : LockObservationDocumentation.values()) {
+			String name = BeanUtils.instantiateClass(observation.getDefaultConvention()).getName();
+			for (KeyName key : observation.getLowCardinalityKeyNames()) {
+				now.add(name + " low " + key.asString());
+			}
+			for (KeyName key : observation.getHighCardinalityKeyNames()) {
+				now.add(name + " high " + key.asString());
+			}
+		}
+		assertReleased(now, "observations.txt");
+	}
+
+	@Test
+	void everyProblemDetailExistsWithItsStatusHeadersFieldsAndMessageCode() {
+		JsonMapper json = JsonMapper.builder().addMixIn(ProblemDetail.class, ProblemDetailJacksonMixin.class).build();
+		new WebApplicationContextRunner()
+			.withConfiguration(AutoConfigurations.of(LockProblemDetailsAutoConfiguration.class))
+			.withBean("messageSource", MessageSource.class, MessageCodes::new)
+			.withPropertyValues("distributed-lock.problem-details.enabled=true")
+			.run((context) -> {
+				Set<String> now = new TreeSet<>();
+				failures().forEach((name, failure) -> {
+					ResponseEntity<ProblemDetail> response = context.getBean(LockProblemDetails.class)
+						.toResponse(failure, Locale.ROOT);
+					now.add(name + " status " + response.getStatusCode().value());
+					now.add(name + " message " + response.getBody().getDetail());
+					response.getHeaders().headerNames().forEach((header) -> now.add(name + " header " + header));
+					describe(name + " body", json.valueToTree(response.getBody()), now);
+				});
+				assertReleased(now, "problem-details.txt");
+			});
+	}
+
+	private static Map<String, LockException> failures() {
+		LockKey key = LockKey.of("stock", 42);
+		Map<String, LockException> failures = new HashMap<>();
+		for (Reason reason : Reason.values()) {
+			failures.put(reason.name().toLowerCase(Locale.ROOT),
+					new LockNotAcquiredException(key, reason, Duration.ZERO, ""));
+		}
+		failures.put("deadlock", new DeadlockDetectedException(key, List.of()));
+		failures.put("outage", new LockStoreException(key, "The store is unavailable", null));
+		failures.put("lost", new LockLostException(key, LossReason.EXPIRED, 1, ""));
+		return failures;
+	}
+
 	private static void describe(String path, JsonNode node, Set<String> found) {
 		if (node.isObject()) {
 			node.properties().forEach((field) -> describe(path + "." + field.getKey(), field.getValue(), found));
@@ -133,6 +224,18 @@ class ReleasedNamesTests {
 		try (InputStream list = ReleasedNamesTests.class.getResourceAsStream(file)) {
 			return new String(list.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
 		}
+	}
+
+	/**
+	 * Resolves each message to its code.
+	 */
+	private static final class MessageCodes extends AbstractMessageSource {
+
+		@Override
+		protected MessageFormat resolveCode(String code, Locale locale) {
+			return new MessageFormat(code, locale);
+		}
+
 	}
 
 }
