@@ -165,5 +165,17 @@
 				<without-release>false</without-release>
 			</properties>
 		</profile>
+		<!-- The tests of the installed artifacts need no release; see .ci/steps/applications.sh. -->
+		<profile>
+			<id>with-repository</id>
+			<activation>
+				<property>
+					<name>lock.test.repository</name>
+				</property>
+			</activation>
+			<properties>
+				<without-release>false</without-release>
+			</properties>
+		</profile>
 	</profiles>
 </project>

@@ -12,13 +12,15 @@
 
 	<artifactId>lock-spring-boot-3-application-tests</artifactId>
 	<name>Distributed Lock Application Tests on Spring Boot 3</name>
-	<description>The tests of lock-application-tests, compiled and run with Spring Boot 3.5</description>
+	<description>The tests of lock-application-tests, compiled and run with Spring Boot 3.2</description>
 
 	<properties>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 		<maven.source.skip>true</maven.source.skip>
+		<!-- The oldest supported version. -->
+		<spring-boot.version>3.2.0</spring-boot.version>
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
 		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
 		<!-- The quick ones; with -Dtest.left-out= all of them. -->
@@ -169,6 +171,15 @@
 	<build>
 		<testSourceDirectory>${shared.tests}/src/test/java</testSourceDirectory>
 		<plugins>
+			<plugin>
+				<artifactId>maven-compiler-plugin</artifactId>
+				<configuration>
+					<!-- @MockitoBean exists since Spring Boot 3.4. -->
+					<testExcludes>
+						<testExclude>**/application/mocks/*</testExclude>
+					</testExcludes>
+				</configuration>
+			</plugin>
 			<plugin>
 				<artifactId>maven-surefire-plugin</artifactId>
 				<configuration>

@@ -19,6 +19,9 @@
 		<maven.install.skip>true</maven.install.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 		<maven.source.skip>true</maven.source.skip>
+		<!-- The oldest supported version. -->
+		<spring-boot.version>3.2.0</spring-boot.version>
+		<shedlock.version>5.10.0</shedlock.version>
 	</properties>
 
 	<dependencies>

@@ -1,8 +1,12 @@
 package io.distributedlock.boot3;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
@@ -15,12 +19,15 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.SpringBootVersion;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The classes that were compiled for Spring Boot 4 find all that they use on Spring Boot
- * 3. A method that is missing there would be an error in the middle of somebody's work.
+ * 3.2.0. A method that is missing there would be an error in the middle of somebody's
+ * work.
  */
 class SharedClassesTests {
 
@@ -35,46 +42,60 @@ class SharedClassesTests {
 			"io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration",
 			"io.distributedlock.spring.integration.");
 
-	/** Newer libraries have it, and whoever calls it goes on without. */
-	private static final Set<String> NEED_NOT_BE_THERE = Set.of(
-			"io.distributedlock.store.redis.client.JedisClient uses org.springframework.data.redis.connection.jedis"
-					+ ".JedisConnectionFactory.setUseUnifiedJedis(boolean)",
-			"io.distributedlock.store.redis.client.JedisCallerConnections$SharedClient uses redis.clients.jedis.RedisClient"
-					+ ".getPool()",
-			"io.distributedlock.store.redis.replica.JedisReplicaConnections$Newer uses redis.clients.jedis.RedisClusterClient"
-					+ ".getClusterNodes()",
-			"io.distributedlock.store.redis.replica.JedisReplicaConnections$Newer uses redis.clients.jedis.RedisClusterClient"
-					+ ".getConnectionFromSlot(int)");
-
 	@Test
-	void everyMemberThatTheyUseIsThere() {
-		assertThat(SpringBootVersion.getVersion()).startsWith("3.5.");
+	void everyMemberThatTheyUseIsThere() throws IOException {
+		assertThat(SpringBootVersion.getVersion()).isEqualTo("3.2.0");
 		JavaClasses classes = new ClassFileImporter()
-			.withImportOption((location) -> !location.contains("/lock-test-support/"))
+			.withImportOption(
+					(location) -> !location.contains("/lock-test-support/") && !location.contains("/test-classes/"))
 			.importPackages("io.distributedlock");
 		assertThat(classes).hasSizeGreaterThan(400)
 			.extracting(JavaClass::getName)
 			.contains("io.distributedlock.spring.DistributedLockInterceptor",
-					"io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration");
+					"io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration",
+					"io.distributedlock.boot3.autoconfigure.LockHealthIndicator");
 		Set<String> missing = new TreeSet<>();
 		for (JavaClass type : classes) {
 			if (ONLY_ON_SPRING_BOOT_4.stream().noneMatch(type.getName()::startsWith)) {
-				type.getAllRawInterfaces()
-					.stream()
-					.filter((parent) -> !parent.isFullyImported())
-					.forEach((parent) -> missing.add(type.getName() + " implements " + parent.getName()));
-				type.getAccessesFromSelf()
-					.stream()
-					.filter((access) -> !isThere(access.getTarget()))
-					.forEach((access) -> missing.add(text(access)));
+				missingReferences(type)
+					.forEach((name) -> missing.add(type.getName().replaceAll(".*\\.", "") + " uses " + name));
 			}
 		}
-		missing.removeAll(NEED_NOT_BE_THERE);
-		assertThat(missing).isEmpty();
+		assertThat(missing).containsExactlyInAnyOrderElementsOf(
+				new ClassPathResource("guarded-references.txt").getContentAsString(StandardCharsets.UTF_8)
+					.lines()
+					.filter((line) -> !line.isBlank() && !line.startsWith("#"))
+					.toList());
 	}
 
-	private static String text(JavaAccess<?> access) {
-		return access.getOriginOwner().getName() + " uses " + access.getTarget().getFullName();
+	/**
+	 * Includes annotations and their attributes, because the JVM silently ignores those
+	 * that are missing. A missing condition would always match.
+	 */
+	private static Stream<String> missingReferences(JavaClass type) {
+		Stream<String> types = type.getDirectDependenciesFromSelf()
+			.stream()
+			.map((dependency) -> dependency.getTargetClass().getBaseComponentType().getName())
+			.filter((name) -> !exists(name));
+		Stream<String> members = type.getAccessesFromSelf()
+			.stream()
+			.map(JavaAccess::getTarget)
+			.filter((target) -> exists(target.getOwner().getName()) && !isThere(target))
+			.map(AccessTarget::getFullName);
+		Stream<String> attributes = Stream
+			.concat(type.getAnnotations().stream(),
+					type.getMembers().stream().flatMap((member) -> member.getAnnotations().stream()))
+			.flatMap((annotation) -> annotation.getProperties()
+				.keySet()
+				.stream()
+				.filter((name) -> annotation.getRawType().tryGetMethod(name).isEmpty())
+				.map((name) -> annotation.getRawType().getName() + "." + name));
+		return Stream.of(types, members, attributes).flatMap(Function.identity());
+	}
+
+	private static boolean exists(String type) {
+		return ClassUtils.resolvePrimitiveClassName(type) != null || type.startsWith("[")
+				|| new ClassPathResource(type.replace('.', '/') + ".class").exists();
 	}
 
 	/** Java looks for the type that a method returns as well. */

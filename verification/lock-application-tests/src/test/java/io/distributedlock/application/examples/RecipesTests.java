@@ -13,6 +13,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -30,8 +31,6 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.core.StringRedisTemplate;
-import org.springframework.scheduling.config.ScheduledTaskHolder;
-import org.springframework.scheduling.config.TaskExecutionOutcome.Status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -197,10 +196,10 @@ class RecipesTests {
 	}
 
 	private static boolean jobHasReturnedNormally(ExampleInstance instance) {
-		return instance.bean(ScheduledTaskHolder.class)
-			.getScheduledTasks()
-			.stream()
-			.anyMatch((task) -> task.getTask().getLastExecutionOutcome().status() == Status.SUCCESS);
+		return instance.bean(MeterRegistry.class)
+			.find("tasks.scheduled.execution")
+			.tag("outcome", "SUCCESS")
+			.timer() != null;
 	}
 
 	private static void assertConflictAndUnavailable(ExampleProject project) {

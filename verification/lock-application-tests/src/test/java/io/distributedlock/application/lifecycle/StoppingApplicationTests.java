@@ -25,6 +25,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -97,19 +99,23 @@ class StoppingApplicationTests {
 
 		private final CountDownLatch requested = new CountDownLatch(1);
 
-		private final ConfigurableApplicationContext context;
-
 		private final LockTemplate locks;
 
-		Reports(ConfigurableApplicationContext context, LockTemplate locks) {
-			this.context = context;
+		private volatile boolean closing;
+
+		Reports(LockTemplate locks) {
 			this.locks = locks;
+		}
+
+		@EventListener(ContextClosedEvent.class)
+		void closing() {
+			this.closing = true;
 		}
 
 		@GetMapping("/report")
 		String report() {
 			this.requested.countDown();
-			await().until(this.context::isClosed);
+			await().until(() -> this.closing);
 			return this.locks.execute(REPORT, (lease) -> "written");
 		}
 

@@ -136,7 +136,7 @@ final class Instance implements AutoCloseable {
 
 		@Bean
 		SanitizingFunction hideAccounts() {
-			return SanitizingFunction.sanitizeValue().ifKeyEquals("lock.account");
+			return (data) -> data.getKey().equals("lock.account") ? data.withSanitizedValue() : data;
 		}
 
 	}

@@ -36,6 +36,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.support.SimpleCacheManager;
+import org.springframework.core.SpringVersion;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
@@ -52,6 +53,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /**
  * The parts of the transaction rule that {@link TransactionMatrixTests} does not vary.
@@ -138,7 +140,28 @@ class TransactionRuleTests {
 	}
 
 	@Test
+	void rollbackOfANestedTransactionFreesOnlyTheKeysOfItsOwnCalls() {
+		String id = jdbc.openAccount();
+		LockRequest fee = LockRequest.of("fee", id).withKeepFor(Duration.ofMinutes(1));
+		LockRequest payment = LockRequest.of("payment", id).withKeepFor(Duration.ofMinutes(1));
+		TransactionTemplate nested = new TransactionTemplate(jdbc.transaction().getTransactionManager());
+		nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+		jdbc.transaction().executeWithoutResult((outer) -> {
+			jdbc.locks.execute(fee, (lease) -> jdbc.deposit(id));
+			nested.executeWithoutResult((status) -> {
+				jdbc.locks.execute(payment, (lease) -> jdbc.deposit(id));
+				status.setRollbackOnly();
+			});
+		});
+		assertThat(jdbc.committedBalance(id)).isOne();
+		assertThat(jdbc.locks.tryAcquire(fee.withWaitTime(Duration.ZERO))).isEmpty();
+		jdbc.locks.execute(payment, (lease) -> jdbc.deposit(id));
+		assertThat(jdbc.committedBalance(id)).isEqualTo(2);
+	}
+
+	@Test
 	void repeatedCallInOneTransactionIsNotAcquiredUnlessTheFirstWasRolledBack() {
+		assumeFalse(SpringVersion.getVersion().startsWith("6.1."), "Spring 6.1 does not report manual savepoints");
 		String id = jdbc.openAccount();
 		LockRequest payment = LockRequest.of("payment", id).withKeepFor(Duration.ofMinutes(1));
 		jdbc.transaction().executeWithoutResult((status) -> {

@@ -29,9 +29,6 @@ final class LettuceReplayGuard extends ChannelDuplexHandler {
 	private static final List<ProtocolKeyword> GUARDED = List.of(CommandType.EVALSHA, CommandType.EVAL,
 			CommandType.PUBLISH);
 
-	private LettuceReplayGuard() {
-	}
-
 	static void install(Channel channel) {
 		CommandHandler commands = channel.pipeline().get(CommandHandler.class);
 		channel.closeFuture()

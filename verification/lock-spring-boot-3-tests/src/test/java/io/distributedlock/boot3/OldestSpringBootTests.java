@@ -1,0 +1,143 @@
+package io.distributedlock.boot3;
+
+import java.lang.management.ManagementFactory;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+
+import javax.management.ObjectName;
+import javax.sql.DataSource;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
+import io.distributedlock.boot.autoconfigure.web.LockProblemDetailsAutoConfiguration;
+import io.distributedlock.spring.cache.LockingCaches;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
+import org.springframework.boot.jdbc.DataSourceBuilder;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+/**
+ * Features that rely on different mechanisms before Spring Boot 3.4 or 3.5.
+ */
+@Tag("all")
+class OldestSpringBootTests {
+
+	private final WebApplicationContextRunner runner = new WebApplicationContextRunner()
+		.withUserConfiguration(Application.class);
+
+	@Test
+	void forceReleaseIsRejectedByDefault() throws Exception {
+		try (ConfigurableApplicationContext context = start("--spring.jmx.enabled=true")) {
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			try (Lease lease = locks.acquire(LockRequest.of("stock", "42"))) {
+				assertThat(delete(context, "/stock/42?token=" + lease.fencingToken())).isEqualTo(405);
+				assertThat(delete(context, "?id=stock:42&token=" + lease.fencingToken())).isEqualTo(405);
+				assertThatException()
+					.isThrownBy(() -> ManagementFactory.getPlatformMBeanServer()
+						.invoke(new ObjectName("org.springframework.boot:type=Endpoint,name=Locks"), "forceRelease",
+								new Object[] { "stock", "42", lease.fencingToken(), null, null }, new String[0]))
+					.withStackTraceContaining("management.endpoint.locks.access=unrestricted");
+				assertThat(locks.current(LockRequest.of("stock", "42"))).isPresent();
+				lease.assertHeld();
+			}
+		}
+	}
+
+	@Test
+	void forceReleaseWorksIfAccessIsUnrestricted() throws Exception {
+		try (ConfigurableApplicationContext context = start("--management.endpoint.locks.access=unrestricted")) {
+			Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "42"));
+			assertThat(delete(context, "/stock/42?token=" + lease.fencingToken())).isEqualTo(200);
+			assertThat(lease.release()).isFalse();
+		}
+	}
+
+	@Test
+	void disabledFeaturesCreateNoBeans() {
+		this.runner
+			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.shedlock.enabled=false",
+					"distributed-lock.integration.enabled=false")
+			.run((context) -> assertThat(context).hasSingleBean(LockTemplate.class)
+				.doesNotHaveBean(LockProvider.class)
+				.doesNotHaveBean(LockRegistry.class)
+				.doesNotHaveBean(LockingCaches.class)
+				.doesNotHaveBean(LockProblemDetailsAutoConfiguration.class));
+	}
+
+	@Test
+	void remedyForADedicatedDataSourceWorks() {
+		WebApplicationContextRunner jdbc = this.runner.withUserConfiguration(LockDatabase.class)
+			.withPropertyValues("distributed-lock.redis.enabled=false", "spring.datasource.url=jdbc:h2:mem:orders",
+					"distributed-lock.jdbc.initialize-schema=always");
+		jdbc.run((context) -> assertThat(context).getFailure()
+			.hasMessageContaining("@Bean @LockDataSource")
+			.hasMessageContaining("@Bean @Primary")
+			.hasMessageNotContaining("defaultCandidate"));
+		jdbc.withUserConfiguration(OrderDatabase.class).run((context) -> {
+			assertThat(context.getBean(LockTemplate.class).execute(LockRequest.of("stock"), Lease::isHeld)).isTrue();
+			assertThat(lockTables(context.getBean(JdbcTemplate.class))).isZero();
+			assertThat(lockTables(new JdbcTemplate(context.getBean("lockDataSource", DataSource.class)))).isPositive();
+		});
+	}
+
+	private static Integer lockTables(JdbcTemplate database) {
+		return database.queryForObject("SELECT COUNT(*) FROM information_schema.tables"
+				+ " WHERE table_schema = 'PUBLIC' AND table_name LIKE '%LOCK%'", Integer.class);
+	}
+
+	private static ConfigurableApplicationContext start(String argument) {
+		return SpringApplication.run(Application.class, "--distributed-lock.store=memory",
+				"--management.endpoints.jmx.exposure.include=locks", argument);
+	}
+
+	private static int delete(ConfigurableApplicationContext context, String request) throws Exception {
+		String port = context.getEnvironment().getRequiredProperty("local.server.port");
+		URI uri = URI.create("http://127.0.0.1:" + port + "/actuator/locks" + request);
+		return HttpClient.newHttpClient()
+			.send(HttpRequest.newBuilder(uri).DELETE().build(), HttpResponse.BodyHandlers.discarding())
+			.statusCode();
+	}
+
+	@EnableAutoConfiguration(exclude = HibernateJpaAutoConfiguration.class)
+	static class Application {
+
+	}
+
+	static class LockDatabase {
+
+		@Bean
+		@LockDataSource
+		DataSource lockDataSource() {
+			return DataSourceBuilder.create().url("jdbc:h2:mem:locks").build();
+		}
+
+	}
+
+	static class OrderDatabase {
+
+		@Bean
+		@Primary
+		DataSource dataSource() {
+			return DataSourceBuilder.create().url("jdbc:h2:mem:orders").build();
+		}
+
+	}
+
+}
