@@ -19,7 +19,8 @@ public final class BeanChecks {
 	private static final Logger logger = LoggerFactory.getLogger(BeanChecks.class);
 
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
-			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, oncePerClass(SelfCalls::check));
+			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, ReadOnlyTransactions::check,
+			oncePerClass(SelfCalls::check));
 
 	public List<Finding> check(AuditedBean bean) {
 		List<Finding> findings = new ArrayList<>();

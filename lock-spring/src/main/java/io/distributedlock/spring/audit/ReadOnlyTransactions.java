@@ -1,0 +1,71 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockMode;
+import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.text.Printable;
+
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds methods with an exclusive lock that inherit a read-only transaction from a type.
+ * Such a method usually writes, and JPA discards its changes without an error.
+ */
+final class ReadOnlyTransactions {
+
+	private static final boolean TRANSACTIONS_PRESENT = ClassUtils.isPresent(
+			"org.springframework.transaction.annotation.Transactional", ReadOnlyTransactions.class.getClassLoader());
+
+	private ReadOnlyTransactions() {
+	}
+
+	static Stream<Finding> check(AuditedBean bean) {
+		if (!TRANSACTIONS_PRESENT) {
+			return Stream.empty();
+		}
+		Attributes attributes = new Attributes();
+		return bean.locks()
+			.stream()
+			.map(MethodLock::operation)
+			.filter((operation) -> isExclusive(operation)
+					&& attributes.inheritsReadOnly(operation.method(), bean.type()))
+			.map(ReadOnlyTransactions::warning);
+	}
+
+	private static boolean isExclusive(LockOperation operation) {
+		return operation.mode() == LockMode.WRITE && Objects.requireNonNullElse(operation.settings().permits(), 1) == 1;
+	}
+
+	private static Finding warning(LockOperation operation) {
+		return Finding.warning(operation.location(),
+				"the method acquires the exclusive lock '" + Printable.of(operation.name())
+						+ "', but inherits @Transactional(readOnly = true) from a class or interface,"
+						+ " so its changes can be discarded without an error.",
+				"Annotate the method with @Transactional, or with @Transactional(readOnly = true) if it only reads."
+						+ " If it writes and a caller has a read-only transaction, use"
+						+ " @Transactional(propagation = Propagation.REQUIRES_NEW).");
+	}
+
+	/**
+	 * Spring's lookup, whose protected methods reveal where an attribute is declared.
+	 */
+	@SuppressWarnings("serial")
+	private static final class Attributes extends AnnotationTransactionAttributeSource {
+
+		Attributes() {
+			super(false);
+		}
+
+		boolean inheritsReadOnly(Method method, Class<?> type) {
+			TransactionAttribute effective = computeTransactionAttribute(method, type);
+			return effective != null && effective.isReadOnly() && findTransactionAttribute(method) == null;
+		}
+
+	}
+
+}
