@@ -37,7 +37,7 @@ public class RegistryLock implements Lock {
 	}
 
 	private Lock withTtl(Duration ttl) {
-		return this.locks.asLock(this.request.withTtl(ttl));
+		return this.locks.asLock(this.request.withTtl(RegistryLocks.supportedTtl(ttl)));
 	}
 
 	/**

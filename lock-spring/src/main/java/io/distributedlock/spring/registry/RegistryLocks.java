@@ -8,6 +8,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import org.jspecify.annotations.Nullable;
 
@@ -101,7 +102,15 @@ public final class RegistryLocks {
 	 * @throws io.distributedlock.LockLostException if it was lost
 	 */
 	public void renew(Object lockKey, Duration ttl) {
-		held(request(lockKey)).extend(ttl);
+		held(request(lockKey)).extend(supportedTtl(ttl));
+	}
+
+	// Spring Integration accepts any positive ttl.
+	static Duration supportedTtl(Duration ttl) {
+		if (ttl.compareTo(LockSettings.MAX_DURATION) > 0) {
+			return LockSettings.MAX_DURATION;
+		}
+		return (ttl.compareTo(LockSettings.MIN_TTL) < 0) ? LockSettings.MIN_TTL : ttl;
 	}
 
 	private Lease held(LockRequest request) {

@@ -120,6 +120,21 @@ class IntegrationFlowInRedisTests {
 	}
 
 	@Test
+	void ttlOutsideTheSupportedRangeIsAdjusted() {
+		runner().run((context) -> {
+			DistributedLockRegistry registry = context.getBean(DistributedLockRegistry.class);
+			for (Duration ttl : List.of(Duration.ofDays(36500), Duration.ofMillis(100))) {
+				DistributedLock lock = registry.obtain("range-" + ttl);
+				lock.lock(ttl);
+				assertThat(lock.tryLock(Duration.ZERO, ttl)).isTrue();
+				registry.renewLock("range-" + ttl, ttl);
+				lock.unlock();
+				lock.unlock();
+			}
+		});
+	}
+
+	@Test
 	void lockTakesItsOwnTtlAndIsRenewedOnRequest() {
 		runner().run((context) -> {
 			DistributedLockRegistry registry = context.getBean(DistributedLockRegistry.class);
