@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.StringUtils;
@@ -25,7 +26,7 @@ import org.springframework.util.StringUtils;
  */
 final class DeclaredTransactions {
 
-	private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+	private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
 
 	private final Map<String, Optional<Object>> resourcesByQualifier = new ConcurrentHashMap<>();
 
@@ -33,6 +34,9 @@ final class DeclaredTransactions {
 
 	DeclaredTransactions(@Nullable BeanFactory beans) {
 		this.beans = beans;
+		if (beans instanceof ConfigurableBeanFactory configurable) {
+			this.attributes.setEmbeddedValueResolver(new EmbeddedValueResolver(configurable));
+		}
 	}
 
 	Kind of(BlockingCall call) {
