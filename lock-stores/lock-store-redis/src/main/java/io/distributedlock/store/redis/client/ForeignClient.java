@@ -24,9 +24,10 @@ public final class ForeignClient implements BlockingClient {
 
 	public ForeignClient(RedisConnectionFactory connections) {
 		this.connections = connections;
-		logger.warn(
+		// Not a warning, because the size of the pool is unknown.
+		logger.info(
 				"{} is not a Lettuce or Jedis connection factory, so locks share its connections with the"
-						+ " application. Increase its pool by {} connections.",
+						+ " application. They use up to {} connections for each Redis server.",
 				connections.getClass().getName(), PARALLELISM + 1);
 		this.cluster = isCluster(connections);
 	}
