@@ -245,6 +245,19 @@
 			<scope>test</scope>
 		</dependency>
 		<dependency>
+			<groupId>org.redisson</groupId>
+			<artifactId>redisson-spring-data-41</artifactId>
+			<version>${redisson.version}</version>
+			<scope>test</scope>
+			<exclusions>
+				<!-- Spring Boot would prefer Redisson's JCache provider in the tests of caches. -->
+				<exclusion>
+					<groupId>javax.cache</groupId>
+					<artifactId>cache-api</artifactId>
+				</exclusion>
+			</exclusions>
+		</dependency>
+		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-starter-actuator</artifactId>
 			<scope>test</scope>

@@ -68,6 +68,13 @@ public final class RedisLockStoreAutoConfiguration {
 		return new CachesInRedisNotice(beanFactory, environment);
 	}
 
+	@Bean
+	@Lazy(false)
+	static RedissonNameMapperCheck redissonNameMapperCheck(ConfigurableListableBeanFactory beanFactory,
+			Environment environment) {
+		return new RedissonNameMapperCheck(beanFactory, environment);
+	}
+
 	// Lazy, so that an application that switches locks off needs no Redis.
 	@Bean
 	@Lazy

@@ -1,0 +1,73 @@
+package io.distributedlock.boot.autoconfigure.redis;
+
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Warns if a Redisson client has a {@code NameMapper}, which does not apply to the keys
+ * of locks. Redisson is not a dependency, so its public methods are called by reflection.
+ */
+final class RedissonNameMapperCheck implements SmartInitializingSingleton {
+
+	private static final Logger logger = LoggerFactory.getLogger(RedissonNameMapperCheck.class);
+
+	private static final String CLIENT = "org.redisson.api.RedissonClient";
+
+	private static final String PREFIX = "distributed-lock.redis.prefix";
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private final Environment environment;
+
+	RedissonNameMapperCheck(ConfigurableListableBeanFactory beans, Environment environment) {
+		this.beans = beans;
+		this.environment = environment;
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		ClassLoader loader = this.beans.getBeanClassLoader();
+		if (this.environment.containsProperty(PREFIX) || !ClassUtils.isPresent(CLIENT, loader)) {
+			return;
+		}
+		for (String name : this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false)) {
+			if (hasNameMapper(call(this.beans.getSingleton(name), "getConfig"))) {
+				logger.warn("The NameMapper of the Redisson client '{}' does not apply to distributed locks, so"
+						+ " environments or tenants that share this Redis block each other. Set {} to a different"
+						+ " value in each environment, such as prod:lock:, and declare a LockTenantResolver bean to"
+						+ " separate tenants. Both change the keys, so stop running instances first. To keep the"
+						+ " keys and disable this warning, set {}=lock:", name, PREFIX, PREFIX);
+			}
+		}
+	}
+
+	// Redisson 4 has the mapper in Config, and Redisson 3 in the settings of the servers.
+	// Of the use methods, only the one for the configured topology does not throw.
+	private static boolean hasNameMapper(@Nullable Object config) {
+		Stream<@Nullable Object> servers = Stream
+			.of("useSingleServer", "useSentinelServers", "useClusterServers", "useReplicatedServers",
+					"useMasterSlaveServers")
+			.map((method) -> call(config, method));
+		return Stream.concat(Stream.ofNullable(config), servers)
+			.map((settings) -> call(settings, "getNameMapper"))
+			.anyMatch((mapper) -> mapper != null && !mapper.getClass().getName().startsWith("org.redisson."));
+	}
+
+	private static @Nullable Object call(@Nullable Object target, String method) {
+		try {
+			return (target != null) ? target.getClass().getMethod(method).invoke(target) : null;
+		}
+		catch (ReflectiveOperationException | LinkageError ex) {
+			return null;
+		}
+	}
+
+}
