@@ -25,6 +25,8 @@ final class Page {
 
 	static final String RECIPES = "docs/recipes.md";
 
+	static final String MIGRATION = "docs/migration.md";
+
 	private static final Pattern HEADING_OR_BLOCK = Pattern
 		.compile("(?ms)^## (?<heading>[^\\n]+)|^ *```(?<language>\\w*)[^\\n]*\\n(?<code>.*?)^ *```$");
 
@@ -88,7 +90,7 @@ final class Page {
 	record Block(String section, String language, String code) {
 
 		private static final Pattern TYPE = Pattern
-			.compile("(?m)^(?:public )?(?:final )?(?:class|interface|record|enum) (\\w+)");
+			.compile("(?m)^(?:public )?(?:final )?(?:class|@?interface|record|enum) (\\w+)");
 
 		String className() {
 			Matcher matcher = TYPE.matcher(this.code);

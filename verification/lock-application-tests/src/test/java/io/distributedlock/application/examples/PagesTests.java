@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 class PagesTests {
 
 	private static final List<Class<?>> EXAMPLE_TESTS = List.of(ReadmeTests.class, GettingStartedTests.class,
-			RecipesTests.class);
+			RecipesTests.class, MigrationTests.class);
 
 	private static final Pattern MAVEN_DEPENDENCY = Pattern
 		.compile("<groupId>io\\.distributedlock</groupId>\\s*<artifactId>(.+)</artifactId>\\s*<version>(.+)</version>");
@@ -29,7 +29,7 @@ class PagesTests {
 	private static final Pattern GRADLE_DEPENDENCY = Pattern.compile("'io\\.distributedlock:(.+):(.+)'");
 
 	@ParameterizedTest
-	@ValueSource(strings = { Page.README, Page.GETTING_STARTED, Page.RECIPES })
+	@ValueSource(strings = { Page.README, Page.GETTING_STARTED, Page.RECIPES, Page.MIGRATION })
 	void everyJavaBlockHasTest(String path) {
 		List<String> tested = EXAMPLE_TESTS.stream()
 			.flatMap((type) -> Arrays.stream(type.getDeclaredMethods()))
