@@ -29,7 +29,7 @@ public interface SqlDialect {
 
 	/**
 	 * Returns the query that reads the clock. It runs after the rows are locked, and its
-	 * result must advance during a transaction.
+	 * result must be the time of that query, not the start of the transaction.
 	 * @return a query with one row
 	 */
 	String clock();
