@@ -1,5 +1,8 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.Operation;
@@ -25,6 +28,8 @@ import org.springframework.core.env.Environment;
  */
 final class ForceReleaseAccess {
 
+	private static final Logger logger = LoggerFactory.getLogger(ForceReleaseAccess.class);
+
 	private static final String PROPERTY = "management.endpoint.locks.access";
 
 	private static final String OPERATION_FILTER = "org.springframework.boot.actuate.endpoint.OperationFilter";
@@ -36,7 +41,11 @@ final class ForceReleaseAccess {
 
 	private static boolean permits(Environment environment, EndpointId endpoint, OperationType type) {
 		return type == OperationType.READ || !endpoint.equals(EndpointId.of("locks"))
-				|| "unrestricted".equalsIgnoreCase(environment.getProperty(PROPERTY, "").trim());
+				|| access(environment).equalsIgnoreCase("unrestricted");
+	}
+
+	private static String access(Environment environment) {
+		return environment.getProperty(PROPERTY, "").trim();
 	}
 
 	/**
@@ -72,6 +81,10 @@ final class ForceReleaseAccess {
 
 		@Bean
 		OperationInvokerAdvisor locksEndpointAccessAdvisor(Environment environment) {
+			if (access(environment).equalsIgnoreCase("none")) {
+				logger.warn("{}=none does not disable the locks endpoint before Spring Boot 3.4."
+						+ " Set management.endpoint.locks.enabled=false instead.", PROPERTY);
+			}
 			return (endpoint, type, parameters, invoker) -> permits(environment, endpoint, type) ? invoker
 					: rejection(parameters);
 		}

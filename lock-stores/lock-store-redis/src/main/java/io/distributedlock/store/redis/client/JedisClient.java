@@ -179,7 +179,7 @@ public final class JedisClient implements BlockingClient {
 	public Listening listening(byte[] channel, RedisTransport.Subscriber subscriber) {
 		if (!CUSTOMIZABLE) {
 			logger.info("With Jedis and Spring Data Redis 3.3 or earlier, an unresponsive subscription to Redis at {}"
-					+ " is replaced only when TCP gives up. Until then, waiting callers notice a release after up to"
+					+ " is replaced only when the TCP connection times out. Until then, waiting callers notice a release after up to"
 					+ " distributed-lock.recheck. To avoid this delay, use Lettuce, or Spring Boot 3.4 or later.",
 					this.address);
 		}

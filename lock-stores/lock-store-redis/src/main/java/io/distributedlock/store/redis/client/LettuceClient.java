@@ -287,9 +287,11 @@ public final class LettuceClient implements AutoCloseable {
 		try {
 			// The index costs each command, and helps only if very many are pending.
 			builder.useHashIndexQueue(false);
+			// The application's filter would drop commands without completing them.
+			builder.replayFilter((command) -> false);
 		}
 		catch (NoSuchMethodError ex) {
-			// Lettuce 6.5 and earlier have no index.
+			// Lettuce 6.5 and earlier have neither option.
 		}
 		return builder;
 	}
