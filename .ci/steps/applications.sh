@@ -1,9 +1,15 @@
 #!/usr/bin/env bash
-# Runs a small application on each supported version of Spring Boot: alone, in one cluster, and processed ahead of time.
+# Builds applications from the installed artifacts on several versions of Spring Boot: the getting-started guide, the
+# class path matrix, and a small shop (alone, in one cluster, and processed ahead of time).
+#
+# LOCK_BOOT selects other versions (separated by commas), and LOCK_CELLS other cells of the matrix (a regular expression).
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
+source .ci/lib/tests.sh
 
-# The latest patch of each supported minor version.
-readonly SPRING_BOOT=(4.2.0 4.1.3 4.0.10 3.5.16)
+# The oldest and the newest of each major version.
+readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.0}
+readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.0) (\w+ alone|redis with .*|redlock with REDISSON)$|(redis|jdbc) alone'}
+IFS=, read -r -a SPRING_BOOT <<<"$VERSIONS"
 readonly REPOSITORY=-Dmaven.repo.local=$work/repository
 
 test_application() { mvn -B test "$REPOSITORY" "$@" | grep -E '^Sold|ERROR'; }
@@ -12,6 +18,9 @@ test_application() { mvn -B test "$REPOSITORY" "$@" | grep -E '^Sold|ERROR'; }
 mkdir "$work/repository" "$work/class-paths"
 [[ ! -d ~/.m2/repository ]] || cp -a ~/.m2/repository/. "$work/repository"
 "${MVN[@]}" install -DskipTests "$REPOSITORY" || fail "the artifacts could not be installed"
+run_tests installed "${MVN[@]}" verify -pl verification/lock-compatibility-tests -am \
+  '-Dtest=io/distributedlock/installed/*Tests' -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1 \
+  "-Dlock.test.repository=$work/repository" "-Dlock.test.boot=$VERSIONS" "-Dlock.test.cells=$CELLS"
 cd verification/lock-compatibility-tests/application || exit 1
 
 for version in "${SPRING_BOOT[@]}"; do
@@ -23,7 +32,7 @@ for version in "${SPRING_BOOT[@]}"; do
   mv target/classes "$work/classes-$version"
   sed -i "1s|^|$work/classes-$version:|" "$work/class-paths/$version"
 done
-test_application -Dtest=MixedClusterTests "-DargLine=-Dshop.class-paths=$work/class-paths" ||
+((${#SPRING_BOOT[@]} == 1)) || test_application -Dtest=MixedClusterTests "-DargLine=-Dshop.class-paths=$work/class-paths" ||
   fail "one lock for applications on Spring Boot ${SPRING_BOOT[*]}"
 
 use_jdk_25 || report "NOTE: the application is processed ahead of time on the default JDK, because JDK 25 is missing"

@@ -14,7 +14,7 @@
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 		<distributed-lock.version>0.1.0-SNAPSHOT</distributed-lock.version>
 		<spring-boot.version>4.2.0</spring-boot.version>
-		<!-- For Spring Boot 3.5: lock-spring-boot-3-starter. -->
+		<!-- For Spring Boot 3: lock-spring-boot-3-starter. -->
 		<lock.starter>lock-spring-boot-starter</lock.starter>
 		<!-- The tests end before the optimizing compiler pays. -->
 		<argLine>-XX:TieredStopAtLevel=1</argLine>

@@ -21,7 +21,8 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 	private static final String STARTER = "org.springframework.boot:spring-boot-starter-";
 
 	/**
-	 * Returns the starter alone, with each option, with all options, and with all but one.
+	 * Returns the starter alone, with each option, with all options, and with all but
+	 * one.
 	 */
 	static List<Cell> row(String boot, String store) {
 		List<Cell> cells = new ArrayList<>();

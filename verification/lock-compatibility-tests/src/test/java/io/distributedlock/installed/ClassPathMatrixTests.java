@@ -145,7 +145,8 @@ class ClassPathMatrixTests {
 				.collect(Collectors.joining(",")));
 			case "etcd" ->
 				(this.etcd != null) ? List.of("--distributed-lock.etcd.endpoints=" + this.etcd.endpoint()) : List.of();
-			case "zookeeper" -> List.of("--distributed-lock.zookeeper.connect-string=" + this.zooKeeper.connectString());
+			case "zookeeper" ->
+				List.of("--distributed-lock.zookeeper.connect-string=" + this.zooKeeper.connectString());
 			default -> List.of();
 		};
 	}

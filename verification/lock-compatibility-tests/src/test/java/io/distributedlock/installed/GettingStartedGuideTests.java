@@ -63,7 +63,8 @@ class GettingStartedGuideTests {
 		Path second = start("second");
 		String secondPort = port(second, boot);
 		this.client.sendAsync(post(port(first, boot), "42?seconds=20"), BodyHandlers.discarding());
-		await().atMost(Duration.ofSeconds(15)).until(() -> !this.redis.command("EXISTS", "lock:l:report:42").equals(":0"));
+		await().atMost(Duration.ofSeconds(15))
+			.until(() -> !this.redis.command("EXISTS", "lock:l:report:42").equals(":0"));
 		HttpResponse<String> conflict = this.client.send(post(secondPort, "42"), BodyHandlers.ofString());
 		assertThat(conflict.statusCode()).isEqualTo(409);
 		assertThat(conflict.body()).contains("\"detail\":\"This report is already being created.\"", "\"status\":409",

@@ -12,18 +12,24 @@ import javax.sql.DataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksEndpoint;
 import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
 import io.distributedlock.boot.autoconfigure.web.LockProblemDetailsAutoConfiguration;
 import io.distributedlock.spring.cache.LockingCaches;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.data.jpa.JpaRepositoriesAutoConfiguration;
 import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
+import org.springframework.boot.autoconfigure.service.connection.ConnectionDetailsFactories;
 import org.springframework.boot.jdbc.DataSourceBuilder;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -32,6 +38,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /**
  * Features that rely on different mechanisms before Spring Boot 3.4 or 3.5.
@@ -70,6 +77,16 @@ class OldestSpringBootTests {
 	}
 
 	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void accessLevelNoneIsReportedAsIneffective(CapturedOutput output) {
+		WebApplicationContextRunner none = this.runner.withPropertyValues("distributed-lock.store=memory",
+				"management.endpoints.web.exposure.include=locks", "management.endpoint.locks.access=none");
+		none.run((context) -> assertThat(output).contains("Set management.endpoint.locks.enabled=false"));
+		none.withPropertyValues("management.endpoint.locks.enabled=false")
+			.run((context) -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
+	}
+
+	@Test
 	void disabledFeaturesCreateNoBeans() {
 		this.runner
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.shedlock.enabled=false",
@@ -97,6 +114,11 @@ class OldestSpringBootTests {
 		});
 	}
 
+	@Test
+	void serviceConnectionsOfOtherServersRemainUsable() {
+		assertThatNoException().isThrownBy(ConnectionDetailsFactories::new);
+	}
+
 	private static Integer lockTables(JdbcTemplate database) {
 		return database.queryForObject("SELECT COUNT(*) FROM information_schema.tables"
 				+ " WHERE table_schema = 'PUBLIC' AND table_name LIKE '%LOCK%'", Integer.class);
@@ -115,7 +137,7 @@ class OldestSpringBootTests {
 			.statusCode();
 	}
 
-	@EnableAutoConfiguration(exclude = HibernateJpaAutoConfiguration.class)
+	@EnableAutoConfiguration(exclude = { HibernateJpaAutoConfiguration.class, JpaRepositoriesAutoConfiguration.class })
 	static class Application {
 
 	}
