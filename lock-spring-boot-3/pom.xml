@@ -13,7 +13,7 @@
 	<artifactId>lock-spring-boot-3</artifactId>
 	<packaging>pom</packaging>
 	<name>Distributed Lock for Spring Boot 3</name>
-	<description>Parent of the distributed lock modules for Spring Boot 3.5</description>
+	<description>Parent of the distributed lock modules for Spring Boot 3</description>
 
 	<modules>
 		<module>lock-spring-boot-3-autoconfigure</module>

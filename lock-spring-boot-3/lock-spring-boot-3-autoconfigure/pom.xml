@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-3-autoconfigure</artifactId>
 	<name>Distributed Lock Auto-Configuration for Spring Boot 3</name>
-	<description>Spring Boot 3.5 auto-configuration for the lock health indicator, cache metrics and Spring Integration</description>
+	<description>Spring Boot 3 auto-configuration for the lock health indicator, cache metrics and Spring Integration</description>
 
 	<dependencies>
 		<dependency>

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-3-starter-jdbc</artifactId>
 	<name>Distributed Lock JDBC Starter for Spring Boot 3</name>
-	<description>Spring Boot 3.5 starter for distributed locks in a relational database</description>
+	<description>Spring Boot 3 starter for distributed locks in a relational database</description>
 
 	<properties>
 		<empty-javadoc.phase>package</empty-javadoc.phase>
