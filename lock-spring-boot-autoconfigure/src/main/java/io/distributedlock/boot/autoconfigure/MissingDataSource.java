@@ -2,7 +2,7 @@ package io.distributedlock.boot.autoconfigure;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;

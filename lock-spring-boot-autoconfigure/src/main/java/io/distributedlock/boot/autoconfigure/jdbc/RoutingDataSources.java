@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.server.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

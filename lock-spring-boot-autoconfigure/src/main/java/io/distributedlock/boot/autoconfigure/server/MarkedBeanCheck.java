@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -80,7 +80,8 @@ class ArchitectureTests {
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
 					+ "|ClusterConnections|Credentials|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
-			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Sentinel|Resolver|ScriptCommand|CallerConnections)(\\$.*)?")
+			.haveNameNotMatching(
+					".*\\.(Lettuce|Jedis)(Sentinel|Resolver|ScriptCommand|CallerConnections|ReplayGuard)(\\$.*)?")
 			.and()
 			.doNotHaveFullyQualifiedName(Transports.class.getName() + "$Lettuce")
 			.should()

@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.server;
+package io.distributedlock.boot.autoconfigure.common;
 
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
@@ -17,7 +17,12 @@ public final class DedicatedClients {
 	private DedicatedClients() {
 	}
 
-	static boolean isDefaultCandidate(BeanDefinition definition) {
+	/**
+	 * Returns whether injection points without a qualifier can receive a bean.
+	 * @param definition the definition of the bean
+	 * @return false only if it is declared with {@code defaultCandidate = false}
+	 */
+	public static boolean isDefaultCandidate(BeanDefinition definition) {
 		return !DEFAULT_CANDIDATES || !(definition instanceof AbstractBeanDefinition known)
 				|| known.isDefaultCandidate();
 	}
