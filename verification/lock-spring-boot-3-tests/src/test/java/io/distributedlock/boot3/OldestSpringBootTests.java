@@ -12,7 +12,6 @@ import javax.sql.DataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.endpoint.LocksEndpoint;
 import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
 import io.distributedlock.boot.autoconfigure.web.LockProblemDetailsAutoConfiguration;
 import io.distributedlock.spring.cache.LockingCaches;
@@ -81,9 +80,10 @@ class OldestSpringBootTests {
 	void accessLevelNoneIsReportedAsIneffective(CapturedOutput output) {
 		WebApplicationContextRunner none = this.runner.withPropertyValues("distributed-lock.store=memory",
 				"management.endpoints.web.exposure.include=locks", "management.endpoint.locks.access=none");
-		none.run((context) -> assertThat(output).contains("Set management.endpoint.locks.enabled=false"));
+		none.run((context) -> assertThat(context).hasBean("locksEndpoint"));
+		assertThat(output).contains("Set management.endpoint.locks.enabled=false");
 		none.withPropertyValues("management.endpoint.locks.enabled=false")
-			.run((context) -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
+			.run((context) -> assertThat(context).doesNotHaveBean("locksEndpoint"));
 	}
 
 	@Test
