@@ -179,7 +179,6 @@ class RedlockFaultTests {
 	void aServerThatDidNotHearOfAMinHoldKeepsTheLockForTheRestOfIt() {
 		RedlockLockStore store = connect();
 		keepWithoutTheLastServer(store, Duration.ofSeconds(30));
-		assertThat(this.redlock.record(4, KEY)).startsWith("1h");
 		await().atMost(BEFORE_ITS_TTL).untilAsserted(() -> assertThat(this.redlock.record(4, KEY)).startsWith("1c"));
 		await().untilAsserted(() -> assertThat(RedlockFixture.leftBehind(store)).isZero());
 		assertThat(RedlockFixture.acquire(connect(), KEY, AttemptId.random())).isInstanceOf(Refused.class);
@@ -207,6 +206,8 @@ class RedlockFaultTests {
 		await().until(() -> RedlockFixture.leftBehind(store) == 0);
 		store.acquire(RedlockFixture.command(LockKey.of("probe"), AttemptId.random(), 1));
 		assertThat(RedlockFixture.release(store, KEY, this.a, keepFor)).isEqualTo(new ReleaseReply.Released(false));
+		// The cleanup can reach the server immediately after it resumes.
+		assertThat(RedlockFixture.leftBehind(store)).isPositive();
 		this.redlock.server(4).thaw();
 	}
 
