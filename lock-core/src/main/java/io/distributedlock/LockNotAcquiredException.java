@@ -19,6 +19,8 @@ public class LockNotAcquiredException extends LockException {
 
 	private final @Nullable String holder;
 
+	private final boolean earlierCallCompleted;
+
 	private final transient @Nullable Function<Locale, @Nullable String> userMessage;
 
 	/**
@@ -42,7 +44,22 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public LockNotAcquiredException(LockKey key, Reason reason, Duration waited, String detail,
 			@Nullable String holder) {
+		this(key, reason, waited, detail, holder, false);
+	}
+
+	/**
+	 * Creates an exception that can report a kept key.
+	 * @param key the lock
+	 * @param reason why it was not acquired
+	 * @param waited how long the caller waited
+	 * @param detail describes the holder or other cause, or is empty
+	 * @param holder see {@link #holder()}
+	 * @param earlierCallCompleted see {@link #earlierCallCompleted()}
+	 */
+	public LockNotAcquiredException(LockKey key, Reason reason, Duration waited, String detail, @Nullable String holder,
+			boolean earlierCallCompleted) {
 		super(key, message(key, reason, waited, detail), null, false);
+		this.earlierCallCompleted = earlierCallCompleted;
 		this.holder = Printable.ofNullable(holder);
 		this.reason = reason;
 		this.userMessage = null;
@@ -51,6 +68,7 @@ public class LockNotAcquiredException extends LockException {
 	private LockNotAcquiredException(LockNotAcquiredException original,
 			Function<Locale, @Nullable String> userMessage) {
 		super(original.key(), original.getMessage(), null, false);
+		this.earlierCallCompleted = original.earlierCallCompleted;
 		this.holder = original.holder;
 		this.reason = original.reason;
 		this.userMessage = userMessage;
@@ -81,6 +99,17 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public @Nullable String holder() {
 		return this.holder;
+	}
+
+	/**
+	 * Returns whether the key is unavailable only because an earlier call has completed
+	 * and left it locked. With {@code keepFor} or {@code keep}, that call succeeded or
+	 * committed. With {@code minHold}, it may also have failed.
+	 * @return true if that is known; false if another call may still be running, and
+	 * always for a lock with several permits
+	 */
+	public boolean earlierCallCompleted() {
+		return this.earlierCallCompleted;
 	}
 
 	/**

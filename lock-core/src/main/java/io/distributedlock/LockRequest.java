@@ -30,8 +30,10 @@ public final class LockRequest {
 
 	private final boolean global;
 
+	private final boolean duplicateCheck;
+
 	private LockRequest(LockKey key, LockSettings settings, LockMode mode, @Nullable LockOwner owner, boolean declared,
-			boolean work, boolean global) {
+			boolean work, boolean global, boolean duplicateCheck) {
 		this.key = Objects.requireNonNull(key, "key");
 		this.settings = Objects.requireNonNull(settings, "settings");
 		this.mode = Objects.requireNonNull(mode, "mode");
@@ -39,6 +41,7 @@ public final class LockRequest {
 		this.declared = declared;
 		this.work = work;
 		this.global = global;
+		this.duplicateCheck = duplicateCheck;
 	}
 
 	/**
@@ -49,7 +52,7 @@ public final class LockRequest {
 	 * @throws IllegalArgumentException see {@link LockKey#of}
 	 */
 	public static LockRequest of(String name, @Nullable Object... keyParts) {
-		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false,
+		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false, false,
 				false);
 	}
 
@@ -61,7 +64,7 @@ public final class LockRequest {
 	 * @return the request
 	 */
 	public static LockRequest of(LockKey key, LockSettings settings) {
-		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false);
+		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false, false);
 	}
 
 	/**
@@ -182,7 +185,8 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withMode(LockMode mode) {
-		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work, this.global);
+		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work, this.global,
+				this.duplicateCheck);
 	}
 
 	/**
@@ -201,7 +205,8 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withOwner(@Nullable LockOwner owner) {
-		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work, this.global);
+		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work, this.global,
+				this.duplicateCheck);
 	}
 
 	/**
@@ -212,7 +217,8 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asDeclared() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work, this.global);
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work, this.global,
+				this.duplicateCheck);
 	}
 
 	/**
@@ -223,7 +229,8 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asWork() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true, this.global);
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true, this.global,
+				this.duplicateCheck);
 	}
 
 	/**
@@ -233,6 +240,17 @@ public final class LockRequest {
 	 */
 	public LockRequest asGlobal() {
 		return new LockRequest(this.key.withoutTenant(), this.settings, this.mode, this.owner, this.declared, this.work,
+				true, this.duplicateCheck);
+	}
+
+	/**
+	 * Returns a request that {@link LockTemplate#acquireAll} tries first and without
+	 * waiting. Its wait time does not apply to the other locks. It is exempt from the
+	 * global order, so use it only for a lock that no caller waits for.
+	 * @return the new request
+	 */
+	public LockRequest asDuplicateCheck() {
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, this.work, this.global,
 				true);
 	}
 
@@ -246,16 +264,17 @@ public final class LockRequest {
 	 */
 	public LockRequest forTenant(String tenant) {
 		return new LockRequest(this.key.forTenant(tenant), this.settings, this.mode, this.owner, this.declared,
-				this.work, false);
+				this.work, false, this.duplicateCheck);
 	}
 
 	LockRequest withKey(LockKey changed) {
-		return (changed == this.key) ? this
-				: new LockRequest(changed, this.settings, this.mode, this.owner, this.declared, this.work, this.global);
+		return (changed == this.key) ? this : new LockRequest(changed, this.settings, this.mode, this.owner,
+				this.declared, this.work, this.global, this.duplicateCheck);
 	}
 
 	private LockRequest with(LockSettings changed) {
-		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work, this.global);
+		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work, this.global,
+				this.duplicateCheck);
 	}
 
 	/**
@@ -318,6 +337,14 @@ public final class LockRequest {
 	 * Requests are equal if they ask for the same, in the same way, on behalf of the same
 	 * owner.
 	 */
+	/**
+	 * Returns whether the lock is tried before the other locks of a call.
+	 * @return true after {@link #asDuplicateCheck()}
+	 */
+	public boolean isDuplicateCheck() {
+		return this.duplicateCheck;
+	}
+
 	@Override
 	public boolean equals(@Nullable Object other) {
 		return other instanceof LockRequest request && this.key.equals(request.key)

@@ -28,8 +28,21 @@ public sealed interface AcquireReply {
 	 * again after this time is never too early
 	 * @param queued true if this JVM now has a place in the store's queue and will be
 	 * signalled
+	 * @param kept true if the last holder has released the exclusive lock with a
+	 * {@link ReleaseCommand#keepFor()} that has not expired
 	 */
-	record Refused(@Nullable String holder, Duration freeIn, boolean queued) implements AcquireReply {
+	record Refused(@Nullable String holder, Duration freeIn, boolean queued, boolean kept) implements AcquireReply {
+
+		/**
+		 * Creates a reply that does not report a kept key.
+		 * @param holder see {@link #holder()}
+		 * @param freeIn see {@link #freeIn()}
+		 * @param queued see {@link #queued()}
+		 */
+		public Refused(@Nullable String holder, Duration freeIn, boolean queued) {
+			this(holder, freeIn, queued, false);
+		}
+
 	}
 
 }

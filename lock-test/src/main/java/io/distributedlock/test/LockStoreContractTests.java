@@ -81,6 +81,14 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 	 */
 	protected abstract LockStore createStore(String instance);
 
+	/**
+	 * Returns whether the store sets {@link Refused#kept()}, which is optional.
+	 * @return false unless overridden
+	 */
+	protected boolean reportsKeptKeys() {
+		return false;
+	}
+
 	@Override
 	public final StoreClient client(String instance) {
 		return this.clients.computeIfAbsent(instance, (name) -> new StoreClient(unique(name), closing(name)));
@@ -308,6 +316,19 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 		long sent = nanoTime();
 		assertThat(client("jvm-1").release(this.key, attempt, keepFor)).isEqualTo(new ReleaseReply.Released(false));
 		acquireWhenFree(client("jvm-2"), this.key, keepFor, sent);
+	}
+
+	@ContractTest
+	void onlyAKeptKeyIsReportedAsKept() {
+		AttemptId attempt = client("jvm-1").hold(this.key, StoreClient.LONG_TTL);
+		assertThat(assertRefused(client("jvm-2").acquire(this.key, AttemptId.random())).kept()).isFalse();
+		client("jvm-1").release(this.key, attempt, StoreClient.LONG_TTL);
+		if (reportsKeptKeys()) {
+			assertThat(assertRefused(client("jvm-2").acquire(this.key, AttemptId.random())).kept()).isTrue();
+		}
+		if (reportsKeptKeys() && this instanceof FairContractTests) {
+			assertThat(assertRefused(client("jvm-2").line(this.key, AttemptId.random()).get(0)).kept()).isTrue();
+		}
 	}
 
 	@ContractTest

@@ -14,6 +14,11 @@ class InMemoryLockStoreTests extends LockStoreContractTests
 	private final InMemoryLockServer server = InMemoryLockServer.create();
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return this.server.connect(instance);
 	}

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockException;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * callers here is waited for alone: they hand it on to each other without the store, and
  * a try that does not wait would only be refused (rule S5).
  * <p>
+ * Duplicate checks come before all other locks and are tried without waiting. No caller
+ * waits for them, so they cannot be part of a cycle.
+ * <p>
  * A lock that was lost while another was waited for does not count: nothing ran under it.
  * All are given back and taken again, as long as there is wait time.
  */
@@ -52,6 +56,9 @@ final class MultiPlan {
 	/** The prefix that is held. Used by one thread at a time. */
 	final List<LeaseHandle> held;
 
+	/** The number of duplicate checks, which are the first targets. */
+	private final int checks;
+
 	private final long waitTime;
 
 	private final long startedAt;
@@ -61,9 +68,12 @@ final class MultiPlan {
 	MultiPlan(AcquireContext context, LockOwner owner, List<Target> targets) {
 		this.context = context;
 		this.owner = owner;
-		this.targets = targets;
+		List<Target> first = targets.stream().filter(Target::isDuplicateCheck).toList();
+		List<Target> rest = targets.stream().filter((target) -> !target.isDuplicateCheck()).toList();
+		this.checks = first.size();
+		this.targets = Stream.concat(first.stream(), rest.stream()).toList();
 		this.held = new ArrayList<>(targets.size());
-		this.waitTime = targets.stream().mapToLong((target) -> target.profile().waitTime()).min().orElse(0);
+		this.waitTime = rest.stream().mapToLong((target) -> target.profile().waitTime()).min().orElse(0);
 		this.startedAt = context.clock().now();
 		this.deadline = Clock.plus(this.startedAt, this.waitTime);
 	}
@@ -88,6 +98,9 @@ final class MultiPlan {
 	@Nullable Step after(int from) {
 		if (from == this.targets.size()) {
 			return null;
+		}
+		if (from < this.checks) {
+			return new Step(this.targets.subList(from, this.checks), false);
 		}
 		if (isOver()) {
 			return new Step(this.targets.subList(from, this.targets.size()), false);
@@ -146,7 +159,7 @@ final class MultiPlan {
 		if (first == null || failed == null) {
 			return null;
 		}
-		LockException end = endOf(first);
+		LockException end = endOf(first, this.waitTime > 0 && !failed.isDuplicateCheck());
 		if (end != null) {
 			this.context.tellOfFailure(failed.key(), failed.gates().name(), end, waited());
 			throw end;
@@ -158,19 +171,17 @@ final class MultiPlan {
 	 * Tells whether a caller that still has time waits after this failure: for a lock
 	 * that is taken, and for a store that may come back.
 	 */
-	private @Nullable LockException endOf(Throwable failure) {
+	private @Nullable LockException endOf(Throwable failure, boolean waits) {
 		if (failure instanceof LockNotAcquiredException refused) {
-			if (refused.reason() != Reason.BUSY) {
+			if (refused.reason() != Reason.BUSY || !waits) {
 				return refused;
 			}
-			if (this.waitTime == 0) {
-				return refused;
-			}
-			return isOver() ? Refusals.refused(key(refused), Reason.TIMED_OUT, waited()) : null;
+			return isOver() ? new LockNotAcquiredException(key(refused), Reason.TIMED_OUT, waited(), "", null,
+					refused.earlierCallCompleted()) : null;
 		}
 		if (failure instanceof LockStoreException outage) {
 			boolean passes = outage.getCause() instanceof StoreException cause && cause.isRetryable();
-			return (passes && !isOver()) ? null : Waits.ofCaller(outage);
+			return (passes && waits && !isOver()) ? null : Waits.ofCaller(outage);
 		}
 		throw (failure instanceof RuntimeException ex) ? ex : new IllegalStateException("Unexpected failure", failure);
 	}

@@ -24,6 +24,10 @@ public record Target(StoreGates gates, LockRequest request, Profile profile) {
 		return this.request.key();
 	}
 
+	boolean isDuplicateCheck() {
+		return this.request.isDuplicateCheck();
+	}
+
 	boolean isSameLock(Target other) {
 		return this.gates == other.gates && key().equals(other.key());
 	}

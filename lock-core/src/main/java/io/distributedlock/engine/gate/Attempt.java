@@ -77,7 +77,7 @@ final class Attempt {
 		this.outage = null;
 		this.refused = true;
 		this.refusedByStore = true;
-		this.holder = Refusals.heldBy(no.holder());
+		this.holder = no.kept() ? Obstacle.KEPT : Refusals.heldBy(no.holder());
 	}
 
 	/**

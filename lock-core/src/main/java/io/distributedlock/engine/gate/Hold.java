@@ -155,16 +155,18 @@ public final class Hold {
 				return lease;
 			}
 		}
-		return keptAgainst(waiter.owner, now);
+		return keptAgainst(waiter, now);
 	}
 
 	/**
-	 * Returns the closed nested lease of another owner whose keep period has not expired,
-	 * or null if there is none. Called under the gate's mutex.
+	 * Returns the closed nested lease whose keep period excludes a caller, or null if
+	 * there is none. The period excludes other owners, and requests of the same owner
+	 * that would keep the key again. Called under the gate's mutex.
 	 */
-	@Nullable NestedLease keptAgainst(LockOwner caller, long now) {
+	@Nullable NestedLease keptAgainst(Waiter caller, long now) {
 		NestedLease kept = (this.nested != null) ? this.nested.kept : null;
-		return (kept != null && kept.owner() != caller && now < kept.keepEnd) ? kept : null;
+		return (kept != null && now < kept.keepEnd
+				&& (kept.owner() != caller.owner || caller.profile.terms().keepFor() > 0)) ? kept : null;
 	}
 
 	/**

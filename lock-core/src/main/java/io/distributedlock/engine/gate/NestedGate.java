@@ -58,7 +58,7 @@ final class NestedGate extends KeyGate {
 		Iterator<Map.Entry<Waiter, Hold>> entries = this.line.entrySet().iterator();
 		while (entries.hasNext()) {
 			Map.Entry<Waiter, Hold> entry = entries.next();
-			NestedLease kept = entry.getValue().keptAgainst(entry.getKey().owner, now);
+			NestedLease kept = entry.getValue().keptAgainst(entry.getKey(), now);
 			if (decide(entry.getKey(), entry.getValue(), now, effects)) {
 				entries.remove();
 			}

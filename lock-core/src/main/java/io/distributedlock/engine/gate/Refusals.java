@@ -34,7 +34,7 @@ public final class Refusals {
 	}
 
 	static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited, Obstacle obstacle) {
-		return new LockNotAcquiredException(key, reason, waited, obstacle.text(), obstacle.holder());
+		return new LockNotAcquiredException(key, reason, waited, obstacle.text(), obstacle.holder(), obstacle.kept());
 	}
 
 	/** Refuses a caller that has ended its wait by itself, or was not let in. */
@@ -71,7 +71,7 @@ public final class Refusals {
 
 	/** Who is in the way: somebody that the store has named, null for nobody. */
 	static Obstacle heldBy(@Nullable String holder) {
-		return (holder != null) ? new Obstacle("held by " + holder, holder) : Obstacle.UNKNOWN;
+		return (holder != null) ? new Obstacle("held by " + holder, holder, false) : Obstacle.UNKNOWN;
 	}
 
 	/**
@@ -85,13 +85,14 @@ public final class Refusals {
 	/** Describes a call that has re-entered the same enclosing lock as the caller. */
 	static Obstacle reenteredBy(LockOwner owner) {
 		String holder = owner + " of this instance";
-		return new Obstacle("re-entered by " + holder + ", and parallel calls re-enter a lock one at a time", holder);
+		return new Obstacle("re-entered by " + holder + ", and parallel calls re-enter a lock one at a time", holder,
+				false);
 	}
 
 	/** What is in the way: nobody, but the key is kept. */
 	static Obstacle kept(long left) {
 		return new Obstacle("kept after its release for another " + millis(Math.max(0, left))
-				+ "ms because of minHold, keep or keepFor", null);
+				+ "ms because of minHold, keep or keepFor", null, true);
 	}
 
 	private static long millis(long nanos) {

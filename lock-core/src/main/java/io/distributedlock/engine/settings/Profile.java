@@ -37,7 +37,10 @@ public record Profile(HoldTerms terms, long waitTime, boolean reads, boolean fai
 	}
 
 	private static long keepFor(LockSettings settings) {
-		return (settings.keepFor() != null) ? settings.keepFor().toNanos() : 0;
+		if (settings.keepFor() != null) {
+			return settings.keepFor().toNanos();
+		}
+		return Boolean.TRUE.equals(settings.keep()) ? nanos(settings.ttl()) : 0;
 	}
 
 	private static long nanos(@Nullable Duration duration) {

@@ -149,7 +149,8 @@ public final class LockRecord {
 	private AcquireReply refused(boolean queued) {
 		Shares.Part last = this.shares.last();
 		Client holder = (last != null) ? last.client : this.client;
-		return new AcquireReply.Refused((holder != null) ? holder.instance() : null, remaining(), queued);
+		return new AcquireReply.Refused((holder != null) ? holder.instance() : null, remaining(), queued,
+				this.state == State.COOLING);
 	}
 
 	public ReleaseReply release(AttemptId attempt, Duration keepFor) {

@@ -48,7 +48,7 @@ public final class LockProblemDetails {
 		if (exception instanceof LockNotAcquiredException rejection) {
 			logger.debug("{}", rejection.getMessage());
 			return switch (rejection.reason()) {
-				case BUSY, TIMED_OUT -> contention(rejection.userMessage(locale), locale);
+				case BUSY, TIMED_OUT -> contention(rejection, locale);
 				case PREDICTED_TIMEOUT, SHUTTING_DOWN, INTERRUPTED -> unavailable(locale);
 			};
 		}
@@ -63,10 +63,13 @@ public final class LockProblemDetails {
 			.build();
 	}
 
-	private ResponseEntity<ProblemDetail> contention(@Nullable String userMessage, Locale locale) {
+	private ResponseEntity<ProblemDetail> contention(@Nullable LockNotAcquiredException rejection, Locale locale) {
+		String userMessage = (rejection != null) ? rejection.userMessage(locale) : null;
 		String detail = (userMessage != null) ? userMessage : detail("contention",
 				"The request conflicts with another request that is in progress or has just completed.", locale);
-		return ResponseEntity.of(problem(this.properties.contentionStatus(), detail)).build();
+		ProblemDetail problem = problem(this.properties.contentionStatus(), detail);
+		problem.setProperty("earlierCallCompleted", rejection != null && rejection.earlierCallCompleted());
+		return ResponseEntity.of(problem).build();
 	}
 
 	private ResponseEntity<ProblemDetail> unavailable(Locale locale) {

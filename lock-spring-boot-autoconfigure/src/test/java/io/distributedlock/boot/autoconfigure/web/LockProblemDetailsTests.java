@@ -162,7 +162,8 @@ class LockProblemDetailsTests {
 			.expectBody(String.class)
 			.returnResult();
 		assertThat(result.getResponseHeaders().getFirst("Retry-After")).isEqualTo(retryAfter);
-		assertThat(result.getResponseBody()).contains("\"status\":" + status).doesNotContain("secret");
+		assertThat(result.getResponseBody()).contains("\"status\":" + status)
+			.doesNotContain("secret", "\"earlierCallCompleted\":true");
 	}
 
 	private static LockNotAcquiredException rejection(Reason reason) {

@@ -49,6 +49,11 @@ class EtcdContractTests extends LockStoreContractTests
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return EtcdLockStore.builder(client).instanceId(instance).build();
 	}

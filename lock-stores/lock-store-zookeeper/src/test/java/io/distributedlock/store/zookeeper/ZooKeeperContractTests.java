@@ -22,6 +22,11 @@ abstract class ZooKeeperContractTests extends LockStoreContractTests
 	abstract String connectString();
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return ZooKeeperLockStore.builder(connectString())
 			.instanceId(instance)

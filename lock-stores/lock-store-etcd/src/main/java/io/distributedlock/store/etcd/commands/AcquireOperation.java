@@ -287,7 +287,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 		if (!queued) {
 			this.context.attempts().forgetIfNothing(this.tracked);
 		}
-		succeed(new Refused(holder, freeIn, queued));
+		succeed(new Refused(holder, freeIn, queued, found != null && found.state() == LockRecord.State.COOLING));
 	}
 
 	/**

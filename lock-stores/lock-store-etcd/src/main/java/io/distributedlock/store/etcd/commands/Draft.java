@@ -167,7 +167,7 @@ final class Draft {
 				longest = left;
 			}
 		}
-		return new Refused(holder, longest, queued);
+		return new Refused(holder, longest, queued, record != null && record.state() == LockRecord.State.COOLING);
 	}
 
 	// ---- What is to be

@@ -98,7 +98,7 @@ public final class ExclusiveScripts {
 				}
 				else {
 					boolean waits = done.waits(i, queues);
-					replies.add(new Refused(refusal.holder(), refusal.freeIn(), waits));
+					replies.add(new Refused(refusal.holder(), refusal.freeIn(), waits, refusal.kept()));
 				}
 			}
 			return replies;
@@ -182,7 +182,7 @@ public final class ExclusiveScripts {
 				if (waits) {
 					context.attempts().replace(done.tracked().get(0));
 				}
-				return new Refused(refusal.holder(), refusal.freeIn(), waits);
+				return new Refused(refusal.holder(), refusal.freeIn(), waits, refusal.kept());
 			};
 		});
 	}

@@ -65,7 +65,8 @@ public final class ShareScripts {
 		if (!queues) {
 			return new Refusal(refusal);
 		}
-		return (done) -> new AcquireReply.Refused(refusal.holder(), refusal.freeIn(), done.waits(0, true));
+		return (done) -> new AcquireReply.Refused(refusal.holder(), refusal.freeIn(), done.waits(0, true),
+				refusal.kept());
 	}
 
 	public static Script<ExtendReply> extend(Context context, ExtendCommand command) {

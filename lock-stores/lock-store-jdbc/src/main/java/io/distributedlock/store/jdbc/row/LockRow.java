@@ -140,7 +140,7 @@ public final class LockRow {
 	AcquireReply refused(boolean queued) {
 		Claim last = this.shares.last();
 		String holder = (last == null) ? this.instance : (last.state() != State.COOLING) ? last.instance() : null;
-		return new AcquireReply.Refused(holder, remaining(), queued);
+		return new AcquireReply.Refused(holder, remaining(), queued, this.state.equals(COOLING));
 	}
 
 	/**

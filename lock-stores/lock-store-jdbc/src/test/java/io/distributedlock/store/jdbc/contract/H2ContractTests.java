@@ -42,6 +42,11 @@ class H2ContractTests extends LockStoreContractTests implements QueueContractTes
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return JdbcLockStore.builder(pool).instanceId(instance).build();
 	}

@@ -45,6 +45,11 @@ class PostgresContractTests extends LockStoreContractTests implements QueueContr
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return JdbcLockStore.builder(pool).instanceId(instance).build();
 	}

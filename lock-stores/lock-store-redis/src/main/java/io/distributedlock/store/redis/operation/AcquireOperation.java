@@ -106,9 +106,10 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 
 	private void refused(Answer answer, long sentAt, long receivedAt) {
 		context().clock(bucket()).observe(answer.time(), sentAt, receivedAt);
+		// Only the record of a kept key names no instance.
 		String holder = answer.textToEnd(2);
 		complete(new AcquireReply.Refused(holder.isEmpty() ? null : holder, freeIn(answer.number(1)),
-				answer.number(0) == 1));
+				answer.number(0) == 1, holder.isEmpty()));
 	}
 
 	/**

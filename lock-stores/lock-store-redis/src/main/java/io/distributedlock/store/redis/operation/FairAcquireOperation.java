@@ -74,8 +74,9 @@ public final class FairAcquireOperation extends StoreOperation<List<AcquireReply
 			return new AcquireReply.Granted(Long.parseLong(line.substring(1)), 1);
 		}
 		String[] fields = line.substring(1).split(",", 3);
-		return new AcquireReply.Refused(fields[2].isEmpty() ? null : fields[2],
-				AcquireOperation.freeIn(Long.parseLong(fields[1])), fields[0].equals("1"));
+		long remaining = Long.parseLong(fields[1]);
+		return new AcquireReply.Refused(fields[2].isEmpty() ? null : fields[2], AcquireOperation.freeIn(remaining),
+				fields[0].equals("1"), fields[2].isEmpty() && remaining > 0);
 	}
 
 }

@@ -125,7 +125,8 @@ final class RedlockAcquire {
 				return;
 			}
 			boolean split = isSplit();
-			AcquireReply.Refused refused = new AcquireReply.Refused(holder(), freeIn(), false);
+			AcquireReply.Refused refused = new AcquireReply.Refused(holder(), freeIn(), false,
+					holder() == null && holders().containsKey(""));
 			takeBack();
 			then(() -> {
 				if (!split || !againLater(this.number + 1)) {

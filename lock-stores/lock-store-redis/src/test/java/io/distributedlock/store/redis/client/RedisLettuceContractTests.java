@@ -39,6 +39,11 @@ class RedisLettuceContractTests extends LockStoreContractTests implements QueueC
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(StoreFixture.lettuceFactory(redis.port())).instanceId(instance).build();
 	}

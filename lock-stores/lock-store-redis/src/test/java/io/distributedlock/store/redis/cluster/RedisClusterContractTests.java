@@ -44,6 +44,11 @@ class RedisClusterContractTests extends LockStoreContractTests implements QueueC
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(redis.connections("lettuce")).instanceId(instance).build();
 	}

@@ -30,6 +30,11 @@ class RedlockContractTests extends LockStoreContractTests implements InspectCont
 	}
 
 	@Override
+	protected boolean reportsKeptKeys() {
+		return true;
+	}
+
+	@Override
 	protected LockStore createStore(String instance) {
 		// Above the pauses of a busy test machine.
 		return redlock.builder().instanceId(instance).nodeTimeout(Duration.ofSeconds(2)).build();

@@ -220,10 +220,11 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 
 	private CompletableFuture<AcquireReply> refuse(Session session, KeyView view, @Nullable String holder,
 			Duration freeIn) {
+		boolean kept = holder == null && view.waitingOrEmpty().state() == WaitRecord.State.COOLING;
 		if (!this.enqueue || !this.context.canBeSignalled(session)) {
-			return certain(session, view, KeyView.refused(holder, freeIn, false), () -> look(session));
+			return certain(session, view, KeyView.refused(holder, freeIn, false, kept), () -> look(session));
 		}
-		AcquireReply refused = KeyView.refused(holder, freeIn, true);
+		AcquireReply refused = KeyView.refused(holder, freeIn, true, kept);
 		if (this.context.isFresh(local(), this.command.attempt(), session, view.waitingOrEmpty())) {
 			return done(refused);
 		}

@@ -170,7 +170,7 @@ public final class FairAcquireTask extends KeyTask<List<AcquireReply>> {
 					.add(local(), new Grant(this.key, local(), next.attempt(), this.keeper, session, token, 1,
 							view.fence().version(), rest.isEmpty() && view.waiting() == null, sent, next.ttl()));
 				return done(replies(next.attempt(), new AcquireReply.Granted(token, 1),
-						KeyView.refused(this.context.options().instanceId(), next.ttl(), queues)));
+						KeyView.refused(this.context.options().instanceId(), next.ttl(), queues, false)));
 			});
 	}
 

@@ -43,16 +43,17 @@ public record KeyView(@Nullable Fence fence, @Nullable WaitRecord waiting, int v
 	public AcquireReply.Refused refused(WaitRecord record, boolean queued) {
 		ShareRecord last = record.lastShare();
 		if (this.held != null) {
-			return refused(this.held.instance(), this.held.ttl(), queued);
+			return refused(this.held.instance(), this.held.ttl(), queued, false);
 		}
 		if (last != null) {
-			return refused(last.instance(), last.time(), queued);
+			return refused(last.instance(), last.time(), queued, false);
 		}
-		return refused((record.whom() != null) ? record.whom().instance() : null, record.time(), queued);
+		return refused((record.whom() != null) ? record.whom().instance() : null, record.time(), queued,
+				record.state() == WaitRecord.State.COOLING);
 	}
 
-	public static AcquireReply.Refused refused(@Nullable String holder, Duration freeIn, boolean queued) {
-		return new AcquireReply.Refused(holder, freeIn.isZero() ? Duration.ofMillis(1) : freeIn, queued);
+	public static AcquireReply.Refused refused(@Nullable String holder, Duration freeIn, boolean queued, boolean kept) {
+		return new AcquireReply.Refused(holder, freeIn.isZero() ? Duration.ofMillis(1) : freeIn, queued, kept);
 	}
 
 	/**
