@@ -28,8 +28,11 @@ import org.springframework.core.annotation.AliasFor;
  * not locked; the startup audit reports them.
  * <p>
  * A method with several annotations acquires all of their locks together, in the same
- * global order as {@link #lockAll}, and waits for the shortest of their wait times. An
- * annotation on an overriding method replaces those on the overridden method.
+ * global order as {@link #lockAll}, and waits for the shortest of their wait times. The
+ * exception is a lock that rejects duplicates: one with a wait time of zero and either
+ * {@link #keepFor} or {@link #USER_AND_ARGUMENTS}. It is tried first, and does not limit
+ * the wait for the others. An annotation on an overriding method replaces those on the
+ * overridden method.
  * <p>
  * A method may also return a {@code CompletableFuture}, a {@code CompletionStage}, a
  * {@code Mono}, a {@code Flux} or another reactive type, or be a suspend function of
@@ -57,8 +60,9 @@ public @interface DistributedLock {
 
 	/**
 	 * The {@link #keyGenerator} for double-submit protection. The key is a hash of the
-	 * current user, the method and the content of all arguments. A call without a user is
-	 * rejected. The {@link #waitTime} is zero unless it is specified.
+	 * current user, the method and the content of the arguments, without the values that
+	 * the server is known to add. A call without a user is rejected. The
+	 * {@link #waitTime} is zero unless it is specified.
 	 *
 	 * <pre>
 	 * &#64;DistributedLock(keyGenerator = USER_AND_ARGUMENTS, keepFor = "5s")

@@ -4,19 +4,36 @@ import java.security.Principal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
 import io.distributedlock.boot.autoconfigure.audit.AuditedApplications;
+import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.key.LockUserResolver;
 import jakarta.servlet.http.HttpServletRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockMultipartFile;
 import org.springframework.security.authentication.AnonymousAuthenticationToken;
@@ -32,6 +49,9 @@ import org.springframework.web.multipart.MultipartFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.InstanceOfAssertFactories.throwable;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Tests for {@link DistributedLock#USER_AND_ARGUMENTS}.
@@ -114,7 +134,79 @@ class DoubleSubmitTests {
 				.hasMessageContaining("Mono parameter can be read only once"));
 	}
 
-	private static void logIn(String user) {
+	@ParameterizedTest
+	@EnumSource
+	void duplicateFailsImmediatelyWhileOtherBuyersWaitForTheStock(Purchase purchase) {
+		ExecutorService threads = Executors.newCachedThreadPool();
+		this.runner.withUserConfiguration(Shop.class).run((context) -> {
+			Shop shop = context.getBean(Shop.class);
+			LockEngine locks = context.getBean(LockEngine.class);
+			Lease stock = locks.acquire(LockRequest.of("stock", "book").withOwner(LockOwner.create("test")));
+			try {
+				List<Future<String>> buyers = Stream.of("ann", "bob")
+					.map((name) -> threads.submit(() -> purchase.call.apply(shop, () -> name)))
+					.toList();
+				await().until(() -> locks.waiting().stream().anyMatch((lock) -> lock.waiters() == 2)
+						|| buyers.stream().anyMatch(Future::isDone));
+				assertThat(rejection(() -> purchase.call.apply(shop, () -> "ann")))
+					.matches((ex) -> ex.reason() == Reason.BUSY && !ex.earlierCallCompleted());
+				stock.close();
+				for (Future<String> buyer : buyers) {
+					assertThat(buyer.get()).isEqualTo("book");
+				}
+			}
+			finally {
+				threads.shutdownNow();
+			}
+		});
+	}
+
+	@Test
+	void keepForAppliesInsideACallThatHoldsTheSameLockWithoutIt() {
+		this.runner.withUserConfiguration(Shop.class).run((context) -> {
+			Shop shop = context.getBean(Shop.class);
+			shop.withPayment("1", () -> {
+				shop.charge("1");
+				assertThat(rejection(() -> shop.charge("1")).earlierCallCompleted()).isTrue();
+			});
+			assertThat(rejection(() -> shop.withPayment("1", () -> shop.charge("1"))).earlierCallCompleted()).isTrue();
+		});
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void principalWithoutAnIdIsReportedOnce(CapturedOutput output) {
+		this.runner.run((context) -> {
+			Forms forms = context.getBean(Forms.class);
+			logIn(new Visitor("ann"));
+			submit(forms, new Form("a"), "file");
+			assertDuplicate(() -> submit(forms, new Form("a"), "file"));
+			logIn(new Visitor("bob"));
+			submit(forms, new Form("a"), "file");
+			assertThat(output.toString())
+				.containsOnlyOnce("Forms.submit identifies its user by the toString() of " + Visitor.class.getName());
+		});
+	}
+
+	@Test
+	void usersOfDifferentClassesOrTenantsMayHaveTheSameId() {
+		this.runner.run((context) -> {
+			Forms forms = context.getBean(Forms.class);
+			for (Object user : List.of(new Clerk(1), new Member("a", 1), new Member("b", 1), new Member(null, 1))) {
+				logIn(user);
+				submit(forms, new Form("a"), "file");
+				assertDuplicate(() -> submit(forms, new Form("a"), "file"));
+			}
+		});
+	}
+
+	private static LockNotAcquiredException rejection(Runnable call) {
+		Throwable thrown = catchThrowable(call::run);
+		Throwable cause = (thrown instanceof CompletionException) ? thrown.getCause() : thrown;
+		return assertThat(cause).asInstanceOf(throwable(LockNotAcquiredException.class)).actual();
+	}
+
+	private static void logIn(Object user) {
 		SecurityContextHolder.getContext()
 			.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(user, null, List.of()));
 	}
@@ -156,6 +248,70 @@ class DoubleSubmitTests {
 		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS, keepFor = "5m")
 		public Mono<String> reactive(Principal user, String text) {
 			return Mono.just(text);
+		}
+
+	}
+
+	record Visitor(String name) {
+	}
+
+	record Clerk(long id) {
+	}
+
+	record Member(String tenantId, long id) {
+	}
+
+	enum Purchase {
+
+		BLOCKING((shop, user) -> shop.buy(user, "book")),
+
+		FUTURE((shop, user) -> shop.buyLater(user, "book").join()),
+
+		REACTIVE((shop, user) -> shop.buyReactively(user, "book").block()),
+
+		REQUEST_ID((shop, user) -> shop.buyOnce(user.getName(), "book"));
+
+		private final BiFunction<Shop, Principal, String> call;
+
+		Purchase(BiFunction<Shop, Principal, String> call) {
+			this.call = call;
+		}
+
+	}
+
+	static class Shop {
+
+		@DistributedLock(name = "submit", keyGenerator = DistributedLock.USER_AND_ARGUMENTS, keepFor = "5m")
+		@DistributedLock(name = "stock", key = "#sku", waitTime = "60s")
+		public String buy(Principal user, String sku) {
+			return sku;
+		}
+
+		@DistributedLock(name = "stock", key = "#sku", waitTime = "60s")
+		@DistributedLock(name = "submit", keyGenerator = DistributedLock.USER_AND_ARGUMENTS)
+		public CompletableFuture<String> buyLater(Principal user, String sku) {
+			return CompletableFuture.completedFuture(sku);
+		}
+
+		@DistributedLock(name = "click", keyGenerator = DistributedLock.USER_AND_ARGUMENTS, keepFor = "5m")
+		@DistributedLock(name = "stock", key = "#sku", waitTime = "60s")
+		public Mono<String> buyReactively(Principal user, String sku) {
+			return Mono.just(sku);
+		}
+
+		@DistributedLock(name = "submit", key = "#requestId", waitTime = "0s", keepFor = "5m")
+		@DistributedLock(name = "stock", key = "#sku", waitTime = "60s")
+		public String buyOnce(String requestId, String sku) {
+			return sku;
+		}
+
+		@DistributedLock(name = "payment", key = "#id", waitTime = "0s")
+		public void withPayment(String id, Runnable body) {
+			body.run();
+		}
+
+		@DistributedLock(name = "payment", key = "#id", waitTime = "0s", keepFor = "5m")
+		public void charge(String id) {
 		}
 
 	}

@@ -3,10 +3,18 @@ package io.distributedlock.spring.expression;
 import java.lang.reflect.Method;
 import java.security.Principal;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.key.LockUserResolver;
+import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import org.springframework.expression.EvaluationException;
 import org.springframework.util.ClassUtils;
@@ -23,11 +31,22 @@ final class CurrentUser {
 
 	static final String REQUESTS = "org.springframework.web.context.request.RequestContextHolder";
 
+	private static final Logger logger = LoggerFactory.getLogger(CurrentUser.class);
+
 	private static final @Nullable Method SECURITY_CONTEXT = find(SECURITY, "getContext");
 
 	private static final @Nullable Method REQUEST_ATTRIBUTES = find(REQUESTS, "getRequestAttributes");
 
-	private CurrentUser() {
+	// The principals whose name Spring Security knows.
+	private static final Set<String> NAMED = Set.of("org.springframework.security.core.userdetails.UserDetails",
+			"org.springframework.security.core.AuthenticatedPrincipal", Principal.class.getName());
+
+	private final AtomicBoolean warned = new AtomicBoolean();
+
+	private final ExpressionSite site;
+
+	CurrentUser(ExpressionSite site) {
+		this.site = site;
 	}
 
 	private static @Nullable Method find(String type, String method) {
@@ -40,8 +59,8 @@ final class CurrentUser {
 	 * Returns the id of the user.
 	 * @throws EvaluationException if there is none
 	 */
-	static String of(KeyBeans beans, @Nullable Object[] arguments) {
-		Optional<LockUserResolver> resolver = beans.userResolver();
+	String id(@Nullable Object[] arguments) {
+		Optional<LockUserResolver> resolver = this.site.beans().userResolver();
 		if (resolver.isPresent()) {
 			return Optional.ofNullable(resolver.get().currentUser())
 				.filter(StringUtils::hasText)
@@ -59,15 +78,19 @@ final class CurrentUser {
 					+ " own login, declare a LockUserResolver bean."));
 	}
 
-	private static Optional<String> name(@Nullable Object candidate) {
+	private Optional<String> name(@Nullable Object candidate) {
 		if (!(candidate instanceof Principal principal)
 				|| RequestDigest.isA(principal.getClass(),
 						"org.springframework.security.authentication.AnonymousAuthenticationToken"::equals)
 				|| Boolean.FALSE.equals(call(principal, "isAuthenticated"))) {
 			return Optional.empty();
 		}
+		Object custom = customPrincipal(principal);
+		Optional<String> id = idOf(custom);
+		if (id.isPresent()) {
+			return id;
+		}
 		Optional<String> name = Optional.ofNullable(principal.getName()).filter(StringUtils::hasText);
-		// Spring Security falls back on the toString() of a custom principal.
 		if (name.isPresent() && UnstableText.findIdentity(principal, name.get()) != null) {
 			throw new EvaluationException("The name of the authenticated user contains an identity hash code, so"
 					+ " each request would get a different lock. Declare a LockUserResolver bean that returns the id"
@@ -78,7 +101,63 @@ final class CurrentUser {
 					+ " so different users could share a lock. Declare a LockUserResolver bean that returns the id of"
 					+ " the user.");
 		}
+		if (custom != null && !this.warned.getAndSet(true)) {
+			logger.warn("{} identifies its user by the toString() of {}, because that principal has no public"
+					+ " property userId, id or username. If the result changes between two requests, a duplicate is not"
+					+ " recognized. Declare a LockUserResolver bean that returns the id of the user.",
+					this.site.location(), custom.getClass().getName());
+		}
 		return name;
+	}
+
+	/**
+	 * Returns the text that represents a {@link Principal} among the arguments.
+	 */
+	static @Nullable String nameOf(Principal principal) {
+		Object custom = customPrincipal(principal);
+		return (custom != null) ? idOf(custom).orElse("") : principal.getName();
+	}
+
+	/**
+	 * Returns the application's object for the user of this thread, if there is one.
+	 */
+	static @Nullable Object principal() {
+		Object principal = call(call(invoke(SECURITY_CONTEXT), "getAuthentication"), "getPrincipal");
+		return (principal == null || principal instanceof Principal || KeyText.isScalar(principal.getClass())) ? null
+				: principal;
+	}
+
+	/**
+	 * Returns the principal of a token whose {@code getName()} falls back on the
+	 * {@code toString()} of an object, otherwise null.
+	 */
+	private static @Nullable Object customPrincipal(Principal token) {
+		Method getName = ReflectionUtils.findMethod(token.getClass(), "getName");
+		if (getName == null || !getName.getDeclaringClass().getSimpleName().equals("AbstractAuthenticationToken")) {
+			return null;
+		}
+		Object principal = call(token, "getPrincipal");
+		return (principal == null || KeyText.isScalar(principal.getClass())
+				|| RequestDigest.isA(principal.getClass(), NAMED::contains)) ? null : principal;
+	}
+
+	// An id may be unique only within a class of users, or within a tenant.
+	private static Optional<String> idOf(@Nullable Object user) {
+		List<String> ids = Stream.of("userId", "id", "username", "userName")
+			.map((name) -> property(user, name))
+			.toList();
+		return (user == null || ids.stream().allMatch(String::isEmpty)) ? Optional.empty()
+				: Optional.of(ClassUtils.getUserClass(user).getSimpleName() + property(user, "tenantId") + ids);
+	}
+
+	private static String property(@Nullable Object user, String name) {
+		Object value = call(user, "get" + StringUtils.capitalize(name));
+		value = (value != null) ? value : call(user, name);
+		if (value == null || !KeyText.isScalar(value.getClass()) && KeyText.fields(value.getClass()).isEmpty()) {
+			return "";
+		}
+		// A value in a list is escaped.
+		return String.valueOf(KeyText.of(List.of(value), UnaryOperator.identity(), KeyText.MAX_VALUES));
 	}
 
 	private static @Nullable Object invoke(@Nullable Method method) {

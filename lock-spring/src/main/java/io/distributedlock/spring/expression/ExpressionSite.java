@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 
+import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.KotlinDetector;
@@ -19,6 +20,18 @@ import org.springframework.util.StringValueResolver;
  */
 public record ExpressionSite(Method method, Class<?> targetClass, MethodVariables variables, KeyBeans beans,
 		StringValueResolver placeholders) {
+
+	String location() {
+		return this.targetClass.getName() + "." + this.method.getName();
+	}
+
+	/**
+	 * Returns the text of a part of a key, or null if the part is empty.
+	 */
+	@Nullable String text(@Nullable Object part) {
+		return KeyText.of(part, (value) -> this.beans.entities().resolve(this.beans.convert(value), this),
+				KeyText.MAX_VALUES);
+	}
 
 	/**
 	 * Returns a copy of the arguments without the continuation of a suspend function.

@@ -12,7 +12,6 @@ import java.util.function.Supplier;
 
 import io.distributedlock.spring.key.LockKeyConverter;
 import io.distributedlock.spring.key.LockUserResolver;
-import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -36,6 +35,8 @@ public final class KeyBeans {
 	private final Map<Class<?>, Optional<LockKeyConverter<?>>> converters = new ConcurrentHashMap<>();
 
 	private final SingletonSupplier<Optional<LockUserResolver>> userResolver;
+
+	private final EntityKeys entities = new EntityKeys();
 
 	public KeyBeans(Supplier<@Nullable BeanFactory> beanFactory) {
 		this.beanFactory = beanFactory;
@@ -86,11 +87,8 @@ public final class KeyBeans {
 		return Object.class;
 	}
 
-	/**
-	 * Returns the text of a part of a key, or null if the part is empty.
-	 */
-	@Nullable String text(@Nullable Object value) {
-		return KeyText.of(value, this::convert, KeyText.MAX_VALUES);
+	EntityKeys entities() {
+		return this.entities;
 	}
 
 	/**

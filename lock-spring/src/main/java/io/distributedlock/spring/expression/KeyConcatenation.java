@@ -55,7 +55,7 @@ final class KeyConcatenation implements TypeConverter {
 
 	private final Attribute attribute;
 
-	private final KeyBeans beans;
+	private final ExpressionSite site;
 
 	private final boolean projects;
 
@@ -63,10 +63,10 @@ final class KeyConcatenation implements TypeConverter {
 
 	private final boolean calls;
 
-	KeyConcatenation(SpelNode expression, Attribute attribute, KeyBeans beans) {
+	KeyConcatenation(SpelNode expression, Attribute attribute, ExpressionSite site) {
 		this.expression = expression;
 		this.attribute = attribute;
-		this.beans = beans;
+		this.site = site;
 		// The order of the keys of lockAll is irrelevant.
 		this.projects = nodes(expression)
 			.filter((node) -> attribute == Attribute.KEY || node instanceof OpPlus || node instanceof MethodReference)
@@ -116,8 +116,11 @@ final class KeyConcatenation implements TypeConverter {
 		if (value instanceof String) {
 			return value;
 		}
-		if (value != null && this.beans.converter(value.getClass()) != null) {
-			return this.beans.text(value);
+		if (value != null && this.site.beans().converter(value.getClass()) != null) {
+			return this.site.text(value);
+		}
+		if (value != null) {
+			this.site.beans().entities().check(value.getClass(), this.site);
 		}
 		Object text;
 		try {

@@ -59,7 +59,7 @@ public final class KeyGenerators {
 	}
 
 	private static LockExpression expression(String name, ExpressionSite site, Evaluator evaluator) {
-		return new LockExpression("keyGenerator " + name, site.beans(), evaluator,
+		return new LockExpression("keyGenerator " + name, site, evaluator,
 				new Analysis(null, -1, "", false, List.of(), Set.of()));
 	}
 

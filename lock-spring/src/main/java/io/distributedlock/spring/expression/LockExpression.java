@@ -17,7 +17,7 @@ public final class LockExpression {
 
 	private final String text;
 
-	private final KeyBeans beans;
+	private final ExpressionSite site;
 
 	private final Evaluator evaluator;
 
@@ -25,9 +25,9 @@ public final class LockExpression {
 
 	private final int argument;
 
-	LockExpression(String text, KeyBeans beans, Evaluator evaluator, Analysis analysis) {
+	LockExpression(String text, ExpressionSite site, Evaluator evaluator, Analysis analysis) {
 		this.text = text;
-		this.beans = beans;
+		this.site = site;
 		this.evaluator = evaluator;
 		this.analysis = analysis;
 		this.argument = analysis.argument();
@@ -55,7 +55,7 @@ public final class LockExpression {
 			return value;
 		}
 		try {
-			return this.beans.text(value);
+			return this.site.text(value);
 		}
 		catch (UnusableValueException ex) {
 			throw new IllegalArgumentException("The value of \"" + this.text + "\" " + ex.getMessage()
@@ -69,6 +69,13 @@ public final class LockExpression {
 	 */
 	public int argument() {
 		return this.argument;
+	}
+
+	/**
+	 * Returns whether this is the key of double-submit protection.
+	 */
+	public boolean isRequestDigest() {
+		return this.evaluator instanceof RequestDigest;
 	}
 
 	public Analysis analysis() {

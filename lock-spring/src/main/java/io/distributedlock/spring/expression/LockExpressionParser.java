@@ -243,7 +243,7 @@ public final class LockExpressionParser {
 					Stream.concat(Stream.of(resembled),
 							this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
 		}
-		return new LockExpression(written, this.site.beans(), (target, arguments) -> text,
+		return new LockExpression(written, this.site, (target, arguments) -> text,
 				new Analysis(ExpressionText.quote(text), -1, text, true, List.of(), Set.of()));
 	}
 
@@ -268,7 +268,7 @@ public final class LockExpressionParser {
 			checkType(attribute, written, corrected, check.type(), argument).ifPresent(warnings::add);
 		}
 		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
-		return new LockExpression(written, this.site.beans(), PropertyPath.of(expression, this.site, attribute),
+		return new LockExpression(written, this.site, PropertyPath.of(expression, this.site, attribute),
 				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings),
 						check.types()));
 	}
@@ -303,6 +303,10 @@ public final class LockExpressionParser {
 		ResolvableType element = (attribute == Attribute.LOCK_ALL) ? StaticTypes.element(type) : null;
 		Class<?> unusable = StaticTypes.findUnusable((element != null) ? element : type, this.site.beans());
 		if (unusable == null) {
+			Class<?> part = ((element != null) ? element : type).toClass();
+			if (this.suggests && !this.site.beans().mayConvert(part)) {
+				this.site.beans().entities().check(part, this.site);
+			}
 			return Optional.empty();
 		}
 		Class<?> raw = type.toClass();

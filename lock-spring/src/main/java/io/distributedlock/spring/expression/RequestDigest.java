@@ -34,9 +34,12 @@ import org.springframework.util.ReflectionUtils;
 /**
  * The key for double-submit protection: the SHA-256 of the user, the method and the
  * content of all arguments. Unlike an ordinary key, it includes every field of an object,
- * because requests that differ in any field are not duplicates.
+ * because requests that differ in any field are not duplicates. The exceptions are the
+ * {@link ServerValues}.
  */
 final class RequestDigest implements LockExpression.Evaluator {
+
+	static final String HTTP_ENTITY = "org.springframework.http.HttpEntity";
 
 	private static final int MAX_VALUES = 1_000_000;
 
@@ -44,7 +47,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 	private static final Pattern IGNORED = Pattern
 		.compile("jakarta\\.servlet\\.(ServletRequest|ServletResponse|http\\.HttpSession)"
 				+ "|java\\.io\\.(OutputStream|Writer)|org\\.springframework\\.(validation\\.Errors|ui\\.Model(Map)?"
-				+ "|http\\.server\\.(reactive\\.)?ServerHttp(Request|Response)|web\\.(context\\.request\\.WebRequest"
+				+ "|http\\.HttpHeaders|http\\.server\\.(reactive\\.)?ServerHttp(Request|Response)|web\\.(context\\.request\\.WebRequest"
 				+ "|server\\.(ServerWebExchange|WebSession)|bind\\.support\\.SessionStatus|util\\.UriBuilder))");
 
 	// Arguments whose content can be read only once.
@@ -68,7 +71,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 			if (isA(type, STREAMED.asMatchPredicate())) {
 				return Treatment.REJECT;
 			}
-			if (isA(type, "org.springframework.http.HttpEntity"::equals)) {
+			if (isA(type, HTTP_ENTITY::equals)) {
 				return Treatment.BODY;
 			}
 			return isA(type, PRINTED.asMatchPredicate()) ? Treatment.PRINT : Treatment.CONTENT;
@@ -79,11 +82,19 @@ final class RequestDigest implements LockExpression.Evaluator {
 
 	private final List<String> method = new ArrayList<>();
 
+	private final ServerValues serverValues;
+
+	private final CurrentUser user;
+
 	RequestDigest(ExpressionSite site) {
 		this.site = site;
+		this.serverValues = new ServerValues(site.method());
+		this.user = new CurrentUser(site);
 		this.method.addAll(List.of(site.targetClass().getName(), site.method().getName()));
-		for (Class<?> type : site.method().getParameterTypes()) {
-			if (TREATMENTS.get(type) == Treatment.REJECT && !site.beans().mayConvert(type)) {
+		for (int i = 0; i < site.method().getParameterCount(); i++) {
+			Class<?> type = site.method().getParameterTypes()[i];
+			if (TREATMENTS.get(type) == Treatment.REJECT && !this.serverValues.includes(i)
+					&& !site.beans().mayConvert(type)) {
 				throw new AnnotationProblem(
 						"the content of its " + type.getSimpleName()
 								+ " parameter can be read only once, so duplicate requests cannot be recognized.",
@@ -100,10 +111,14 @@ final class RequestDigest implements LockExpression.Evaluator {
 
 	@Override
 	public Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
-		List<Object> request = List.of(CurrentUser.of(this.site.beans(), arguments), this.method,
-				this.site.declaredArguments(arguments));
+		@Nullable Object[] sent = this.site.declaredArguments(arguments);
+		for (int i = 0; i < sent.length; i++) {
+			sent[i] = this.serverValues.includes(i) ? "" : sent[i];
+		}
+		List<Object> request = List.of(this.user.id(arguments), this.method, sent);
+		Object principal = CurrentUser.principal();
 		try {
-			String text = String.valueOf(KeyText.of(request, this::content, MAX_VALUES));
+			String text = String.valueOf(KeyText.of(request, (value) -> content(value, principal), MAX_VALUES));
 			// UTF-8 would replace unpaired surrogates, and so equate different strings.
 			ByteBuffer bytes = ByteBuffer.allocate(2 * text.length());
 			bytes.asCharBuffer().put(text);
@@ -115,7 +130,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 		}
 	}
 
-	private Object content(Object original) {
+	private Object content(Object original, @Nullable Object principal) {
 		Object value = this.site.beans().convert(original);
 		return switch (TREATMENTS.get(value.getClass())) {
 			case IGNORE -> "";
@@ -123,14 +138,15 @@ final class RequestDigest implements LockExpression.Evaluator {
 					+ value.getClass().getName() + " can be read only once. " + REMEDY);
 			case BODY -> Optional.ofNullable(CurrentUser.call(value, "getBody"));
 			case PRINT -> value.toString();
-			case CONTENT -> structure(value);
+			// A controller passes the user on to a service without an annotation.
+			case CONTENT -> (value == principal) ? "" : structure(value);
 		};
 	}
 
-	private static Object structure(Object value) {
+	private Object structure(Object value) {
 		Class<?> type = value.getClass();
 		if (value instanceof Principal principal) {
-			return String.valueOf(principal.getName());
+			return String.valueOf(CurrentUser.nameOf(principal));
 		}
 		if (value instanceof byte[] bytes) {
 			return sha256(() -> new ByteArrayInputStream(bytes));
@@ -159,7 +175,8 @@ final class RequestDigest implements LockExpression.Evaluator {
 						+ " are not accessible. Declare a LockKeyConverter bean for the type.");
 			}
 			fields.put(field.getDeclaringClass().getSimpleName() + "." + field.getName(), field.get(value));
-		}, (field) -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !field.isSynthetic());
+		}, (field) -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !field.isSynthetic()
+				&& !this.serverValues.includes(type, field));
 		return fields;
 	}
 

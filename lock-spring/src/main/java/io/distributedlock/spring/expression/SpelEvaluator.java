@@ -58,7 +58,7 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 			return;
 		}
 		KeyCalls calls = new KeyCalls(expression.getExpressionString(), attribute);
-		this.concatenation = new KeyConcatenation(expression.getAST(), attribute, site.beans());
+		this.concatenation = new KeyConcatenation(expression.getAST(), attribute, site);
 		this.methods = List.of(calls.methods());
 		this.constructors = List.of(calls.constructors());
 		if (KeyCalls.callsAsProperty(expression.getAST())) {

@@ -1,6 +1,7 @@
 package io.distributedlock.spring.method;
 
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -236,10 +237,17 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 			.filter((part) -> part.applies(target, arguments))
 			.sorted(Comparator.comparing((LockOperation part) -> part.mode == LockMode.READ)
 				.thenComparing((part) -> !part.keeps()))
-			.flatMap((part) -> part.requests(target, arguments).stream())
+			.flatMap((part) -> part.requests(target, arguments)
+				.stream()
+				.map((request) -> part.checksDuplicates() ? request.asDuplicateCheck() : request))
 			.forEach((request) -> requests
 				.putIfAbsent(Arrays.asList(request.key(), request.settings().store(), request.isGlobal()), request));
 		return List.copyOf(requests.values());
+	}
+
+	private boolean checksDuplicates() {
+		return Duration.ZERO.equals(this.settings.waitTime())
+				&& (keeps() || this.key.stream().anyMatch(LockExpression::isRequestDigest));
 	}
 
 	/**

@@ -1,0 +1,4 @@
+/**
+ * Tests of double-submit protection over HTTP.
+ */
+package io.distributedlock.boot.autoconfigure.submit;

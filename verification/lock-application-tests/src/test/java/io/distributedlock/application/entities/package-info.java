@@ -1,0 +1,4 @@
+/**
+ * Entities as lock keys.
+ */
+package io.distributedlock.application.entities;
