@@ -1,7 +1,9 @@
 package io.distributedlock.boot.autoconfigure.web;
 
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockException;
@@ -35,19 +37,21 @@ class CatchAllHandlerCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		// The advice is sorted by precedence, and the first matching handler applies.
+		List<Class<? extends LockException>> unhandled = new ArrayList<>(EXCEPTIONS);
 		for (ControllerAdviceBean advice : ControllerAdviceBean.findAnnotatedBeans(this.context)) {
 			Class<?> type = advice.getBeanType();
 			if (type != null) {
-				check(type);
+				check(type, unhandled);
 			}
 		}
 	}
 
-	private void check(Class<?> advice) {
+	private void check(Class<?> advice, List<Class<? extends LockException>> unhandled) {
 		ExceptionHandlerMethodResolver handlers = new ExceptionHandlerMethodResolver(advice);
 		Method catchAll = handlers.resolveMethodByExceptionType(RuntimeException.class);
-		if (catchAll != null
-				&& EXCEPTIONS.stream().map(handlers::resolveMethodByExceptionType).anyMatch(catchAll::equals)) {
+		unhandled.removeIf((type) -> !Objects.equals(handlers.resolveMethodByExceptionType(type), catchAll));
+		if (catchAll != null && !unhandled.isEmpty()) {
 			logger
 				.warn("{}.{} also handles lock exceptions, so they do not receive the responses that {}.enabled=true provides. "
 						+ "To use those responses, inject LockProblemDetails into that class as 'problems', and add this method: "

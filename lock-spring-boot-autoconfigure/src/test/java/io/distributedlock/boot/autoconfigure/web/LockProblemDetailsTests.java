@@ -33,6 +33,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.MessageSource;
 import org.springframework.context.support.StaticMessageSource;
+import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ProblemDetail;
@@ -136,6 +137,25 @@ class LockProblemDetailsTests {
 			client.fail(new IllegalStateException(outage())).expectStatus().isEqualTo(400);
 		});
 		assertThat(output.getAll()).containsOnlyOnce("also handles lock exceptions");
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void handlerForAllExceptionsIsNotReportedIfAnEarlierAdviceHandlesLockExceptions(Stack stack,
+			CapturedOutput output) {
+		stack.run(List.of(), List.of(CatchAllAdvice.class, FirstLockAdvice.class),
+				(client) -> client.fail(outage()).expectStatus().isEqualTo(423));
+		assertThat(output).doesNotContain("also handles lock exceptions");
+	}
+
+	@Test
+	void handlerForAllExceptionsIsReportedIfOtherAdviceIsLaterOrIncomplete(CapturedOutput output) {
+		Stack.MVC.run(List.of(), List.of(CatchAllAdvice.class, LockAdvice.class),
+				(client) -> client.fail(outage()).expectStatus().isEqualTo(400));
+		Stack.MVC.run(List.of(), List.of(ContentionAdvice.class, CatchAllAdvice.class),
+				(client) -> client.fail(outage()).expectStatus().isEqualTo(400));
+		assertThat(output.getAll().lines()).filteredOn((line) -> line.contains("also handles lock exceptions"))
+			.hasSize(2);
 	}
 
 	@Test
@@ -263,6 +283,22 @@ class LockProblemDetailsTests {
 		ResponseEntity<Void> handle() {
 			return ResponseEntity.status(423).build();
 		}
+
+	}
+
+	@RestControllerAdvice
+	static class LockAdvice {
+
+		@ExceptionHandler(LockException.class)
+		ResponseEntity<Void> handle() {
+			return ResponseEntity.status(423).build();
+		}
+
+	}
+
+	@Order(0)
+	@RestControllerAdvice
+	static class FirstLockAdvice extends LockAdvice {
 
 	}
 
