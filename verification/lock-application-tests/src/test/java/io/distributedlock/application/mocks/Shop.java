@@ -39,6 +39,12 @@ class Shop {
 		return Mono.just("reserved " + productId);
 	}
 
+	@DistributedLock(name = "payment", key = "#id", waitTime = "0s", keepFor = "10m")
+	public String pay(long id) {
+		LockContext.assertHeld("payment");
+		return "paid " + id;
+	}
+
 	@Configuration(proxyBeanMethods = false)
 	@EnableAutoConfigurationWithoutDatabase
 	@Import(Shop.class)

@@ -10,13 +10,17 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.test.context.bean.override.mockito.MockitoSpyBean;
+import org.springframework.test.util.AopTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyLong;
 import static org.mockito.ArgumentMatchers.anyString;
 import static org.mockito.ArgumentMatchers.eq;
 import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
 /**
@@ -39,6 +43,22 @@ class SpiedBeanTests {
 		verify(this.shop).buy(eq("42"));
 		doReturn("nothing").when(this.shop).buyBoth(any(), any());
 		assertThat(this.shop.buyBoth("42", "43")).isEqualTo("nothing");
+	}
+
+	@Test
+	void stubbingTheTargetAndVerifyingAcquireNoLock() {
+		Shop target = AopTestUtils.getUltimateTargetObject(this.shop);
+		doReturn("declined").when(target).pay(anyLong());
+		doReturn("accepted").when(target).pay(eq(42L));
+		doReturn("pending").when(target).pay(43);
+		verify(this.shop, never()).pay(anyLong());
+		verify(this.shop, never()).pay(42);
+		verify(this.locks, never()).acquire(any(LockRequest.class));
+		assertThat(this.shop.pay(42)).isEqualTo("accepted");
+		assertThat(this.shop.pay(43)).isEqualTo("pending");
+		verify(this.shop).pay(42);
+		verify(this.shop).pay(eq(43L));
+		verify(this.locks, times(2)).acquire(any(LockRequest.class));
 	}
 
 	@Test
