@@ -24,6 +24,9 @@ import org.springframework.core.ResolvableType;
  */
 final class Corrections {
 
+	static final String CURRENT_USER = "T(org.springframework.security.core.context.SecurityContextHolder)"
+			+ ".getContext().authentication.name";
+
 	private static final String NAME = "\\p{L}[\\p{L}\\p{N}_]*";
 
 	private static final Pattern PATH = Pattern.compile(NAME + "(\\." + NAME + ")*");
@@ -36,6 +39,10 @@ final class Corrections {
 
 	private static final Pattern FORMULA = Pattern.compile("%\\s*\\w|\\?[:.]|[=!]=| [*?<>] | [-/] \\d");
 
+	// Only known properties, because authentication.cleanup is an ordinary constant.
+	private static final Pattern USER = Pattern.compile("(^|[:+ ])(authentication\\.(name|principal|details)"
+			+ "|principal\\.(id|name|username|user|email|subject|claims|attributes|\\w+(Id|Name)))($|[.:+ ])");
+
 	private final ExpressionSite site;
 
 	private final MethodVariables variables;
@@ -43,6 +50,13 @@ final class Corrections {
 	Corrections(ExpressionSite site) {
 		this.site = site;
 		this.variables = site.variables();
+	}
+
+	/**
+	 * Returns whether plain text resembles an expression of Spring Security for the user.
+	 */
+	static boolean resemblesUser(String text) {
+		return USER.matcher(text).find();
 	}
 
 	private Class<?> typeOf(String parameter) {

@@ -243,8 +243,14 @@ public final class LockExpressionParser {
 					Stream.concat(Stream.of(resembled),
 							this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
 		}
+		List<AnnotationProblem> warnings = Corrections.resemblesUser(text) ? List
+			.of(problem(attribute, written, new Mistake(
+					"is a constant, not the current user, so all users share one lock.",
+					"Alternatively, and always in WebFlux, add the parameter 'Principal principal' and use #principal.name."),
+					Stream.of(Corrections.CURRENT_USER)))
+				: List.of();
 		return new LockExpression(written, this.site, (target, arguments) -> text,
-				new Analysis(ExpressionText.quote(text), -1, text, true, List.of(), Set.of()));
+				new Analysis(ExpressionText.quote(text), -1, text, true, warnings, Set.of()));
 	}
 
 	private LockExpression expression(Attribute attribute, String written, String source, boolean template) {

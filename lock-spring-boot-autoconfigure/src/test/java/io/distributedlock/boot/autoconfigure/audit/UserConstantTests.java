@@ -1,0 +1,112 @@
+package io.distributedlock.boot.autoconfigure.audit;
+
+import java.security.Principal;
+import java.util.List;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spring.DistributedLock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests for constant keys that look like expressions of Spring Security.
+ */
+@ExtendWith(OutputCaptureExtension.class)
+class UserConstantTests {
+
+	private static final String REMEDY = "T(org.springframework.security.core.context.SecurityContextHolder)"
+			+ ".getContext().authentication.name";
+
+	@AfterEach
+	void logOut() {
+		SecurityContextHolder.clearContext();
+	}
+
+	@Test
+	void constantThatNamesTheUserIsReportedAndKeepsItsLock(CapturedOutput output) {
+		AuditedApplications.runner()
+			.withBean(Mistaken.class)
+			.run((context) -> assertThat(context.getBean(Mistaken.class).name())
+				.containsExactly(LockKey.of("cart", "authentication.name").id()));
+		assertThat(AuditedApplications.warnings(output)).singleElement()
+			.asString()
+			.contains(".name(", ".username(", ".id(", ".property(", ".prefixed(", ".part(", ".nameless(");
+		assertThat(output).contains("all users share one lock", "Write key = \"" + REMEDY + "\".", "#principal.name");
+	}
+
+	@Test
+	void remediesLockPerUserAndOrdinaryConstantsAreNotReported() {
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT)
+			.withBean(Correct.class)
+			.run((context) -> {
+				for (String user : List.of("ann", "bob")) {
+					SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken(user, ""));
+					assertThat(context.getBean(Correct.class).holder()).containsExactly("cart:" + user);
+					assertThat(context.getBean(Correct.class).parameter(() -> user)).containsExactly("cart:" + user);
+				}
+			});
+	}
+
+	public static class Mistaken {
+
+		@DistributedLock(name = "cart", key = "authentication.name")
+		public List<String> name() {
+			return AuditedApplications.heldLocks();
+		}
+
+		@DistributedLock(name = "cart", key = "principal.username")
+		public void username() {
+		}
+
+		@DistributedLock(name = "cart", key = "authentication.principal.id")
+		public void id() {
+		}
+
+		@DistributedLock(name = "cart", key = "principal.userId")
+		public void property() {
+		}
+
+		@DistributedLock(name = "cart", key = "user:principal.id")
+		public void prefixed() {
+		}
+
+		@DistributedLock(name = "cart", key = { "#product", "authentication.name" })
+		public void part(String product) {
+		}
+
+		@DistributedLock("authentication.principal")
+		public void nameless() {
+		}
+
+	}
+
+	public static class Correct {
+
+		@DistributedLock(name = "cart", key = REMEDY)
+		public List<String> holder() {
+			return AuditedApplications.heldLocks();
+		}
+
+		@DistributedLock(name = "cart", key = "#principal.name")
+		public List<String> parameter(Principal principal) {
+			return AuditedApplications.heldLocks();
+		}
+
+		@DistributedLock(name = "job",
+				key = { "report.daily", "authentication", "authentication.cleanup", "authentication.name-sync",
+						"principal.repayment", "principal.paid", "loan.principal.id", "'authentication.name'" })
+		public void constants() {
+		}
+
+	}
+
+}
