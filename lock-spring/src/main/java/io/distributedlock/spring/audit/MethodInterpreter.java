@@ -19,7 +19,6 @@ import org.springframework.asm.Label;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
-import org.springframework.util.StringUtils;
 
 /**
  * Determines the receiver and the arguments of each call in a method. Spring's copy of
@@ -47,8 +46,6 @@ final class MethodInterpreter extends MethodVisitor {
 			""".split("\\s+");
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
-
-	private static final Pattern GETTER_PREFIX = Pattern.compile("^(get|is)(?=\\p{Lu})");
 
 	private static final Set<String> CONVERSIONS = Set.of("valueOf", "intValue", "longValue", "toString");
 
@@ -199,8 +196,7 @@ final class MethodInterpreter extends MethodVisitor {
 		push(result(owner, name, descriptor, slots), sizes & 3);
 	}
 
-	// A conversion does not change a key, and a key expression reads a getter as a
-	// property.
+	// A conversion does not change a key, and a key expression can call a getter too.
 	private static Value result(String owner, String name, String descriptor, List<Value> slots) {
 		if (slots.isEmpty() || !(slots.get(0) instanceof Expression first)) {
 			return Known.NOTHING;
@@ -208,8 +204,7 @@ final class MethodInterpreter extends MethodVisitor {
 		if (owner.startsWith("java/") && CONVERSIONS.contains(name)) {
 			return first;
 		}
-		String property = StringUtils.uncapitalizeAsProperty(GETTER_PREFIX.matcher(name).replaceFirst(""));
-		return descriptor.startsWith("()") ? new Expression(first.text() + "." + property) : Known.NOTHING;
+		return descriptor.startsWith("()") ? new Expression(first.text() + "." + name) : Known.NOTHING;
 	}
 
 	@Override

@@ -1,6 +1,8 @@
 package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -10,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,6 +47,8 @@ final class SelfCalls {
 
 	private final String internalName;
 
+	private final boolean interfaceProxy;
+
 	private final ClassFiles files;
 
 	private final Set<String> hierarchy;
@@ -57,6 +62,7 @@ final class SelfCalls {
 	private SelfCalls(AuditedBean bean) {
 		this.type = bean.type();
 		this.internalName = Type.getInternalName(this.type);
+		this.interfaceProxy = bean.instance() instanceof Proxy;
 		this.files = new ClassFiles(this.type.getClassLoader());
 		this.hierarchy = this.files.hierarchy(this.internalName);
 		this.locked = bean.locks()
@@ -73,11 +79,12 @@ final class SelfCalls {
 	private List<Finding> search() {
 		Map<Body, Boolean> candidates = new LinkedHashMap<>();
 		for (String owner : this.hierarchy) {
-			Set<String> annotated = annotatedMethods(owner);
+			Set<String> annotated = methods(owner, (method) -> method.getDeclaredAnnotations().length > 0);
+			Set<String> onProxy = methods(owner, this::runsOnProxy);
 			this.files.methods(owner)
 				.values()
 				.stream()
-				.filter(this::mayBeEntry)
+				.filter((body) -> mayBeEntry(body) && !onProxy.contains(body.signature()))
 				.forEach((body) -> candidates.put(body, body.is(Opcodes.ACC_PUBLIC) || body.isConstructor()
 						|| annotated.contains(body.signature()) || this.locked.containsKey(body.signature())));
 		}
@@ -103,11 +110,16 @@ final class SelfCalls {
 		return owner.startsWith("org/springframework/") && !this.internalName.startsWith("org/springframework/");
 	}
 
-	private Set<String> annotatedMethods(String owner) {
+	// A class-based proxy inherits a final method, in which 'this' is then the proxy.
+	private boolean runsOnProxy(Method method) {
+		return Modifier.isFinal(method.getModifiers()) && !this.interfaceProxy && !SpringCalls.isLifecycle(method);
+	}
+
+	private Set<String> methods(String owner, Predicate<Method> filter) {
 		return Stream.<Class<?>>iterate(this.type, (next) -> next != null, Class::getSuperclass)
 			.filter((candidate) -> Type.getInternalName(candidate).equals(owner))
 			.flatMap((candidate) -> Arrays.stream(candidate.getDeclaredMethods()))
-			.filter((method) -> method.getDeclaredAnnotations().length > 0)
+			.filter(filter)
 			.map(SelfCalls::signature)
 			.collect(Collectors.toSet());
 	}
@@ -224,20 +236,29 @@ final class SelfCalls {
 		}
 
 		private void reportUnlessHeld(SymbolicLock needed, Call call) {
-			if (this.held.stream().anyMatch((lock) -> lock.covers(needed))) {
+			List<SymbolicLock> covering = this.held.stream().filter((lock) -> lock.covers(needed)).toList();
+			if (covering.stream().anyMatch((lock) -> lock.lastsAsLongAs(needed))) {
 				return;
 			}
 			LockOperation operation = needed.operation();
+			String location = operation.location() + " called from " + describe(this.entry);
+			String bypass = "the call through 'this'" + ((call.line() > 0) ? " in line " + call.line() : "")
+					+ " bypasses the proxy";
+			String name = "the lock '" + Printable.of(operation.name()) + "'";
+			if (!covering.isEmpty()) {
+				SelfCalls.this.findings.add(Finding.warning(location,
+						bypass + ", so the keepFor, keep or minHold of " + name
+								+ " has no effect. The caller frees the key earlier.",
+						"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
+								+ " with @Lazy and call the method on that reference."));
+				return;
+			}
 			boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(operation.name()));
-			SelfCalls.this.findings.add(Finding.warning(operation
-				.location() + " called from " + describe(this.entry), "the call through 'this'"
-						+ ((call.line() > 0) ? " in line " + call.line() : "")
-						+ " bypasses the proxy and does not acquire the lock '" + Printable.of(operation.name()) + "'."
-						+ (sameName
-								? " The caller holds a lock of that name, but its key, mode or condition may differ."
-								: ""),
+			SelfCalls.this.findings.add(Finding.warning(location,
+					bypass + " and does not acquire " + name + "." + (sameName
+							? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
 					"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
-							+ " another bean, or acquire the lock around the call with LockTemplate.execute."));
+							+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same settings."));
 		}
 
 	}

@@ -1,13 +1,17 @@
 package io.distributedlock.spring.audit;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
+import io.distributedlock.LockSettings;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.method.LockOperation;
@@ -28,24 +32,57 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 
 	private static final Pattern VARIABLE = Pattern.compile("#root\\.methodName|#(?!root\\b|this\\b)(\\w+)");
 
-	private static final Pattern DEPENDS_ON_METHOD = Pattern.compile("#root\\.(method\\b|args|get)");
+	private static final Pattern DEPENDS_ON_METHOD = Pattern.compile("#root\\.(method\\b|get)|\\bargs\\b");
+
+	// What distinguishes #order?.getId().toString() from #order.id, and '7' from 7.
+	private static final Pattern SPELLING = Pattern
+		.compile("\\??\\.toString\\(\\)|\\(\\)|(?<=\\.)(get|is)(?=\\p{Lu})|\\?(?=\\.)|['\"\\s]");
+
+	private static final Pattern WORD = Pattern.compile("(?U)[#\\w]+");
 
 	private static final String UNKNOWN = "<unknown>";
 
 	/**
-	 * Tells whether a call that holds this lock holds another one as well.
+	 * Tells whether a call that holds this lock may hold another one as well.
 	 */
 	boolean covers(SymbolicLock other) {
 		LockOperation needed = other.operation;
 		if (!this.operation.name().equals(needed.name()) || this.operation.global() != needed.global()
 				|| !Objects.equals(this.operation.settings().store(), needed.settings().store())
 				|| (this.operation.mode() == LockMode.READ && needed.mode() != LockMode.READ)
-				|| (this.operation.condition() != null && !condition().equals(other.condition()))) {
+				|| (this.operation.condition() != null && differ(condition(), other.condition()))) {
 			return false;
 		}
 		// The elements of a collection of keys cannot be traced.
-		return this.operation.locksSeveral()
-				|| (!needed.locksSeveral() && key().equals(other.key()) && !key().toString().contains(UNKNOWN));
+		return this.operation.locksSeveral() || needed.locksSeveral() || !differ(key(), other.key());
+	}
+
+	// Expressions of different forms, such as #id and #id.value, may give the same key.
+	private static boolean differ(List<String> first, List<String> second) {
+		return first.size() != second.size() || IntStream.range(0, first.size()).anyMatch((i) -> {
+			String one = first.get(i);
+			String other = second.get(i);
+			return !one.equals(other) && !(one + other).contains(UNKNOWN)
+					&& WORD.matcher(one).replaceAll("").equals(WORD.matcher(other).replaceAll(""));
+		});
+	}
+
+	/**
+	 * Tells whether the key stays locked after a call for as long as another lock
+	 * requires.
+	 */
+	boolean lastsAsLongAs(SymbolicLock other) {
+		return minHold().compareTo(other.minHold()) >= 0 && afterSuccess().compareTo(other.afterSuccess()) >= 0;
+	}
+
+	private Duration minHold() {
+		return Objects.requireNonNullElse(this.operation.settings().minHold(), Duration.ZERO);
+	}
+
+	private Duration afterSuccess() {
+		LockSettings settings = this.operation.settings();
+		Duration kept = (settings.keepFor() != null) ? settings.keepFor() : settings.ttl();
+		return (this.operation.keeps() && kept != null && kept.compareTo(minHold()) > 0) ? kept : minHold();
 	}
 
 	private List<String> key() {
@@ -58,18 +95,15 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private String rewrite(LockExpression expression) {
-		if (expression.argument() >= 0) {
-			return argument(expression.argument());
-		}
 		String source = expression.analysis().source();
 		if (source == null || DEPENDS_ON_METHOD.matcher(source).find()) {
 			return UNKNOWN;
 		}
-		return VARIABLE.matcher(source)
-			.replaceAll((variable) -> Matcher.quoteReplacement((variable.group(1) != null)
-					? argument(indexOf(variable.group(1))) : "'" + this.operation.method().getName() + "'"))
-			.replace("?.", ".")
-			.replace(" ", "");
+		String rewritten = (expression.argument() >= 0) ? argument(expression.argument())
+				: VARIABLE.matcher(source)
+					.replaceAll((variable) -> Matcher.quoteReplacement((variable.group(1) != null)
+							? argument(indexOf(variable.group(1))) : "'" + this.operation.method().getName() + "'"));
+		return SPELLING.matcher(rewritten).replaceAll("").toLowerCase(Locale.ROOT);
 	}
 
 	private int indexOf(String variable) {
@@ -92,7 +126,7 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 			.mapToInt(Type::getSize)
 			.sum();
 		return (index >= 0 && slot < this.slots.size() && this.slots.get(slot) instanceof Expression argument)
-				? argument.text().replace(" ", "") : UNKNOWN;
+				? argument.text() : UNKNOWN;
 	}
 
 }

@@ -39,8 +39,8 @@ class SelfCallTests {
 			.contains(Stream
 				.of("direct", "lambda", "methodReference", "anonymousClass", "innerClass", "nestedClass", "helperChain",
 						"staticHelper", "localVariable", "eitherInstance", "inCatch", "inSwitch", "superCall",
-						"initialize", "packagePrivate", "otherName", "otherKey", "reassignedKey", "readLock",
-						"conditionalLock", "templateMethod", "defaultMethod", "genericCall", "recursive")
+						"initialize", "packagePrivate", "otherName", "otherKey", "readLock", "conditionalLock",
+						"templateMethod", "defaultMethod", "genericCall", "recursive")
 				.map((entry) -> "." + entry + "(")
 				.toList());
 		assertThat(output).contains("the call through 'this' in line ").contains("does not acquire the lock 'stock'");
@@ -240,14 +240,6 @@ class SelfCallTests {
 		@DistributedLock(name = "stock", key = "#product")
 		public void otherKey(String product, String gift) {
 			sell(gift);
-		}
-
-		@DistributedLock(name = "stock", key = "#product")
-		public void reassignedKey(String product) {
-			if (product.isEmpty()) {
-				product = "tea";
-			}
-			sell(product);
 		}
 
 		@DistributedLock(name = "stock", key = "#product", mode = LockMode.READ)

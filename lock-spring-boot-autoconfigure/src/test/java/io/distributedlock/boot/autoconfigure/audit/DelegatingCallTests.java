@@ -1,0 +1,402 @@
+package io.distributedlock.boot.autoconfigure.audit;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.spring.DistributedLock;
+import jakarta.annotation.PostConstruct;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * Tests for calls through {@code this} from final methods, and from methods that hold a
+ * lock of the same name.
+ */
+@ExtendWith(OutputCaptureExtension.class)
+class DelegatingCallTests {
+
+	@Test
+	void callsThatMayUseTheSameKeyAreNotReported(CapturedOutput output) {
+		AuditedApplications.runner().withBean(SameKey.class).run((context) -> assertThat(context).hasNotFailed());
+		assertThat(AuditedApplications.warnings(output)).isEmpty();
+	}
+
+	@Test
+	void callsWithAnotherKeyAreReported(CapturedOutput output) {
+		AuditedApplications.runner().withBean(OtherKey.class).run((context) -> assertThat(context).hasNotFailed());
+		assertReported(output, "accessor", "getter", "otherOrder", "literal", "concatenation", "secondPart",
+				"fewerParts", "noKey", "otherCondition");
+	}
+
+	@Test
+	void finalMethodRunsOnTheProxyAndIsNotReported(CapturedOutput output) {
+		AuditedApplications.runner()
+			.withBean(Cleanup.class)
+			.run((context) -> assertThat(context.getBean(Cleanup.class).get()).containsExactly("cleanup"));
+		assertThat(AuditedApplications.warnings(output)).isEmpty();
+	}
+
+	@Test
+	void finalMethodBehindAnInterfaceProxyIsReported(CapturedOutput output) {
+		AuditedApplications.runner()
+			.withPropertyValues("spring.aop.proxy-target-class=false")
+			.withBean("job", ExposedCleanup.class)
+			.run((context) -> assertThat(context.getBean(Steps.class).get()).isEmpty());
+		assertReported(output, "get");
+	}
+
+	@Test
+	void finalMethodThatRunsOnTheBeanIsReported(CapturedOutput output) {
+		AuditedApplications.runner().withBean(EagerCleanup.class).run((context) -> assertThat(context).hasNotFailed());
+		assertReported(output, "initialize", "indirect");
+	}
+
+	@Test
+	void keepForOrMinHoldThatTheCallerLacksIsReported(CapturedOutput output) {
+		AuditedApplications.runner().withBean(NotKept.class).run((context) -> {
+			context.getBean(NotKept.class).without(1);
+			context.getBean(NotKept.class).without(1);
+		});
+		assertReported(output, "without", "shorter", "disabled", "unknownKey", "all", "withoutMinHold",
+				"keptOnlyAfterSuccess", "withoutKeep");
+		assertThat(output).contains("the keepFor, keep or minHold of the lock 'payment' has no effect")
+			.doesNotContain("does not acquire");
+	}
+
+	@Test
+	void callerThatKeepsTheLockLongEnoughIsNotReported(CapturedOutput output) {
+		AuditedApplications.runner().withBean(Kept.class).run((context) -> {
+			Kept payments = context.getBean(Kept.class);
+			payments.same(1);
+			assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> payments.same(1));
+		});
+		assertThat(AuditedApplications.warnings(output)).isEmpty();
+	}
+
+	private static void assertReported(CapturedOutput output, String... callers) {
+		assertThat(AuditedApplications.warnings(output)).singleElement()
+			.asString()
+			.contains(Stream.of(callers).map((caller) -> "." + caller + "(").toList());
+	}
+
+	public record OrderId(Long value) {
+	}
+
+	public record Order(Long id, Long parentId, Order parent) {
+
+		public Long getUserId() {
+			return this.id;
+		}
+
+		public Long getSellerId() {
+			return this.parentId;
+		}
+
+	}
+
+	public static class Orders {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void cancel(Long id) {
+		}
+
+		@DistributedLock(name = "order", key = "#order.id()")
+		public void cancel(Order order) {
+		}
+
+		@DistributedLock(name = "order", lockAll = "#ids")
+		public void cancel(List<Long> ids) {
+		}
+
+		@DistributedLock(name = "order", key = "'order:' + #id")
+		public void prefixed(Long id) {
+		}
+
+		@DistributedLock(name = "order", key = { "#shop", "#id" })
+		public void inShop(String shop, Long id) {
+		}
+
+		@DistributedLock(name = "order", key = "#id", condition = "#id > 0")
+		public void ifSaved(Long id) {
+		}
+
+	}
+
+	public static class SameKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#order.id()")
+		public void accessor(Order order) {
+			cancel(order.id());
+		}
+
+		@DistributedLock(name = "order", key = "#order?.getUserId()")
+		public void getter(Order order) {
+			cancel(order.getUserId());
+		}
+
+		@DistributedLock(name = "order", key = "#id.toString()")
+		public void text(OrderId id) {
+			cancel(id.value());
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void valueObject(OrderId id) {
+			cancel(id.value());
+		}
+
+		@DistributedLock(name = "order", key = "#order.parent.id")
+		public void shortcut(Order order) {
+			cancel(order.parentId());
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void wrapped(Long id) {
+			cancel(new Order(id, null, null));
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void list(Long id) {
+			cancel(List.of(id));
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void parsed(String id) {
+			cancel(Long.parseLong(id));
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void reassigned(Long id) {
+			if (id == null) {
+				id = Long.getLong("order");
+			}
+			cancel(id);
+		}
+
+		@DistributedLock(name = "order", key = "#params['id']")
+		public void entry(Map<String, Long> params) {
+			cancel(params.get("id"));
+		}
+
+		@DistributedLock(name = "order", key = "args[1]")
+		public void position(String reason, Long id) {
+			firstPosition(id);
+		}
+
+		@DistributedLock(name = "order", key = "args[0]")
+		public void firstPosition(Long id) {
+		}
+
+		@DistributedLock(name = "order", key = "order:#{order.id()}")
+		public void template(Order order) {
+			prefixed(order.id());
+		}
+
+		@DistributedLock(name = "order", key = { "'7'", "#order.id()" })
+		public void parts(Order order) {
+			inShop(String.valueOf(7), order.id());
+		}
+
+		@DistributedLock(name = "order", key = "#order.id", condition = "#order.id() > 0")
+		public void condition(Order order) {
+			ifSaved(order.id());
+		}
+
+	}
+
+	public static class OtherKey extends Orders {
+
+		@DistributedLock(name = "order", key = "#order.id()")
+		public void accessor(Order order) {
+			cancel(order.parentId());
+		}
+
+		@DistributedLock(name = "order", key = "#order.getUserId()")
+		public void getter(Order order) {
+			cancel(order.getSellerId());
+		}
+
+		@DistributedLock(name = "order", key = "#order.id")
+		public void otherOrder(Order order, Order other) {
+			cancel(other);
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void literal(Long id) {
+			cancel(42L);
+		}
+
+		@DistributedLock(name = "order", key = "'order:' + #id")
+		public void concatenation(Long id, Long other) {
+			prefixed(other);
+		}
+
+		@DistributedLock(name = "order", key = { "#shop", "#id" })
+		public void secondPart(String shop, Long id, Long other) {
+			inShop(shop.substring(1), other);
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void fewerParts(String shop, Long id) {
+			inShop(shop, id);
+		}
+
+		@DistributedLock(name = "order")
+		public void noKey(Long id) {
+			cancel(id);
+		}
+
+		@DistributedLock(name = "order", key = "#id", condition = "#amount > 0")
+		public void otherCondition(Long id, long amount) {
+			ifSaved(id);
+		}
+
+	}
+
+	// Has the structure of Spring's QuartzJobBean.
+	public abstract static class Job implements Supplier<List<String>> {
+
+		@Override
+		public final List<String> get() {
+			return helper();
+		}
+
+		private List<String> helper() {
+			return step();
+		}
+
+		protected abstract List<String> step();
+
+	}
+
+	public static class Cleanup extends Job {
+
+		@Override
+		@DistributedLock(name = "cleanup")
+		protected List<String> step() {
+			return AuditedApplications.heldLocks();
+		}
+
+	}
+
+	public interface Steps {
+
+		List<String> get();
+
+		List<String> step();
+
+	}
+
+	public static class ExposedCleanup implements Steps {
+
+		@Override
+		public final List<String> get() {
+			return step();
+		}
+
+		@Override
+		@DistributedLock(name = "cleanup")
+		public List<String> step() {
+			return AuditedApplications.heldLocks();
+		}
+
+	}
+
+	public static class EagerCleanup extends Cleanup {
+
+		@PostConstruct
+		public final void initialize() {
+			step();
+		}
+
+		public void indirect() {
+			get();
+		}
+
+	}
+
+	public static class Payments {
+
+		@DistributedLock(name = "payment", key = "#id", keepFor = "10m")
+		public void pay(long id) {
+		}
+
+		@DistributedLock(name = "payment", key = "#id", minHold = "1m")
+		public void remind(long id) {
+		}
+
+		@DistributedLock(name = "payment", key = "#id", ttl = "30s", keep = "true")
+		public void confirm(long id) {
+		}
+
+	}
+
+	public static class NotKept extends Payments {
+
+		@DistributedLock(name = "payment", key = "#id", waitTime = "0s")
+		public void without(long id) {
+			pay(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id", keepFor = "5s")
+		public void shorter(long id) {
+			pay(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id", keepFor = "10m", keep = "false")
+		public void disabled(long id) {
+			pay(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id")
+		public void unknownKey(String id) {
+			pay(Long.parseLong(id));
+		}
+
+		@DistributedLock(name = "payment", lockAll = "#ids")
+		public void all(List<Long> ids) {
+			ids.forEach(this::pay);
+		}
+
+		@DistributedLock(name = "payment", key = "#id")
+		public void withoutMinHold(long id) {
+			remind(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id", keepFor = "10m")
+		public void keptOnlyAfterSuccess(long id) {
+			remind(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id")
+		public void withoutKeep(long id) {
+			confirm(id);
+		}
+
+	}
+
+	public static class Kept extends Payments {
+
+		@DistributedLock(name = "payment", key = "#id", waitTime = "0s", keepFor = "10m")
+		public void same(long id) {
+			pay(id);
+			confirm(id);
+		}
+
+		@DistributedLock(name = "payment", key = "#id", minHold = "20m")
+		public void longMinHold(long id) {
+			pay(id);
+			remind(id);
+		}
+
+	}
+
+}
