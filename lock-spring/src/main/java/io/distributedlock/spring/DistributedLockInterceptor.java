@@ -103,11 +103,11 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 	}
 
 	/**
-	 * A test tells a spy what to answer, and asks what it was called with, by calls with
-	 * matchers. Those form no key, and the method does not run.
+	 * Returns whether a test is stubbing a spy, or passes matchers that form no key.
 	 */
 	private static boolean isForSpy(@Nullable Object target, LockOperation operation, MethodInvocation call) {
-		return TestDoubles.isMock(target) && !operation.hasKey(target, call.getArguments());
+		return target != null && TestDoubles.isMock(target)
+				&& (TestDoubles.isBeingStubbed(target) || !operation.hasKey(target, call.getArguments()));
 	}
 
 	private @Nullable Object refused(LockOperation operation, MethodInvocation invocation, LockNotAcquiredException ex)

@@ -1,5 +1,9 @@
 package io.distributedlock.spring;
 
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.ClassUtils;
@@ -42,6 +46,28 @@ public final class TestDoubles {
 		}
 		catch (ReflectiveOperationException ex) {
 			throw new IllegalStateException("This version of Mockito cannot be used to detect mocks", ex);
+		}
+	}
+
+	/**
+	 * Returns whether the next call of a mock completes {@code doReturn(...).when(mock)}.
+	 */
+	static boolean isBeingStubbed(Object mock) {
+		// Mockito's API has no such query, so a version without it only acquires the
+		// lock.
+		try {
+			Object result = Objects.requireNonNull(MOCKITO)
+				.getMethod("mockingDetails", Object.class)
+				.invoke(null, mock);
+			for (String name : List.of("getMockHandler", "getInvocationContainer", "hasAnswersForStubbing")) {
+				Method method = ClassUtils.getInterfaceMethodIfPossible(result.getClass().getMethod(name),
+						result.getClass());
+				result = method.invoke(result);
+			}
+			return Boolean.TRUE.equals(result);
+		}
+		catch (ReflectiveOperationException ex) {
+			return false;
 		}
 	}
 

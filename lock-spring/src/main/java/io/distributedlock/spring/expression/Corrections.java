@@ -179,6 +179,11 @@ final class Corrections {
 	 */
 	Stream<String> proposals(String text) {
 		List<String> proposals = new ArrayList<>();
+		if (resemblesUser(text.replaceAll("#|\\(\\)|(?<=\\.)get", "")
+			.replace(".Name", ".name")
+			.replace(".Principal", ".principal"))) {
+			proposals.add(CURRENT_USER);
+		}
 		proposals.add(VARIABLE.matcher(text).replaceAll((match) -> Matcher.quoteReplacement(rename(match.group(1)))));
 		String template = asTemplate(text);
 		// What remains of a broken expression must not become the text of a template.

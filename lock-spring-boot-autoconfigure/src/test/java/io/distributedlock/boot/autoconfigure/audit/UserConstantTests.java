@@ -8,6 +8,8 @@ import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -54,6 +56,38 @@ class UserConstantTests {
 					assertThat(context.getBean(Correct.class).parameter(() -> user)).containsExactly("cart:" + user);
 				}
 			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { Getter.class, Variable.class, Concatenation.class })
+	void invalidExpressionForTheUserIsNotReplacedByAConstant(Class<?> bean) {
+		AuditedApplications.runner()
+			.withBean(bean)
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("Write key = \"" + REMEDY + "\"."));
+	}
+
+	public static class Getter {
+
+		@DistributedLock(name = "cart", key = "authentication.getName()")
+		public void add(String product) {
+		}
+
+	}
+
+	public static class Variable {
+
+		@DistributedLock(name = "cart", key = "#authentication.name")
+		public void add(String product) {
+		}
+
+	}
+
+	public static class Concatenation {
+
+		@DistributedLock(name = "cart", key = "'user:' + authentication.name")
+		public void add(String product) {
+		}
+
 	}
 
 	public static class Mistaken {

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.test.context.bean.override.mockito.MockitoSpyBean;
-import org.springframework.test.util.AopTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -46,11 +45,10 @@ class SpiedBeanTests {
 	}
 
 	@Test
-	void stubbingTheTargetAndVerifyingAcquireNoLock() {
-		Shop target = AopTestUtils.getUltimateTargetObject(this.shop);
-		doReturn("declined").when(target).pay(anyLong());
-		doReturn("accepted").when(target).pay(eq(42L));
-		doReturn("pending").when(target).pay(43);
+	void stubbingAndVerifyingAcquireNoLock() {
+		doReturn("declined").when(this.shop).pay(anyLong());
+		doReturn("accepted").when(this.shop).pay(eq(42L));
+		doReturn("pending").when(this.shop).pay(43);
 		verify(this.shop, never()).pay(anyLong());
 		verify(this.shop, never()).pay(42);
 		verify(this.locks, never()).acquire(any(LockRequest.class));
