@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 import io.distributedlock.LockOwner;
-import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.gate.EngineContext;
+import io.distributedlock.engine.gate.EngineState;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.store.Waits;
@@ -22,30 +22,17 @@ import io.distributedlock.spi.SuspendableLockStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that starts, stops and closes an engine. The methods of
- * {@link LockEngine} with the same names document the transitions for applications.
- *
- * <pre>
- * state     entered by    from               admits callers  renews leases
- * running   start         all but closed     yes             yes
- * draining  drain         running            yes             yes
- * stopping  stop, finish  running, draining  no              yes
- * stopped   end of stop   stopping           no              no
- * closed    close         all                no              no
- * </pre>
- *
- * A new engine is running. After {@link #finish}, it remains in "stopping" so that leases
- * are renewed until it is closed. {@link #suspend} affects only the connections of the
- * stores.
+ * Starts, stops and closes an engine. The methods of {@link LockEngine} with the same
+ * names document these steps for applications.
  * <p>
- * The state consists of volatile flags that only this class changes. Each flag is stored
- * in the part that reads it, so that acquiring a lock takes no mutex of the lifecycle:
- * admission in {@link AcquireContext}, renewal in the watchdog, and "closed" in the
- * timers. Transitions take no mutex either, because {@link #start} and {@link #close}
- * must be able to proceed while another thread waits in {@link #drain} or {@link #stop}.
+ * The {@link EngineState} determines whether callers are admitted and leases are renewed.
+ * {@link #drain} leaves it running. After {@link #finish}, it remains in "stopping" so
+ * that leases are renewed until the engine is closed. {@link #suspend} affects only the
+ * connections of the stores.
  * <p>
- * Concurrent transitions are therefore not atomic. That is safe because mutual exclusion
- * depends on none of the flags. A lease that is not renewed counts as lost at its local
+ * The methods take no mutex, because {@link #start} and {@link #close} must be able to
+ * proceed while another thread waits in {@link #drain} or {@link #stop}. Mutual exclusion
+ * does not depend on their order. A lease that is not renewed counts as lost at its local
  * deadline, before the store expires it (rule E6). No transition releases a lock under
  * work that can still continue: {@link #close} releases only the leases of the owner that
  * ends the application and of threads in {@link System#exit}, and all others expire. Each
@@ -58,7 +45,7 @@ final class EngineLifecycle {
 
 	private final EngineContext context;
 
-	private final AcquireContext callers;
+	private final EngineState state;
 
 	private final Collection<StoreGates> stores;
 
@@ -74,27 +61,25 @@ final class EngineLifecycle {
 
 	EngineLifecycle(EngineParts parts) {
 		this.context = parts.context();
-		this.callers = parts.callers();
+		this.state = this.context.state();
 		this.stores = parts.stores().values();
 		this.executors = parts.executors();
 		this.commandTimeout = parts.commandTimeout();
 	}
 
 	boolean isRunning() {
-		return this.callers.isRunning();
+		return this.state.isRunning();
 	}
 
 	void start() {
-		if (this.context.timers().isClosed()) {
+		if (this.state.isClosed()) {
 			throw new IllegalStateException("This lock engine is closed. Create a new engine.");
 		}
 		AttemptId.discardUnusedBits();
 		suspendableStores().forEach(SuspendableLockStore::resume);
-		this.context.watchdog().renewing(true);
 		this.ending = null;
 		this.draining = null;
-		this.stores.forEach((gates) -> gates.backgroundReleases().setEnabled(true));
-		this.callers.running(true);
+		this.state.start();
 	}
 
 	void suspend() {
@@ -110,16 +95,15 @@ final class EngineLifecycle {
 	}
 
 	boolean stop(Duration timeout) {
+		EngineState.Phase stopping = this.state.beginStop();
 		boolean idle = rejectCallersAndAwait(timeout, (now) -> isIdle());
-		// Another thread may have started the engine again during the wait.
-		if (!isRunning()) {
-			this.context.watchdog().renewing(false);
-		}
+		this.state.endStop(stopping);
 		return idle;
 	}
 
 	boolean finish(Duration timeout, LockOwner ending) {
 		this.ending = ending;
+		this.state.beginStop();
 		return rejectCallersAndAwait(timeout, new LastWork(this.stores, ending, this.context.clock().now())::hasEnded);
 	}
 
@@ -128,6 +112,7 @@ final class EngineLifecycle {
 		if (ending != null) {
 			Waits.get(LastWork.giveBack(ending, this.stores));
 		}
+		this.state.close();
 		stop(Duration.ZERO);
 		this.context.watchdog().close();
 		this.context.timers().close();
@@ -158,11 +143,7 @@ final class EngineLifecycle {
 	}
 
 	private boolean rejectCallersAndAwait(Duration timeout, LongPredicate over) {
-		this.callers.running(false);
-		for (StoreGates gates : this.stores) {
-			gates.backgroundReleases().setEnabled(false);
-			gates.all().forEach(KeyGate::shutDown);
-		}
+		this.stores.forEach((gates) -> gates.all().forEach(KeyGate::shutDown));
 		// Regardless of the timeout, because their callers rely on these releases.
 		await(this.commandTimeout.multipliedBy(2),
 				(now) -> this.stores.stream().allMatch((gates) -> gates.backgroundReleases().isIdle()),

@@ -15,6 +15,7 @@ import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.acquire.Targets;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
 import io.distributedlock.engine.gate.EngineContext;
+import io.distributedlock.engine.gate.EngineState;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Watchdog;
 import io.distributedlock.engine.stats.HotKeys;
@@ -59,10 +60,11 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		Listeners listeners = listeners(configuration, statistics, policies);
 		ExecutorService callbacks = EngineThreads.executor(16, name + "-callback");
 		ExecutorService losses = EngineThreads.executor(8, name + "-loss");
-		EngineContext context = new EngineContext(clock, new Timers(name + "-timer"), configuration.options(),
+		EngineState state = new EngineState();
+		EngineContext context = new EngineContext(state, clock, new Timers(name + "-timer"), configuration.options(),
 				configuration.handoff(), listeners, policies,
-				new Watchdog(clock, configuration.options(), listeners, callbacks, name + "-watchdog"), callbacks,
-				losses);
+				new Watchdog(state, clock, configuration.options(), listeners, callbacks, name + "-watchdog"),
+				callbacks, losses);
 		AcquireContext callers = new AcquireContext(context, new DeadlockDetector(context), hotKeys);
 		Map<String, StoreGates> stores = new LinkedHashMap<>();
 		for (LockStore store : configuration.stores()) {

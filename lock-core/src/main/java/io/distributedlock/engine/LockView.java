@@ -37,16 +37,19 @@ final class LockView implements Lock {
 
 	@Override
 	public void lock() {
+		acquireUninterruptibly(LockSettings.MAX_DURATION);
+	}
+
+	private void acquireUninterruptibly(Duration wait) {
 		boolean interrupted = Thread.interrupted();
 		try {
 			while (true) {
 				try {
-					kept(this.engine.acquire(this.request.withWaitTime(LockSettings.MAX_DURATION)));
+					kept(this.engine.acquire(this.request.withWaitTime(wait)));
 					return;
 				}
 				catch (LockNotAcquiredException ex) {
-					// lock() does not end by an interrupt; the caller sees the flag
-					// later.
+					// The caller sees the interrupt flag later.
 					if (ex.reason() != Reason.INTERRUPTED) {
 						throw ex;
 					}
@@ -68,17 +71,18 @@ final class LockView implements Lock {
 
 	@Override
 	public boolean tryLock() {
-		boolean interrupted = Thread.interrupted();
 		try {
-			return this.engine.tryAcquire(this.request.withWaitTime(Duration.ZERO)).map(LockView::kept).isPresent();
+			acquireUninterruptibly(Duration.ZERO);
+			return true;
+		}
+		catch (LockNotAcquiredException ex) {
+			if (AcquireContext.isContention(ex)) {
+				return false;
+			}
+			throw ex;
 		}
 		catch (HeldOtherwiseException ex) {
 			return false;
-		}
-		finally {
-			if (interrupted) {
-				Thread.currentThread().interrupt();
-			}
 		}
 	}
 

@@ -3,6 +3,7 @@ package io.distributedlock.engine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
@@ -12,6 +13,8 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
+import io.distributedlock.test.CommandKind;
+import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +63,25 @@ class LockViewTests extends EngineFixture {
 		assertThat(this.lock.tryLock(5, TimeUnit.SECONDS)).isTrue();
 		assertThat(release.get()).isTrue();
 		this.lock.unlock();
+	}
+
+	@Test
+	void tryLockIsNotEndedByAnInterruptDuringTheStoreCommand() throws Exception {
+		this.faults.next(CommandKind.ACQUIRE, Fault.holdBack());
+		CompletableFuture<Thread> caller = new CompletableFuture<>();
+		Future<List<Boolean>> outcome = onThread(() -> {
+			caller.complete(Thread.currentThread());
+			boolean acquired = this.lock.tryLock();
+			boolean interrupted = Thread.interrupted();
+			this.lock.unlock();
+			return List.of(acquired, interrupted);
+		});
+		eventually().until(() -> !this.faults.heldBack().isEmpty());
+		Thread thread = caller.get();
+		thread.interrupt();
+		eventually().until(() -> outcome.isDone() || !thread.isInterrupted());
+		this.faults.heldBack().get(0).deliver();
+		assertThat(outcome.get()).containsExactly(true, true);
 	}
 
 	@Test

@@ -31,8 +31,6 @@ public final class AcquireContext {
 
 	private final HotKeys hotKeys;
 
-	private volatile boolean running = true;
-
 	public AcquireContext(EngineContext engine, DeadlockDetector deadlocks, HotKeys hotKeys) {
 		this.engine = engine;
 		this.deadlocks = deadlocks;
@@ -65,13 +63,8 @@ public final class AcquireContext {
 
 	// ---- Who is admitted
 
-	/** Admits callers, or refuses them since this instance shuts down. */
-	public void running(boolean running) {
-		this.running = running;
-	}
-
-	public boolean isRunning() {
-		return this.running;
+	boolean isRunning() {
+		return this.engine.state().isRunning();
 	}
 
 	/**
@@ -79,7 +72,7 @@ public final class AcquireContext {
 	 * this instance shuts down, since it could not finish otherwise.
 	 */
 	boolean admits(StoreGates gates, LockKey key, LockOwner owner) {
-		return this.running || reenters(gates, key, owner);
+		return isRunning() || reenters(gates, key, owner);
 	}
 
 	/** Tells whether an owner has a lock already. */

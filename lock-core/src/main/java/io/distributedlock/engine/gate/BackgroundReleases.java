@@ -17,9 +17,9 @@ import io.distributedlock.engine.time.RateLimit;
  * keeps later requests for the same key behind them, and reports their outcome.
  * <p>
  * A release is counted from {@link #add} until the listeners have been notified.
- * {@link #add} increments the counter before it reads {@link #enabled}, and a shutdown
- * clears that flag before it reads the counter. Therefore either the caller or the
- * shutdown waits for each release.
+ * {@link #add} increments the counter before it reads the {@link EngineState}, and a
+ * shutdown changes that state before it reads the counter. Therefore either the caller or
+ * the shutdown waits for each release.
  */
 public final class BackgroundReleases {
 
@@ -47,8 +47,6 @@ public final class BackgroundReleases {
 
 	private final AtomicBoolean reportScheduled = new AtomicBoolean();
 
-	private volatile boolean enabled = true;
-
 	BackgroundReleases(EngineContext context) {
 		this.context = context;
 		this.warnings = new RateLimit(context.clock(), 1);
@@ -61,7 +59,7 @@ public final class BackgroundReleases {
 	 * @return false if the caller has to wait for the reply itself
 	 */
 	boolean add(LeaseHandle lease, CompletableFuture<Boolean> reply) {
-		if (this.unreported.incrementAndGet() > LIMIT || !this.enabled) {
+		if (this.unreported.incrementAndGet() > LIMIT || !this.context.state().isRunning()) {
 			this.unreported.decrementAndGet();
 			return false;
 		}
@@ -95,14 +93,6 @@ public final class BackgroundReleases {
 		else {
 			effects.run();
 		}
-	}
-
-	/**
-	 * Sets whether further releases may run in the background.
-	 * @param enabled false while the engine is stopped
-	 */
-	public void setEnabled(boolean enabled) {
-		this.enabled = enabled;
 	}
 
 	/**

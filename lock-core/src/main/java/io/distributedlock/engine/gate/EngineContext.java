@@ -12,6 +12,7 @@ import io.distributedlock.engine.time.Timers;
  * What the parts of one engine have in common. There is one for each engine, so that two
  * parts are of the same engine if theirs is the same object.
  *
+ * @param state whether callers are admitted and leases are renewed
  * @param clock what deadlines are compared with
  * @param timers does things later
  * @param options how the engine works
@@ -23,6 +24,6 @@ import io.distributedlock.engine.time.Timers;
  * threads
  * @param losses tells of lost locks; a callback that hangs keeps back no others
  */
-public record EngineContext(Clock clock, Timers timers, EngineOptions options, HandoffRules handoff,
+public record EngineContext(EngineState state, Clock clock, Timers timers, EngineOptions options, HandoffRules handoff,
 		Listeners listeners, Policies policies, Watchdog watchdog, Executor callbacks, Executor losses) {
 }

@@ -84,7 +84,13 @@ public abstract class KeyGate {
 			// An expired lease without waiters may be the end of this gate.
 			expireIfDue(effects);
 			taken = !this.dead;
-			if (taken && waiter.overLimit && this.gates.isBusy() && !skipsStore()) {
+			if (taken && !context().state().isRunning()) {
+				// A shutdown changes the state before it visits the gates. It therefore
+				// sees each caller that passes this check.
+				refuse(waiter, effects, refusal(Reason.SHUTTING_DOWN, waiter, Obstacle.UNKNOWN));
+				dieIfIdle();
+			}
+			else if (taken && waiter.overLimit && this.gates.isBusy() && !skipsStore()) {
 				// Single tries are never deferred, so a flood of them would overload the
 				// store.
 				StoreException outage = calls().answers().outage();

@@ -43,6 +43,8 @@ public final class Watchdog implements Runnable {
 
 	private static final int BATCH = 512;
 
+	private final EngineState state;
+
 	private final Clock clock;
 
 	private final EngineOptions options;
@@ -57,9 +59,9 @@ public final class Watchdog implements Runnable {
 
 	private volatile boolean closed;
 
-	private volatile boolean renewing = true;
-
-	public Watchdog(Clock clock, EngineOptions options, Listeners listeners, Executor callbacks, String name) {
+	public Watchdog(EngineState state, Clock clock, EngineOptions options, Listeners listeners, Executor callbacks,
+			String name) {
+		this.state = state;
 		this.clock = clock;
 		this.options = options;
 		this.listeners = listeners;
@@ -70,11 +72,6 @@ public final class Watchdog implements Runnable {
 
 	public void start() {
 		this.thread.start();
-	}
-
-	/** Goes on renewing, or only watches deadlines. */
-	public void renewing(boolean renewing) {
-		this.renewing = renewing;
 	}
 
 	public void close() {
@@ -209,7 +206,7 @@ public final class Watchdog implements Runnable {
 	 * Tells whether a holder is one to be kept alive.
 	 */
 	boolean wantsRenewal(Hold hold, long now) {
-		return hold.state == Hold.State.HELD && hold.terms().renew() && this.renewing && !hold.isOverMaxHold(now)
+		return hold.state == Hold.State.HELD && hold.terms().renew() && this.state.renews() && !hold.isOverMaxHold(now)
 				&& !hold.owner().isGone();
 	}
 
