@@ -3,7 +3,10 @@ package io.distributedlock.spring.transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityTransaction;
@@ -11,6 +14,7 @@ import jakarta.persistence.RollbackException;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionSystemException;
@@ -49,6 +53,20 @@ sealed interface DatabaseResources {
 	static boolean isAmong(Collection<Object> holders) {
 		return JDBC && holders.stream()
 			.anyMatch((holder) -> holder instanceof ConnectionHolder || JPA && holder instanceof EntityManagerHolder);
+	}
+
+	/**
+	 * Returns the keys of a transaction's resources. A JPA transaction also binds its
+	 * connection, which it does not mark as synchronized.
+	 */
+	static Set<Object> keysOf(Map<Object, Object> resources) {
+		Set<Object> keys = new HashSet<>(resources.keySet());
+		for (Object key : resources.keySet()) {
+			if (JPA && key instanceof EntityManagerFactoryInfo factory && factory.getDataSource() != null) {
+				keys.add(factory.getDataSource());
+			}
+		}
+		return keys;
 	}
 
 	/**

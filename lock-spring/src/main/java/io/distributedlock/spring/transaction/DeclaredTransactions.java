@@ -52,7 +52,8 @@ final class DeclaredTransactions {
 		if (suspends || namesInactiveManager(attribute.getQualifier())) {
 			return Kind.SEPARATE;
 		}
-		return (propagation == TransactionDefinition.PROPAGATION_SUPPORTS) ? Kind.NONE : Kind.JOINS;
+		Kind joins = attribute.isReadOnly() ? Kind.READS : Kind.JOINS;
+		return (propagation == TransactionDefinition.PROPAGATION_SUPPORTS) ? Kind.NONE : joins;
 	}
 
 	private boolean namesInactiveManager(@Nullable String qualifier) {
@@ -83,6 +84,9 @@ final class DeclaredTransactions {
 
 		/** The method joins the caller's transaction, if there is one. */
 		JOINS,
+
+		/** Like {@link #JOINS}, but the method declares that it only reads. */
+		READS,
 
 		/** The method runs in a new transaction, or explicitly without one. */
 		SEPARATE

@@ -1,6 +1,9 @@
 package io.distributedlock.spring.transaction;
 
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,7 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.SmartTransactionObject;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * A transaction for a locked call that is made in an after-commit or after-completion
@@ -21,7 +25,9 @@ import org.springframework.transaction.support.SmartTransactionObject;
  * all (JPA).
  * <p>
  * The follow-up uses the connection of the finished transaction. A second connection
- * would deadlock as soon as callers in such callbacks hold the whole pool.
+ * would deadlock as soon as callers in such callbacks hold the whole pool. However, a
+ * read-only connection or entity manager cannot commit changes. If the call may write,
+ * those resources are suspended, and the call runs as if its caller had no transaction.
  */
 @SuppressWarnings("serial")
 final class FollowUpTransaction extends AbstractPlatformTransactionManager {
@@ -30,12 +36,17 @@ final class FollowUpTransaction extends AbstractPlatformTransactionManager {
 
 	private final DatabaseResources resources;
 
+	/** The keys of the resources to suspend. Empty if the call uses the resources. */
+	private final Set<Object> unbound;
+
 	private final int previousOutcome;
 
 	private final Consumer<TransactionExecution> guard;
 
-	FollowUpTransaction(Collection<Object> holders, int previousOutcome, Consumer<TransactionExecution> guard) {
+	FollowUpTransaction(Collection<Object> holders, Set<Object> unbound, int previousOutcome,
+			Consumer<TransactionExecution> guard) {
 		this.resources = DatabaseResources.of(holders);
+		this.unbound = unbound;
 		this.previousOutcome = previousOutcome;
 		this.guard = guard;
 		addListener(new TransactionExecutionListener() {
@@ -53,9 +64,14 @@ final class FollowUpTransaction extends AbstractPlatformTransactionManager {
 	<T extends @Nullable Object, E extends Throwable> T run(boolean readOnly, CallScope.Body<T, E> body) throws E {
 		DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
 		definition.setName(NAME);
-		definition.setReadOnly(readOnly);
+		definition.setReadOnly(readOnly && this.unbound.isEmpty());
+		if (!this.unbound.isEmpty()) {
+			definition.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+		}
 		TransactionStatus status = getTransaction(definition);
-		ThreadTransactions.begun(status, this.guard, false);
+		if (status.isNewTransaction()) {
+			ThreadTransactions.begun(status, this.guard, false);
+		}
 		T result;
 		try {
 			result = body.run();
@@ -92,6 +108,25 @@ final class FollowUpTransaction extends AbstractPlatformTransactionManager {
 				return FollowUpTransaction.this.resources.isRollbackOnly();
 			}
 		};
+	}
+
+	@Override
+	protected boolean isExistingTransaction(Object transaction) {
+		return !this.unbound.isEmpty();
+	}
+
+	@Override
+	protected Object doSuspend(Object transaction) {
+		Map<Object, Object> suspended = new HashMap<>();
+		this.unbound.stream()
+			.filter(TransactionSynchronizationManager::hasResource)
+			.forEach((key) -> suspended.put(key, TransactionSynchronizationManager.unbindResource(key)));
+		return suspended;
+	}
+
+	@Override
+	protected void doResume(@Nullable Object transaction, Object suspended) {
+		((Map<?, ?>) suspended).forEach(TransactionSynchronizationManager::bindResource);
 	}
 
 	@Override

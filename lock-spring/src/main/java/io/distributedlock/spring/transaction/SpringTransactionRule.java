@@ -51,6 +51,14 @@ final class SpringTransactionRule implements TransactionRule {
 		if (thread != null) {
 			rejectRepetition(call, thread);
 			check(call, thread.open(), declared == DeclaredTransactions.Kind.SEPARATE);
+			if (declared == DeclaredTransactions.Kind.JOINS
+					&& !thread.finished().stream().allMatch(ThreadTransaction::writes)) {
+				this.warnings
+					.warn(call.lockName(), "{} acquires the lock '{}' in a callback of a read-only transaction,"
+							+ " so its own transaction needs a second connection. Concurrent callers can exhaust the"
+							+ " connection pool. Make the callback asynchronous with @Async, or remove readOnly from"
+							+ " the caller's transaction.", call.location());
+			}
 		}
 		return new TransactionalCallScope(call, declared, this.warnings);
 	}
@@ -76,7 +84,8 @@ final class SpringTransactionRule implements TransactionRule {
 		if (open.isEmpty() || call.isReentry()) {
 			return;
 		}
-		boolean begunByCaller = !open.stream().allMatch(ThreadTransaction::isFollowUp);
+		// A read-only follow-up discards changes, like any other read-only transaction.
+		boolean begunByCaller = !open.stream().allMatch((each) -> each.isFollowUp() && each.writes());
 		if (begunByCaller) {
 			rejectIfConfigured(call.location(), call.lockName());
 		}

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
 
@@ -120,16 +121,19 @@ final class ThreadTransaction implements TransactionSynchronization, PriorityOrd
 	}
 
 	/**
-	 * Runs code in a new transaction on the resources of this finished transaction.
+	 * Runs code in a new transaction on the resources of this finished transaction. Code
+	 * that may write runs outside a read-only transaction instead.
 	 */
-	<T extends @Nullable Object, E extends Throwable> T continueWith(CallScope.Body<T, E> body) throws E {
+	<T extends @Nullable Object, E extends Throwable> T continueWith(boolean mayWrite, CallScope.Body<T, E> body)
+			throws E {
 		Collection<Object> holders = this.resources.values();
 		if (this.guard == null || this.outcome == null || !DatabaseResources.isAmong(holders)) {
 			return body.run();
 		}
+		Set<Object> unbound = (this.readOnly && mayWrite) ? DatabaseResources.keysOf(this.resources) : Set.of();
 		this.continued = true;
 		try {
-			return new FollowUpTransaction(holders, this.outcome, this.guard).run(this.readOnly, body);
+			return new FollowUpTransaction(holders, unbound, this.outcome, this.guard).run(this.readOnly, body);
 		}
 		finally {
 			this.continued = false;

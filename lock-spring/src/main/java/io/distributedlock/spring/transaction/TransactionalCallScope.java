@@ -61,7 +61,8 @@ final class TransactionalCallScope extends CallScope {
 			Body<T, E> body) throws E {
 		if (!finished.isEmpty()) {
 			return finished.get(0)
-				.continueWith(() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
+				.continueWith(this.declared != Kind.READS,
+						() -> runInOpenTransactions(finished.subList(1, finished.size()), body));
 		}
 		List<ThreadTransaction> open = thread().open();
 		this.awaited = open.size();

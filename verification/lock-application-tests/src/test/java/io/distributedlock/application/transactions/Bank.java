@@ -164,6 +164,12 @@ final class Bank implements AutoCloseable {
 			return work.call();
 		}
 
+		@Transactional(readOnly = true)
+		@DistributedLock(name = "account", key = "#id")
+		public Object readOnly(String id, Callable<?> work) throws Exception {
+			return work.call();
+		}
+
 		@Transactional("main")
 		@DistributedLock(name = "account", key = "#id")
 		public Object named(String id, Callable<?> work) throws Exception {

@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
@@ -123,6 +124,64 @@ class TransactionRuleTests {
 			status.setRollbackOnly();
 		});
 		assertThat(List.of(jpa.committedBalance(rolledBack), jpa.committedBalance(id))).containsExactly(0, 1);
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "LAZY_JDBC", "JPA" })
+	void callAfterAReadOnlyTransactionCommitsBeforeTheRelease(Manager manager) {
+		Bank bank = (manager == Manager.JPA) ? jpa : jdbc;
+		String id = bank.openAccount();
+		Callable<?> deposit = (manager == Manager.JPA) ? () -> entities().find(Account.class, id).balance++
+				: () -> bank.deposit(id);
+		Callable<?> inTransaction = () -> bank.transaction().execute((status) -> call(deposit));
+		List<Callable<?>> calls = List.of(() -> bank.teller.required(id, deposit),
+				() -> bank.teller.plain(id, inTransaction), () -> bank.teller.plain(id, () -> bank.deposit(id)),
+				() -> bank.locks.execute(LockRequest.of("account", id), (lease) -> call(inTransaction)),
+				() -> bank.teller.plain(id, () -> bank.teller.required(id, deposit)));
+		List<Integer> balances = new ArrayList<>();
+		Runnable deposits = () -> calls.forEach((each) -> {
+			call(each);
+			balances.add(bank.committedBalance(id));
+		});
+		for (boolean rollback : List.of(false, true)) {
+			readOnly(bank).executeWithoutResult((status) -> {
+				call((manager == Manager.JPA) ? () -> entities().find(Account.class, id)
+						: () -> Bank.balance(bank.sql, id));
+				TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+					@Override
+					public void afterCommit() {
+						deposits.run();
+					}
+				});
+				afterCompletion((outcome) -> deposits.run());
+				if (rollback) {
+					status.setRollbackOnly();
+				}
+			});
+		}
+		assertThat(balances).isEqualTo(IntStream.rangeClosed(1, 15).boxed().toList());
+		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+		assertThat(
+				bank.context.getBean("mainPool", HikariDataSource.class).getHikariPoolMXBean().getActiveConnections())
+			.isZero();
+	}
+
+	@Test
+	void onlyACallThatMayWriteLeavesTheConnectionOfAReadOnlyTransaction(CapturedOutput output) {
+		try (Bank bank = new Bank(Manager.JDBC)) {
+			Callable<?> connection = () -> TransactionSynchronizationManager.getResource(bank.sql.getDataSource());
+			List<Object> connections = new ArrayList<>();
+			readOnly(bank).executeWithoutResult((status) -> afterCompletion((outcome) -> {
+				connections.add(call(connection));
+				connections.add(call(() -> bank.teller.readOnly("1", connection)));
+				connections.add(call(() -> bank.teller.required("1", connection)));
+				call(() -> bank.teller.readOnly("1", () -> bank.teller.nested("2", connection)));
+			}));
+			assertThat(connections.get(0)).isSameAs(connections.get(1)).isNotSameAs(connections.get(2));
+			assertThat(output.toString().lines()).anyMatch((line) -> line.matches(".*required.* second connection.*"))
+				.anyMatch((line) -> line.matches(".*nested.* inside a transaction that is already active.*"))
+				.noneMatch((line) -> line.contains("Teller.readOnly"));
+		}
 	}
 
 	@Test
@@ -374,6 +433,12 @@ class TransactionRuleTests {
 
 	private static EntityManager entities() {
 		return SharedEntityManagerCreator.createSharedEntityManager(jpa.context.getBean(EntityManagerFactory.class));
+	}
+
+	private static TransactionTemplate readOnly(Bank bank) {
+		TransactionTemplate template = bank.transaction();
+		template.setReadOnly(true);
+		return template;
 	}
 
 	private static TransactionTemplate repeatableRead(Bank bank) {
