@@ -14,6 +14,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
 import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
@@ -94,6 +95,9 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		}
 		warnOfShortTtls(locks);
 		warnOfLongTtls(locks);
+		if (!locks.isEmpty()) {
+			ForeignTransactions.warn(this.beanFactory, this.advisor.getPointcut().getMethodMatcher());
+		}
 	}
 
 	// There, what is configured may be for the parent, which has looked at it already.

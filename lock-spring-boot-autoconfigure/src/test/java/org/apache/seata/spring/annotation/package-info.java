@@ -1,0 +1,7 @@
+/**
+ * A test substitute for an annotation of Seata.
+ */
+@NullMarked
+package org.apache.seata.spring.annotation;
+
+import org.jspecify.annotations.NullMarked;
