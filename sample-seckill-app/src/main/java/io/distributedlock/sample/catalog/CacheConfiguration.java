@@ -8,7 +8,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
-import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.serializer.JacksonJsonRedisSerializer;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
@@ -22,13 +21,11 @@ class CacheConfiguration {
 
 	@Bean
 	RedisCacheManager cacheManager(RedisConnectionFactory redis, @Value("${seckill.cache-prefix}") String prefix) {
-		// By default a put may reach Redis after it has returned, and the lock is gone.
-		RedisCacheWriter writer = RedisCacheWriter.create(redis, (options) -> options.immediateWrites());
 		RedisCacheConfiguration pages = RedisCacheConfiguration.defaultCacheConfig()
 			.prefixCacheNameWith(prefix)
 			.entryTtl(Duration.ofMinutes(1))
 			.serializeValuesWith(SerializationPair.fromSerializer(new JacksonJsonRedisSerializer<>(ProductPage.class)));
-		return RedisCacheManager.builder(writer).withCacheConfiguration(CatalogService.PAGES, pages).build();
+		return RedisCacheManager.builder(redis).withCacheConfiguration(CatalogService.PAGES, pages).build();
 	}
 
 }

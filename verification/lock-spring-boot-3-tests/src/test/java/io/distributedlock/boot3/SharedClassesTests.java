@@ -40,7 +40,7 @@ class SharedClassesTests {
 			"io.distributedlock.boot.autoconfigure.health.LockHealthContributorAutoConfiguration",
 			"io.distributedlock.boot.autoconfigure.health.LockHealthIndicator",
 			"io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration",
-			"io.distributedlock.spring.integration.");
+			"io.distributedlock.boot.autoconfigure.redis.RedisCacheWrites", "io.distributedlock.spring.integration.");
 
 	@Test
 	void everyMemberThatTheyUseIsThere() throws IOException {

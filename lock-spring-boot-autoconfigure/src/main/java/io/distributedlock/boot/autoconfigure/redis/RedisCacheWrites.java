@@ -1,0 +1,131 @@
+package io.distributedlock.boot.autoconfigure.redis;
+
+import java.time.Duration;
+import java.util.Map;
+
+import io.distributedlock.LockContext;
+import io.netty.util.concurrent.FastThreadLocalThread;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+import org.springframework.aop.framework.AopConfigException;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.core.NativeDetector;
+import org.springframework.core.Ordered;
+import org.springframework.data.redis.cache.CacheStatisticsCollector;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.util.ConcurrentReferenceHashMap;
+
+/**
+ * Makes a thread that holds a lock wait for its writes to a Redis cache. Otherwise, a
+ * write could reach Redis after the release, and the next holder would read a stale
+ * entry. The application's writer and cache configuration remain in use.
+ */
+final class RedisCacheWrites implements BeanPostProcessor, Ordered {
+
+	private static final Logger logger = LoggerFactory.getLogger(RedisCacheWrites.class);
+
+	/** Lettuce's default, for clients whose reactive commands have no timeout. */
+	private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+	// Runs before the post-processor of the cache adapter, which has no order.
+	@Override
+	public int getOrder() {
+		return LOWEST_PRECEDENCE;
+	}
+
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String beanName) {
+		if (!(bean instanceof RedisCacheManager) || NativeDetector.inNativeImage()) {
+			return bean;
+		}
+		Map<Lookup, Cache> caches = new ConcurrentReferenceHashMap<>();
+		ProxyFactory factory = new ProxyFactory(bean);
+		factory.setProxyTargetClass(true);
+		factory.addAdvice((MethodInterceptor) (call) -> {
+			Object result = call.proceed();
+			return (result instanceof Cache cache && call.getMethod().getName().equals("getCache"))
+					? caches.computeIfAbsent(new Lookup(cache, holdsLock()), (key) -> decorate(cache, key.locked()))
+					: result;
+		});
+		try {
+			Object proxy = factory.getProxy(bean.getClass().getClassLoader());
+			logger.info("A thread that holds a lock waits for its writes to the Redis caches of '{}'.", beanName);
+			return proxy;
+		}
+		catch (AopConfigException ex) {
+			logger.info("Cache manager '{}' cannot be proxied. Its writer must use immediateWrites() if"
+					+ " its caches are written under a lock.", beanName);
+			return bean;
+		}
+	}
+
+	private static Cache decorate(Cache cache, boolean locked) {
+		if (cache instanceof TransactionAwareCacheDecorator aware
+				&& cache.getClass() == TransactionAwareCacheDecorator.class) {
+			return new TransactionAwareCacheDecorator(decorate(aware.getTargetCache(), locked));
+		}
+		// The methods of an application's subclass or writer must not be bypassed.
+		if (!(cache instanceof RedisCache redis) || cache.getClass() != RedisCache.class
+				|| redis.getNativeCache().getClass().getPackage() != RedisCacheWriter.class.getPackage()
+				|| !redis.getNativeCache().supportsAsyncRetrieve()) {
+			return cache;
+		}
+		ProxyFactory factory = new ProxyFactory(redis.getNativeCache());
+		factory.addAdvice((MethodInterceptor) (call) -> (locked || holdsLock()) ? write(redis.getNativeCache(), call)
+				: call.proceed());
+		RedisCacheWriter writer = (RedisCacheWriter) factory.getProxy(RedisCacheWriter.class.getClassLoader());
+		return new RedisCache(redis.getName(), writer, redis.getCacheConfiguration()) {
+		};
+	}
+
+	@SuppressWarnings("NullAway") // The writer rejects null arguments itself.
+	private static @Nullable Object write(RedisCacheWriter writer, MethodInvocation call) throws Throwable {
+		// An event loop may be the thread that has to read the reply.
+		if (Thread.currentThread() instanceof FastThreadLocalThread || Schedulers.isInNonBlockingThread()) {
+			return call.proceed();
+		}
+		@Nullable Object[] args = call.getArguments();
+		switch (call.getMethod().getName()) {
+			case "put" ->
+				Mono.fromFuture(writer.store((String) args[0], (byte[]) args[1], (byte[]) args[2], (Duration) args[3]))
+					.block(TIMEOUT);
+			case "evict", "remove" ->
+				drain(writer, (String) args[0], (byte[]) args[1]).evictIfPresent((String) args[0], (byte[]) args[1]);
+			case "clear", "clean" ->
+				drain(writer, (String) args[0], (byte[]) args[1]).invalidate((String) args[0], (byte[]) args[1]);
+			default -> {
+				return call.proceed();
+			}
+		}
+		return null;
+	}
+
+	// A blocking eviction uses another connection, so it could overtake an earlier put. A
+	// read on the connection of that put returns after it.
+	private static RedisCacheWriter drain(RedisCacheWriter writer, String name, byte[] key) {
+		Mono.fromFuture(writer.withStatisticsCollector(CacheStatisticsCollector.none()).retrieve(name, key))
+			.block(TIMEOUT);
+		return writer;
+	}
+
+	private static boolean holdsLock() {
+		return !LockContext.leases().isEmpty();
+	}
+
+	// For a method that returns a future, Spring looks the cache up under the lock, but
+	// writes to it on the thread that completes the future.
+	private record Lookup(Cache cache, boolean locked) {
+	}
+
+}
