@@ -334,10 +334,6 @@ public final class LockRequest {
 	}
 
 	/**
-	 * Requests are equal if they ask for the same, in the same way, on behalf of the same
-	 * owner.
-	 */
-	/**
 	 * Returns whether the lock is tried before the other locks of a call.
 	 * @return true after {@link #asDuplicateCheck()}
 	 */
@@ -345,6 +341,10 @@ public final class LockRequest {
 		return this.duplicateCheck;
 	}
 
+	/**
+	 * Requests are equal if they ask for the same, in the same way, on behalf of the same
+	 * owner.
+	 */
 	@Override
 	public boolean equals(@Nullable Object other) {
 		return other instanceof LockRequest request && this.key.equals(request.key)

@@ -38,8 +38,10 @@ import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockMultipartFile;
 import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.annotation.AuthenticationPrincipal;
 import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.userdetails.User;
 import org.springframework.validation.BeanPropertyBindingResult;
 import org.springframework.validation.BindingResult;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -192,10 +194,25 @@ class DoubleSubmitTests {
 	void usersOfDifferentClassesOrTenantsMayHaveTheSameId() {
 		this.runner.run((context) -> {
 			Forms forms = context.getBean(Forms.class);
-			for (Object user : List.of(new Clerk(1), new Member("a", 1), new Member("b", 1), new Member(null, 1))) {
+			for (Object user : List.of(new Clerk(1), new Member("a", null, 1, "ann"), new Member("b", null, 1, "ann"),
+					new Member("a", "admin", 1, "ann"), new Member(null, null, 0, "ann"),
+					new Member(null, null, 0, "bob"))) {
 				logIn(user);
 				submit(forms, new Form("a"), "file");
 				assertDuplicate(() -> submit(forms, new Form("a"), "file"));
+			}
+		});
+	}
+
+	@Test
+	void userArgumentDistinguishesUsersWithTheSameName() {
+		this.runner.run((context) -> {
+			Forms forms = context.getBean(Forms.class);
+			for (String tenant : List.of("a", "b")) {
+				Admin user = new Admin(tenant);
+				logIn(user);
+				forms.asUser(user);
+				assertDuplicate(() -> forms.asUser(new Admin(tenant)));
 			}
 		});
 	}
@@ -250,6 +267,10 @@ class DoubleSubmitTests {
 			return Mono.just(text);
 		}
 
+		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS, keepFor = "5m")
+		public void asUser(@AuthenticationPrincipal Admin user) {
+		}
+
 	}
 
 	record Visitor(String name) {
@@ -258,7 +279,23 @@ class DoubleSubmitTests {
 	record Clerk(long id) {
 	}
 
-	record Member(String tenantId, long id) {
+	record Member(String tenantId, String userType, long id, String email) {
+	}
+
+	@SuppressWarnings("serial")
+	static class Admin extends User {
+
+		private final String tenantId;
+
+		Admin(String tenantId) {
+			super("admin", "", List.of());
+			this.tenantId = tenantId;
+		}
+
+		public String getTenantId() {
+			return this.tenantId;
+		}
+
 	}
 
 	enum Purchase {

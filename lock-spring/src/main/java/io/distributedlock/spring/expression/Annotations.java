@@ -36,10 +36,9 @@ final class Annotations {
 	}
 
 	/**
-	 * Finds an annotation on a field, its getter or its setter.
+	 * Finds an annotation on a field, or on the getter or setter that a type has for it.
 	 */
-	static Optional<MergedAnnotation<Annotation>> find(Field field, Set<String> names) {
-		Class<?> type = field.getDeclaringClass();
+	static Optional<MergedAnnotation<Annotation>> find(Class<?> type, Field field, Set<String> names) {
 		String suffix = StringUtils.capitalize(field.getName());
 		return Stream
 			.<@Nullable AnnotatedElement>of(field, ReflectionUtils.findMethod(type, "get" + suffix),

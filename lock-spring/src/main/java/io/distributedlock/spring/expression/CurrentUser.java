@@ -37,8 +37,10 @@ final class CurrentUser {
 
 	private static final @Nullable Method REQUEST_ATTRIBUTES = find(REQUESTS, "getRequestAttributes");
 
+	private static final String USER_DETAILS = "org.springframework.security.core.userdetails.UserDetails";
+
 	// The principals whose name Spring Security knows.
-	private static final Set<String> NAMED = Set.of("org.springframework.security.core.userdetails.UserDetails",
+	private static final Set<String> NAMED = Set.of(USER_DETAILS,
 			"org.springframework.security.core.AuthenticatedPrincipal", Principal.class.getName());
 
 	private final AtomicBoolean warned = new AtomicBoolean();
@@ -119,6 +121,14 @@ final class CurrentUser {
 	}
 
 	/**
+	 * Returns the text that represents the current user among the arguments. It
+	 * distinguishes users who have the same name.
+	 */
+	static String textOf(@Nullable Object user) {
+		return (user != null && RequestDigest.isA(user.getClass(), USER_DETAILS::equals)) ? idOf(user).orElse("") : "";
+	}
+
+	/**
 	 * Returns the application's object for the user of this thread, if there is one.
 	 */
 	static @Nullable Object principal() {
@@ -141,13 +151,16 @@ final class CurrentUser {
 				|| RequestDigest.isA(principal.getClass(), NAMED::contains)) ? null : principal;
 	}
 
-	// An id may be unique only within a class of users, or within a tenant.
+	// An id may be unique only within a type of users or a tenant. An unset id can be 0.
 	private static Optional<String> idOf(@Nullable Object user) {
 		List<String> ids = Stream.of("userId", "id", "username", "userName")
 			.map((name) -> property(user, name))
 			.toList();
-		return (user == null || ids.stream().allMatch(String::isEmpty)) ? Optional.empty()
-				: Optional.of(ClassUtils.getUserClass(user).getSimpleName() + property(user, "tenantId") + ids);
+		if (user == null || ids.stream().allMatch((id) -> id.isEmpty() || id.equals("[0]"))) {
+			return Optional.empty();
+		}
+		return Optional.of(ClassUtils.getUserClass(user).getSimpleName()
+				+ List.of(property(user, "tenantId"), property(user, "userType"), ids));
 	}
 
 	private static String property(@Nullable Object user, String name) {

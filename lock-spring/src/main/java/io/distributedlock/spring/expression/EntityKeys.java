@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 import io.distributedlock.text.KeyText;
@@ -53,16 +54,20 @@ final class EntityKeys {
 			return Kind.OTHER;
 		}
 		List<Field> ids = new ArrayList<>();
-		ReflectionUtils.doWithFields(type, ids::add, (field) -> Annotations.find(field, ID).isPresent());
+		ReflectionUtils.doWithFields(type, ids::add, (field) -> Annotations.find(type, field, ID).isPresent());
 		if (ids.isEmpty() && !Annotations.isOn(type, ENTITY)) {
 			return Kind.OTHER;
 		}
 		if (key.size() == 1 && key.equals(ids)) {
 			return Kind.ID;
 		}
+		// A business key, such as a UUID that is assigned when the entity is created.
+		if (key.size() == 1 && List.of(String.class, UUID.class).contains(key.get(0).getType())) {
+			return Kind.OTHER;
+		}
 		return key.stream()
 			.allMatch((field) -> ids.contains(field) || field.getName().equals("id")
-					|| Annotations.find(field, NATURAL_ID).isPresent()) ? Kind.OTHER : Kind.STATE;
+					|| Annotations.find(type, field, NATURAL_ID).isPresent()) ? Kind.OTHER : Kind.STATE;
 	}
 
 	/**

@@ -113,7 +113,11 @@ final class RequestDigest implements LockExpression.Evaluator {
 	public Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
 		@Nullable Object[] sent = this.site.declaredArguments(arguments);
 		for (int i = 0; i < sent.length; i++) {
-			sent[i] = this.serverValues.includes(i) ? "" : sent[i];
+			Object value = sent[i];
+			if (value != null && this.serverValues.includes(i)
+					&& this.site.beans().converter(value.getClass()) == null) {
+				sent[i] = CurrentUser.textOf(value);
+			}
 		}
 		List<Object> request = List.of(this.user.id(arguments), this.method, sent);
 		Object principal = CurrentUser.principal();
@@ -139,7 +143,7 @@ final class RequestDigest implements LockExpression.Evaluator {
 			case BODY -> Optional.ofNullable(CurrentUser.call(value, "getBody"));
 			case PRINT -> value.toString();
 			// A controller passes the user on to a service without an annotation.
-			case CONTENT -> (value == principal) ? "" : structure(value);
+			case CONTENT -> (value == principal) ? CurrentUser.textOf(value) : structure(value);
 		};
 	}
 

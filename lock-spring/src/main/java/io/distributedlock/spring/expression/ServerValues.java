@@ -1,19 +1,19 @@
 package io.distributedlock.spring.expression;
 
-import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedMethod;
-import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /**
  * Recognizes the parameters and fields of one method that the server fills in. They are
@@ -29,11 +29,19 @@ final class ServerValues {
 			"org.springframework.security.core.annotation.AuthenticationPrincipal",
 			"org.springframework.security.core.annotation.CurrentSecurityContext");
 
+	private static final Set<String> INPUT = Set.of(JSON + "JsonProperty", JSON + "JsonSetter", JSON + "JsonAnySetter",
+			JSON + "JsonCreator");
+
 	private static final ClassValue<Set<Field>> NOT_IN_JSON = new ClassValue<>() {
 		@Override
 		protected Set<Field> computeValue(Class<?> type) {
 			Set<Field> fields = new HashSet<>();
-			ReflectionUtils.doWithFields(type, fields::add, (field) -> isNotReadFromJson(type, field));
+			Set<String> inputs = explicitInputs(type);
+			// An input that is not named after a field, such as @JsonAnySetter, may set
+			// any field.
+			if (inputs.stream().allMatch((name) -> ReflectionUtils.findField(type, name) != null)) {
+				ReflectionUtils.doWithFields(type, fields::add, (field) -> isNotReadFromJson(type, field, inputs));
+			}
 			return Set.copyOf(fields);
 		}
 	};
@@ -44,7 +52,8 @@ final class ServerValues {
 	private final boolean bindsForm;
 
 	ServerValues(Method method) {
-		boolean body = false;
+		boolean json = false;
+		boolean form = false;
 		// AnnotatedMethod includes the parameter annotations of interfaces.
 		for (MethodParameter parameter : new AnnotatedMethod(method).getMethodParameters()) {
 			Class<?> type = parameter.getParameterType();
@@ -52,10 +61,13 @@ final class ServerValues {
 					|| Map.class.isAssignableFrom(type) && has(parameter, Set.of(WEB + "RequestHeader"))) {
 				this.parameters.add(parameter.getParameterIndex());
 			}
-			body |= has(parameter, Set.of(WEB + "RequestBody", WEB + "RequestPart"))
-					|| RequestDigest.isA(type, RequestDigest.HTTP_ENTITY::equals);
+			json |= has(parameter, Set.of(WEB + "RequestBody"))
+					|| RequestDigest.isA(type, RequestDigest.HTTP_ENTITY::equals)
+					|| has(parameter, Set.of(WEB + "RequestPart"))
+							&& !parameter.getGenericParameterType().getTypeName().contains("MultipartFile");
+			form |= has(parameter, Set.of(WEB + "ModelAttribute"));
 		}
-		this.bindsForm = !body && Annotations.isOn(method, Set.of(WEB + "RequestMapping"));
+		this.bindsForm = form || !json && Annotations.isOn(method, Set.of(WEB + "RequestMapping"));
 	}
 
 	private static boolean has(MethodParameter parameter, Set<String> names) {
@@ -64,24 +76,36 @@ final class ServerValues {
 			.isPresent();
 	}
 
-	private static boolean isNotReadFromJson(Class<?> type, Field field) {
-		if (Annotations.on(type, Set.of(JSON + "JsonIgnoreProperties"))
+	/**
+	 * Returns the names of the setters and constructor parameters that Jackson is told to
+	 * use.
+	 */
+	private static Set<String> explicitInputs(Class<?> type) {
+		Set<String> names = new HashSet<>();
+		ReflectionUtils.doWithMethods(type,
+				(method) -> names.add(StringUtils.uncapitalize(method.getName().replaceFirst("^set", ""))),
+				(method) -> method.getParameterCount() > 0 && Annotations.isOn(method, INPUT));
+		Arrays.stream(type.getDeclaredConstructors())
+			.flatMap((constructor) -> Arrays.stream(constructor.getParameters()))
+			.filter((parameter) -> Annotations.isOn(parameter, INPUT))
+			.forEach((parameter) -> names.add(parameter.getName()));
+		return names;
+	}
+
+	private static boolean isNotReadFromJson(Class<?> type, Field field, Set<String> inputs) {
+		Optional<String> access = Annotations.find(type, field, Set.of(JSON + "JsonProperty"))
+			.flatMap((on) -> on.getValue("access"))
+			.map(String::valueOf);
+		boolean listed = Annotations.on(type, Set.of(JSON + "JsonIgnoreProperties"))
 			.limit(1)
-			.anyMatch((ignored) -> !ignored.getBoolean("allowSetters")
-					&& Arrays.asList(ignored.getStringArray("value")).contains(field.getName()))) {
-			return true;
-		}
-		// Such a map usually receives the properties that the class does not declare.
-		if (Map.class.isAssignableFrom(field.getType()) && Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
-			.anyMatch((method) -> Annotations.isOn(method, Set.of(JSON + "JsonAnySetter")))) {
-			return false;
-		}
-		// @JsonProperty on a setter overrides @JsonIgnore on a getter, as for a password.
-		Optional<MergedAnnotation<Annotation>> property = Annotations.find(field, Set.of(JSON + "JsonProperty"));
-		if (property.isPresent()) {
-			return String.valueOf(property.get().getValue("access").orElse(null)).equals("READ_ONLY");
-		}
-		return Annotations.find(field, Set.of(JSON + "JsonIgnore")).filter((on) -> on.getBoolean("value")).isPresent();
+			.anyMatch((on) -> !on.getBoolean("allowSetters")
+					&& List.of(on.getStringArray("value")).contains(field.getName()));
+		// An explicit property overrides @JsonIgnore on a getter, as for a password.
+		return listed || access.equals(Optional.of("READ_ONLY"))
+				|| access.isEmpty() && !inputs.contains(field.getName())
+						&& Annotations.find(type, field, Set.of(JSON + "JsonIgnore"))
+							.filter((on) -> on.getBoolean("value"))
+							.isPresent();
 	}
 
 	boolean includes(int parameter) {

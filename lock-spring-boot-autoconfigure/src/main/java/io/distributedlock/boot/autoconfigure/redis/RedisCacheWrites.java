@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 
 import io.distributedlock.LockContext;
 import io.netty.util.concurrent.FastThreadLocalThread;
@@ -89,21 +90,21 @@ final class RedisCacheWrites implements BeanPostProcessor, Ordered {
 		};
 	}
 
-	@SuppressWarnings("NullAway") // The writer rejects null arguments itself.
 	private static @Nullable Object write(RedisCacheWriter writer, MethodInvocation call) throws Throwable {
 		// An event loop may be the thread that has to read the reply.
 		if (Thread.currentThread() instanceof FastThreadLocalThread || Schedulers.isInNonBlockingThread()) {
 			return call.proceed();
 		}
 		@Nullable Object[] args = call.getArguments();
+		if (args.length < 2 || !(args[0] instanceof String name) || !(args[1] instanceof byte[] key)) {
+			return call.proceed();
+		}
 		switch (call.getMethod().getName()) {
 			case "put" ->
-				Mono.fromFuture(writer.store((String) args[0], (byte[]) args[1], (byte[]) args[2], (Duration) args[3]))
+				Mono.fromFuture(writer.store(name, key, (byte[]) Objects.requireNonNull(args[2]), (Duration) args[3]))
 					.block(TIMEOUT);
-			case "evict", "remove" ->
-				drain(writer, (String) args[0], (byte[]) args[1]).evictIfPresent((String) args[0], (byte[]) args[1]);
-			case "clear", "clean" ->
-				drain(writer, (String) args[0], (byte[]) args[1]).invalidate((String) args[0], (byte[]) args[1]);
+			case "evict", "remove" -> drain(writer, name, key).evictIfPresent(name, key);
+			case "clear", "clean" -> drain(writer, name, key).invalidate(name, key);
 			default -> {
 				return call.proceed();
 			}

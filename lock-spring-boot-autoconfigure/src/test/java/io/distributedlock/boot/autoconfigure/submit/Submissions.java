@@ -22,6 +22,7 @@ import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.annotation.AuthenticationPrincipal;
 import org.springframework.security.core.annotation.CurrentSecurityContext;
 import org.springframework.security.core.userdetails.UserDetails;
+import org.springframework.web.bind.annotation.ModelAttribute;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
@@ -143,6 +144,36 @@ class Submissions {
 		this.runs.count();
 	}
 
+	@PostMapping("/creatorParameter")
+	@Once
+	public void creatorParameter(@RequestBody CreatorParameter form) {
+		this.runs.count();
+	}
+
+	@PostMapping("/derivedField")
+	@Once
+	public void derivedField(@RequestBody DerivedField form) {
+		this.runs.count();
+	}
+
+	@PostMapping("/renamedProperty")
+	@Once
+	public void renamedProperty(@RequestBody RenamedProperty form) {
+		this.runs.count();
+	}
+
+	@PostMapping("/overriddenGetter")
+	@Once
+	public void overriddenGetter(@RequestBody OverriddenGetter form) {
+		this.runs.count();
+	}
+
+	@PostMapping("/bodyAndModelAttribute")
+	@Once
+	public void bodyAndModelAttribute(@RequestBody Empty body, @ModelAttribute QueryObject form) {
+		this.runs.count();
+	}
+
 	@PostMapping("/service")
 	public void service(@AuthenticationPrincipal Object user, @RequestBody IgnoredField form) {
 		this.runs.countOnce(user, form);
@@ -244,6 +275,66 @@ class Submissions {
 			this.additional.put(name, value);
 		}
 
+	}
+
+	static class CreatorParameter {
+
+		private final String value;
+
+		CreatorParameter(@JsonProperty("value") String value) {
+			this.value = value;
+		}
+
+		@JsonIgnore
+		public String getValue() {
+			return this.value;
+		}
+
+	}
+
+	static class DerivedField {
+
+		@JsonIgnore
+		private char first;
+
+		@JsonProperty("value")
+		void parse(String value) {
+			this.first = value.charAt(0);
+		}
+
+	}
+
+	record RenamedProperty(@JsonProperty("value") String text, @JsonIgnore UUID created) {
+
+		RenamedProperty {
+			created = UUID.randomUUID();
+		}
+
+	}
+
+	static class Audited {
+
+		private final UUID created = UUID.randomUUID();
+
+		public UUID getCreated() {
+			return this.created;
+		}
+
+	}
+
+	static class OverriddenGetter extends Audited {
+
+		public String value;
+
+		@Override
+		@JsonIgnore
+		public UUID getCreated() {
+			return super.getCreated();
+		}
+
+	}
+
+	record Empty() {
 	}
 
 	record QueryObject(@JsonIgnore String value) {

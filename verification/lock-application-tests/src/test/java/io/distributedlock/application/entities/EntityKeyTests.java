@@ -62,6 +62,9 @@ class EntityKeyTests {
 			@Data @EqualsAndHashCode(of = "iban") @Entity(name = "KeyGiro")
 			class Giro { @Id Long id; @org.hibernate.annotations.NaturalId String iban; }
 
+			@Data @EqualsAndHashCode(of = "uuid") @Entity
+			class Loan { @Id Long id; java.util.UUID uuid; int balance; }
+
 			@Value
 			class Transfer { long from; long to; }
 
@@ -70,8 +73,8 @@ class EntityKeyTests {
 				public void deposit(Account account) {}
 				@io.distributedlock.spring.DistributedLock(name = "account", lockAll = "#wallets")
 				public void close(java.util.List<Wallet> wallets) {}
-				@io.distributedlock.spring.DistributedLock(name = "account", key = { "#account.id", "#card", "#giro", "#transfer" })
-				public void correct(Account account, Card card, Giro giro, Transfer transfer) {}
+				@io.distributedlock.spring.DistributedLock(name = "account", key = { "#account.id", "#card", "#giro", "#loan", "#transfer" })
+				public void correct(Account account, Card card, Giro giro, Loan loan, Transfer transfer) {}
 			}
 			""";
 
