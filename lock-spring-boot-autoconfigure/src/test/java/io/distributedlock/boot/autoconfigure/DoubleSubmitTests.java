@@ -52,7 +52,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.assertj.core.api.InstanceOfAssertFactories.throwable;
 import static org.awaitility.Awaitility.await;
 
 /**
@@ -220,7 +219,8 @@ class DoubleSubmitTests {
 	private static LockNotAcquiredException rejection(Runnable call) {
 		Throwable thrown = catchThrowable(call::run);
 		Throwable cause = (thrown instanceof CompletionException) ? thrown.getCause() : thrown;
-		return assertThat(cause).asInstanceOf(throwable(LockNotAcquiredException.class)).actual();
+		assertThat(cause).isInstanceOf(LockNotAcquiredException.class);
+		return (LockNotAcquiredException) cause;
 	}
 
 	private static void logIn(Object user) {

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonProperty.Access;
 import io.distributedlock.spring.DistributedLock;
 
 import org.springframework.http.HttpEntity;
@@ -239,7 +240,7 @@ class Submissions {
 
 		public String value;
 
-		@JsonProperty(access = JsonProperty.Access.READ_ONLY)
+		@JsonProperty(access = Access.READ_ONLY)
 		public UUID created = UUID.randomUUID();
 
 	}
