@@ -242,12 +242,11 @@ final class SelfCalls {
 			}
 			LockOperation operation = needed.operation();
 			String location = operation.location() + " called from " + describe(this.entry);
-			String bypass = "the call through 'this'" + ((call.line() > 0) ? " in line " + call.line() : "")
-					+ " bypasses the proxy";
-			String name = "the lock '" + Printable.of(operation.name()) + "'";
+			String subject = "the call through 'this'" + ((call.line() > 0) ? " in line " + call.line() : "");
+			String name = "'" + Printable.of(operation.name()) + "'";
 			if (!covering.isEmpty()) {
 				SelfCalls.this.findings.add(Finding.warning(location,
-						bypass + ", so the keepFor, keep or minHold of " + name
+						subject + " bypasses the proxy, so the keepFor, keep or minHold of the lock " + name
 								+ " has no effect. The caller frees the key earlier.",
 						"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
 								+ " with @Lazy and call the method on that reference."));
@@ -255,7 +254,7 @@ final class SelfCalls {
 			}
 			boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(operation.name()));
 			SelfCalls.this.findings.add(Finding.warning(location,
-					bypass + " and does not acquire " + name + "." + (sameName
+					subject + " bypasses the proxy and does not acquire the lock " + name + "." + (sameName
 							? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
 					"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
 							+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same settings."));
