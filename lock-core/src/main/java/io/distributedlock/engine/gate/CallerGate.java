@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
  * not stay.</li>
  * <li>A release may bring the lock to another seat ({@link ReleaseReply.Passed}) while a
  * question for that seat is under way. Then the seat holds, and the answer to the
- * question is not looked at: the store gives the same attempt nothing twice.</li>
+ * question is not looked at: the store gives the same attempt nothing twice. The two
+ * replies can arrive in either order.</li>
  * <li>Deadlines count from before sending; a grant that is answered later than that is
  * abandoned, and its caller waits on with a new attempt.</li>
  * </ul>
@@ -409,6 +410,10 @@ final class CallerGate extends KeyGate {
 	}
 
 	private void passed(ReleaseReply.Passed passed, long ttl, long sentAt, Effects effects) {
+		if (this.holding.get(passed.attempt()) != null) {
+			// The reply to a later command of that seat has overtaken this reply.
+			return;
+		}
 		Seat next = this.waiting.get(passed.attempt());
 		if (next == null) {
 			// Its caller has left.

@@ -1,8 +1,10 @@
 package io.distributedlock.engine.gate;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +20,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -157,6 +160,32 @@ class LateAnswerRulesTests extends EngineFixture {
 		Lease lease = slow.get(10, TimeUnit.SECONDS);
 		StoredLock stored = this.jvm.find(key(), null).orElseThrow();
 		assertThat(lease.remaining()).isLessThanOrEqualTo(stored.remaining()).isGreaterThan(LONG_TTL.dividedBy(2));
+		assertThat(lease.release()).isTrue();
+		eventually().until(this::isEmpty);
+	}
+
+	@Test
+	void lateReplyToTheReleaseThatPassedALockOnDoesNotFreeIt() throws Exception {
+		LockStore server = this.slowServer.connect("late");
+		CompletableFuture<Void> replies = new CompletableFuture<>();
+		FaultyLockStore late = FaultyLockStore.around((LockStore) Proxy.newProxyInstance(getClass().getClassLoader(),
+				server.getClass().getInterfaces(), (proxy, method, arguments) -> {
+					Object result = method.invoke(server, arguments);
+					return method.getName().equals("releaseInOrder")
+							? ((CompletionStage<?>) result).thenCombine(replies, (reply, open) -> reply) : result;
+				}));
+		LockEngine engine = jvm(late);
+		Lease holder = heldByAnother(engine, fair());
+		CompletableFuture<Lease> next = engine.acquireAsync(of("next", fair()));
+		CompletionStage<Boolean> released = holder.releaseAsync();
+		// The next caller learns from its own command that the release has passed it the
+		// lock.
+		late.resume();
+		Lease lease = next.get(10, TimeUnit.SECONDS);
+		replies.complete(null);
+		assertThat(released).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true);
+		eventually().during(Duration.ofMillis(200)).until(() -> late.count(CommandKind.ABANDON) == 0);
+		assertThat(isFreeForOthers()).isFalse();
 		assertThat(lease.release()).isTrue();
 		eventually().until(this::isEmpty);
 	}
