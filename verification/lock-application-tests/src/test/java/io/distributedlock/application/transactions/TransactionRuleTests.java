@@ -175,11 +175,13 @@ class TransactionRuleTests {
 				connections.add(call(connection));
 				connections.add(call(() -> bank.teller.readOnly("1", connection)));
 				connections.add(call(() -> bank.teller.required("1", connection)));
-				call(() -> bank.teller.readOnly("1", () -> bank.teller.nested("2", connection)));
+				connections.add(call(() -> bank.teller.readOnly("1", () -> bank.teller.named("2", connection))));
 			}));
-			assertThat(connections.get(0)).isSameAs(connections.get(1)).isNotSameAs(connections.get(2));
+			assertThat(connections.get(0)).isSameAs(connections.get(1))
+				.isSameAs(connections.get(3))
+				.isNotSameAs(connections.get(2));
 			assertThat(output.toString().lines()).anyMatch((line) -> line.matches(".*required.* second connection.*"))
-				.anyMatch((line) -> line.matches(".*nested.* inside a transaction that is already active.*"))
+				.anyMatch((line) -> line.matches(".*named.* inside a transaction that is already active.*"))
 				.noneMatch((line) -> line.contains("Teller.readOnly"));
 		}
 	}
