@@ -39,7 +39,10 @@ class LocksEndpointWithoutStoreTests {
 			assertUnavailable(application.delete("/actuator/locks/stock/42?token=1"), "$.lock.error", address);
 			assertThat(application.get("/actuator/locks/stock?key=~abc").statusCode()).isEqualTo(400);
 		}
-		assertThat(output).doesNotContain("\tat ");
+		// The client of an earlier test may still be shutting down, which Netty logs.
+		assertThat(output.toString().split("(?m)^(?=\\d{4}-\\d\\d-\\d\\dT)"))
+			.filteredOn((event) -> !event.contains("event executor terminated"))
+			.noneMatch((event) -> event.contains("\tat "));
 	}
 
 	@Test
