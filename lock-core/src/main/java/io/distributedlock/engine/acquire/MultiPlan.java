@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * callers here is waited for alone: they hand it on to each other without the store, and
  * a try that does not wait would only be refused (rule S5).
  * <p>
- * Duplicate checks come before all other locks and are tried without waiting. No caller
- * waits for them, so they cannot be part of a cycle.
+ * Duplicate checks come before all other locks and are tried without waiting. They can be
+ * part of a cycle only if other code waits for the same key.
  * <p>
  * A lock that was lost while another was waited for does not count: nothing ran under it.
  * All are given back and taken again, as long as there is wait time.
