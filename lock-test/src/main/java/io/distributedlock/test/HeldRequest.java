@@ -7,6 +7,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +94,7 @@ public final class HeldRequest {
 	}
 
 	static StoreException noReply(Duration timeout) {
-		return new StoreException("No reply within " + timeout.toMillis() + "ms", true, true, null);
+		return StoreFailures.outcomeUnknownRetryable("No reply within " + timeout.toMillis() + "ms", null);
 	}
 
 	@Override

@@ -31,7 +31,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.test.memory.Client;
 import io.distributedlock.test.memory.LockRecord;
 import org.jspecify.annotations.Nullable;
@@ -304,7 +304,7 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 		long notAfter = this.server.ticker().nanoTime() + timeout.toNanos();
 		return send(key, timeout, (record) -> {
 			if (this.server.ticker().nanoTime() - notAfter > 0) {
-				throw new StoreException("The command reached the server after its timeout had expired", false, true,
+				throw StoreFailures.notExecutedRetryable("The command reached the server after its timeout had expired",
 						null);
 			}
 			return script.apply(record);
@@ -313,7 +313,7 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 
 	private <T extends @Nullable Object> CompletionStage<T> closed() {
 		return CompletableFuture.failedFuture(
-				new StoreException("The " + name() + " store of " + this.instance + " is closed", false, false, null));
+				StoreFailures.notExecuted("The " + name() + " store of " + this.instance + " is closed", null));
 	}
 
 	private void signal(Consumer<SignalReceiver> signal) {

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +70,8 @@ interface Network {
 				deliver(() -> execute(command, reply));
 			}
 			catch (RejectedExecutionException ex) {
-				reply.completeExceptionally(new StoreException(
-						"The executor of the simulated network has been shut down", true, false, ex));
+				reply.completeExceptionally(
+						StoreFailures.outcomeUnknown("The executor of the simulated network has been shut down", ex));
 			}
 			return reply;
 		}

@@ -13,6 +13,7 @@ import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * Makes the store keep a lease's grant for at least some time (rule E11): for
@@ -87,8 +88,8 @@ final class LeaseExtension {
 				this.context.timers().scheduleAwaited(this::send, PAUSE);
 			}
 			else {
-				this.result.completeExceptionally(failed(new StoreException(
-						"The store '" + this.store.name() + "' did not respond in time.", true, true, null)));
+				this.result.completeExceptionally(failed(StoreFailures
+					.outcomeUnknownRetryable("The store '" + this.store.name() + "' did not respond in time.", null)));
 			}
 			return;
 		}
@@ -125,9 +126,9 @@ final class LeaseExtension {
 			this.result.complete(null);
 		}
 		else {
-			this.result.completeExceptionally(failed(
-					new StoreException("An earlier renewal received no response from the store '" + this.store.name()
-							+ "' and may still be executed after the extension.", true, false, null)));
+			this.result.completeExceptionally(
+					failed(StoreFailures.outcomeUnknown("An earlier renewal received no response from the store '"
+							+ this.store.name() + "' and may still be executed after the extension.", null)));
 		}
 	}
 

@@ -11,6 +11,7 @@ import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,11 +108,8 @@ public final class Refusals {
 
 	/** The store has not answered in all the time that the caller had. */
 	static LockStoreException neverAnswered(StoreCalls store, LockKey key) {
-		return storeFailed(store, key,
-				new StoreException(
-						"The store '" + store.name()
-								+ "' did not respond in time. Check that it is reachable and not overloaded.",
-						true, true, null));
+		return storeFailed(store, key, StoreFailures.outcomeUnknownRetryable("The store '" + store.name()
+				+ "' did not respond in time. Check that it is reachable and not overloaded.", null));
 	}
 
 	// ---- The owner is in its own way

@@ -28,6 +28,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
 
@@ -228,8 +229,8 @@ public final class StoreCalls {
 	public StoreException failure(@Nullable Throwable thrown) {
 		Throwable cause = Waits
 			.cause((thrown != null) ? thrown : new IllegalStateException("The store returned no result"));
-		return (cause instanceof StoreException known) ? known : new StoreException(
-				"The store '" + name() + "' failed unexpectedly: " + cause + ".", true, false, cause);
+		return (cause instanceof StoreException known) ? known
+				: StoreFailures.outcomeUnknown("The store '" + name() + "' failed unexpectedly: " + cause + ".", cause);
 	}
 
 	/**

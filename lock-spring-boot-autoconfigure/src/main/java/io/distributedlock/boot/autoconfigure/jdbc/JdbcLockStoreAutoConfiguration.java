@@ -15,6 +15,7 @@ import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.MarkedBeanCheck;
 import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import org.jspecify.annotations.Nullable;
 
@@ -137,9 +138,9 @@ public final class JdbcLockStoreAutoConfiguration {
 			if (reason == null) {
 				throw ex;
 			}
-			throw new StoreException(
+			throw StoreFailures.reworded(ex,
 					ex.getMessage() + " The script that creates the tables failed with this database error: " + reason,
-					ex.mayHaveExecuted(), ex.isRetryable(), ex);
+					ex);
 		}
 	}
 

@@ -9,7 +9,7 @@ import java.time.Duration;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
@@ -50,10 +50,10 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 				.exception(ex, Phase.OPENING, "of the DataSource " + source.getClass().getName(), null);
 		}
 		catch (RuntimeException ex) {
-			throw new StoreException("The DataSource " + source.getClass().getName()
+			throw StoreFailures.notExecuted("The DataSource " + source.getClass().getName()
 					+ " does not provide a connection to a thread of the lock store: " + ex.getMessage()
 					+ ". Locks require a DataSource that does not select the database by the calling thread,"
-					+ " for example by tenant.", false, false, ex);
+					+ " for example by tenant.", ex);
 		}
 		try (connection) {
 			boolean autoCommit = Session.settle(connection);

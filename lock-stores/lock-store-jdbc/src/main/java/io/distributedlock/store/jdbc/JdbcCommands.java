@@ -29,6 +29,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.operation.Dispatcher;
 import io.distributedlock.store.jdbc.operation.Operation;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
@@ -78,7 +79,7 @@ abstract class JdbcCommands implements SharedLockStore, FairLockStore, MultiLock
 		}
 		catch (CompletionException ex) {
 			return new RenewReply.Failed((ex.getCause() instanceof StoreException known) ? known
-					: new StoreException("The renewal failed: " + ex.getCause(), true, true, ex));
+					: StoreFailures.outcomeUnknownRetryable("The renewal failed: " + ex.getCause(), ex));
 		}
 	}
 

@@ -36,6 +36,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.client.Heartbeat;
@@ -225,7 +226,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 		catch (CompletionException ex) {
 			return new RenewReply.Failed((ex.getCause() instanceof StoreException known) ? known
-					: new StoreException("The renewal failed: " + ex.getCause(), true, true, ex));
+					: StoreFailures.outcomeUnknownRetryable("The renewal failed: " + ex.getCause(), ex));
 		}
 	}
 
@@ -582,11 +583,11 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			RedisDialect dialect = new ServerProbe(transport, this.options.instanceId(), this.options.commandTimeout())
 				.findDialect(new KeyLayout(this.prefix, transport.cluster()));
 			if (rule.isOn() && dialect.layout().isCluster() && !transport.cluster()) {
-				throw new StoreException("Redis at " + transport.address()
+				throw StoreFailures.notExecuted("Redis at " + transport.address()
 						+ " has several shards behind one address. distributed-lock.redis.wait-replicas is not"
 						+ " supported there, because the client cannot determine which shard's replicas have a"
 						+ " lock. Remove the property, or enable the Cluster protocol on the service and set"
-						+ " spring.data.redis.cluster.nodes.", false, false, null);
+						+ " spring.data.redis.cluster.nodes.", null);
 			}
 			return dialect;
 		}

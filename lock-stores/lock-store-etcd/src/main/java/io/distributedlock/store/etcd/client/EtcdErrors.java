@@ -16,6 +16,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * What can go wrong in etcd or on the way there, and what to tell the person who has to
@@ -47,7 +48,7 @@ public final class EtcdErrors {
 	}
 
 	public StoreException closed(boolean sent) {
-		return new StoreException("The etcd lock store is closed. [etcd " + this.servers + "]", sent, false, null);
+		return StoreFailures.closed("The etcd lock store is closed. [etcd " + this.servers + "]", sent);
 	}
 
 	/**
@@ -56,7 +57,7 @@ public final class EtcdErrors {
 	 */
 	public StoreException givenUp(boolean sent) {
 		String message = "The attempt was abandoned while its request was in progress. [etcd " + this.servers + "]";
-		return sent ? new StoreException(message, true, true, null) : new GivenUpException(message);
+		return sent ? StoreFailures.outcomeUnknownRetryable(message, null) : new GivenUpException(message);
 	}
 
 	/**
@@ -66,11 +67,10 @@ public final class EtcdErrors {
 	public StoreException timedOut(boolean sent) {
 		String what = sent ? "etcd did not respond in time."
 				: "The command was not sent because etcd did not respond in time.";
-		return new StoreException(
-				what + " Check that a majority of the members is running (`etcdctl endpoint status`) and that the"
-						+ " endpoints and TLS settings are correct. Also check the disk latency"
-						+ " (etcd_disk_wal_fsync_duration_seconds). [etcd " + this.servers + "]",
-				sent, true, null);
+		return StoreFailures
+			.noReply(what + " Check that a majority of the members is running (`etcdctl endpoint status`) and that the"
+					+ " endpoints and TLS settings are correct. Also check the disk latency"
+					+ " (etcd_disk_wal_fsync_duration_seconds). [etcd " + this.servers + "]", sent, null);
 	}
 
 	/**
@@ -85,9 +85,7 @@ public final class EtcdErrors {
 	 * executed.
 	 */
 	public StoreException translateUnsent(Throwable thrown) {
-		StoreException failure = translate(thrown, false);
-		return failure.mayHaveExecuted()
-				? new StoreException(failure.getMessage(), false, failure.isRetryable(), failure.getCause()) : failure;
+		return StoreFailures.asNotExecuted(translate(thrown, false));
 	}
 
 	public StoreException translateRead(Throwable thrown) {
@@ -111,7 +109,7 @@ public final class EtcdErrors {
 		}
 		Status status = status(cause);
 		if (status == null) {
-			return failure("The etcd client failed: " + cause, write, true, cause);
+			return unanswered("The etcd client failed: " + cause, write, cause);
 		}
 		String said = (status.getDescription() != null) ? status.getDescription() : status.getCode().toString();
 		if (said.contains("database space exceeded")) {
@@ -124,16 +122,16 @@ public final class EtcdErrors {
 		return switch (status.getCode()) {
 			case UNAVAILABLE -> unavailable(said, write, cause);
 			case DEADLINE_EXCEEDED, CANCELLED, INTERNAL, ABORTED, UNKNOWN ->
-				failure("The etcd request ended without a response: " + said + ".", write, true, cause);
-			case UNAUTHENTICATED -> failure(
+				unanswered("The etcd request ended without a response: " + said + ".", write, cause);
+			case UNAUTHENTICATED -> rejectedRetryable(
 					"etcd requires authentication: " + said + ". Set the user name and password of the etcd client.",
-					false, true, cause);
+					cause);
 			// Also from a connection that was closed under the request.
 			case RESOURCE_EXHAUSTED ->
-				failure("etcd is overloaded: " + said + ". The error is temporary; retry.", write, true, cause);
+				unanswered("etcd is overloaded: " + said + ". The error is temporary; retry.", write, cause);
 			case NOT_FOUND ->
-				failure("The etcd lease of this lock has expired or was revoked: " + said + ".", false, true, cause);
-			default -> failure("etcd rejected the command: " + said + ".", false, false, cause);
+				rejectedRetryable("The etcd lease of this lock has expired or was revoked: " + said + ".", cause);
+			default -> rejected("etcd rejected the command: " + said + ".", cause);
 		};
 	}
 
@@ -155,33 +153,30 @@ public final class EtcdErrors {
 	 */
 	private @Nullable StoreException known(String said, Throwable cause) {
 		if (said.contains("too many requests")) {
-			return failure(
-					"etcd has too many pending requests (" + said
-							+ "). Its disk cannot keep up with the writes. The error is temporary; retry.",
-					false, true, cause);
+			return rejectedRetryable("etcd has too many pending requests (" + said
+					+ "). Its disk cannot keep up with the writes. The error is temporary; retry.", cause);
 		}
 		if (said.contains("permission denied")) {
-			return failure("The etcd user lacks permissions (" + said
-					+ "). Run `etcdctl role grant-permission ROLE readwrite " + this.prefix + " --prefix=true`.", false,
-					false, cause);
+			return rejected("The etcd user lacks permissions (" + said
+					+ "). Run `etcdctl role grant-permission ROLE readwrite " + this.prefix + " --prefix=true`.",
+					cause);
 		}
 		if (said.contains("authentication failed") || said.contains("user name is empty")
 				|| said.contains("authentication is not enabled")) {
-			return failure("etcd rejected the client's credentials (" + said
-					+ "). Check the user name and password of the etcd client.", false, false, cause);
+			return rejected("etcd rejected the client's credentials (" + said
+					+ "). Check the user name and password of the etcd client.", cause);
 		}
 		if (said.contains("invalid auth token") || said.contains("revision of auth store is old")) {
-			return failure("etcd no longer accepts the client's authentication token (" + said
+			return rejectedRetryable("etcd no longer accepts the client's authentication token (" + said
 					+ "). The client requests a new token. If the error persists, check the clocks of the etcd"
-					+ " members.", false, true, cause);
+					+ " members.", cause);
 		}
 		if (said.contains("too many operations in txn")) {
-			return failure("etcd is configured to allow too few operations in a transaction (" + said
-					+ "). Start etcd with --max-txn-ops=128 or more.", false, false, cause);
+			return rejected("etcd is configured to allow too few operations in a transaction (" + said
+					+ "). Start etcd with --max-txn-ops=128 or more.", cause);
 		}
 		if (said.contains("corrupt")) {
-			return failure("etcd has detected data corruption (" + said + "). Check `etcdctl alarm list`.", false,
-					false, cause);
+			return rejected("etcd has detected data corruption (" + said + "). Check `etcdctl alarm list`.", cause);
 		}
 		return null;
 	}
@@ -189,10 +184,8 @@ public final class EtcdErrors {
 	private StoreException unavailable(String said, boolean write, Throwable cause) {
 		for (Throwable next = cause; next != null; next = next.getCause()) {
 			if (next instanceof ConnectException) {
-				return failure(
-						"etcd cannot be reached (" + next.getMessage()
-								+ "). Check that it is running and that the endpoints are correct.",
-						false, true, cause);
+				return rejectedRetryable("etcd cannot be reached (" + next.getMessage()
+						+ "). Check that it is running and that the endpoints are correct.", cause);
 			}
 			if (next instanceof SSLHandshakeException || next instanceof NotSslRecordException) {
 				return noTls(innermost(next), cause);
@@ -205,10 +198,10 @@ public final class EtcdErrors {
 		}
 		if (said.contains("leader changed") || said.contains("no leader") || said.contains("leader failure")
 				|| said.contains("not leader") || said.contains("connection lost")) {
-			return failure("etcd has no leader or cannot reach it (" + said
-					+ "). The error is temporary if a majority of the members is running.", write, true, cause);
+			return unanswered("etcd has no leader or cannot reach it (" + said
+					+ "). The error is temporary if a majority of the members is running.", write, cause);
 		}
-		return failure("The connection to etcd was lost, or etcd does not respond: " + said + ".", write, true, cause);
+		return unanswered("The connection to etcd was lost, or etcd does not respond: " + said + ".", write, cause);
 	}
 
 	/**
@@ -226,13 +219,21 @@ public final class EtcdErrors {
 	 * Nothing was sent: commands follow when both sides have agreed upon TLS.
 	 */
 	private StoreException noTls(@Nullable String said, Throwable cause) {
-		return failure("Could not open a TLS connection to etcd" + ((said != null) ? " (" + said + ")" : "")
+		return rejectedRetryable("Could not open a TLS connection to etcd" + ((said != null) ? " (" + said + ")" : "")
 				+ ". Use https:// in the endpoints only if the server has a certificate, and check that the"
-				+ " client trusts that certificate (ssl.bundle).", false, true, cause);
+				+ " client trusts that certificate (ssl.bundle).", cause);
 	}
 
-	private StoreException failure(String message, boolean mayHaveExecuted, boolean retryable, Throwable cause) {
-		return new StoreException(message + " [etcd " + this.servers + "]", mayHaveExecuted, retryable, cause);
+	private StoreException rejected(String message, Throwable cause) {
+		return StoreFailures.notExecuted(message + " [etcd " + this.servers + "]", cause);
+	}
+
+	private StoreException rejectedRetryable(String message, Throwable cause) {
+		return StoreFailures.notExecutedRetryable(message + " [etcd " + this.servers + "]", cause);
+	}
+
+	private StoreException unanswered(String message, boolean write, Throwable cause) {
+		return StoreFailures.noReply(message + " [etcd " + this.servers + "]", write, cause);
 	}
 
 	private static Throwable cause(Throwable thrown) {

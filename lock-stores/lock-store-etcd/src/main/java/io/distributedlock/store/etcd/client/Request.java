@@ -19,6 +19,7 @@ import io.etcd.jetcd.options.PutOption;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.records.LockView;
 import io.distributedlock.store.etcd.records.QueueEntry;
 
@@ -266,7 +267,7 @@ public final class Request {
 			this.onFailure.accept(ex);
 		}
 		catch (RuntimeException ex) {
-			this.onFailure.accept(new StoreException("The etcd store failed unexpectedly: " + ex, true, false, ex));
+			this.onFailure.accept(StoreFailures.outcomeUnknown("The etcd store failed unexpectedly: " + ex, ex));
 		}
 	}
 

@@ -3,6 +3,7 @@ package io.distributedlock.store.etcd.client;
 import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * Remembers the highest revision that etcd has shown to this JVM. Fencing tokens are made
@@ -29,12 +30,12 @@ public final class RevisionGuard {
 	 */
 	void check(long revision, long atLeast, String servers) {
 		if (revision < atLeast) {
-			throw new StoreException("The revision of etcd has decreased from " + atLeast + " to " + revision
+			throw StoreFailures.outcomeUnknown("The revision of etcd has decreased from " + atLeast + " to " + revision
 					+ ". Locks cannot be acquired, because fencing tokens would no longer increase."
 					+ " Either a snapshot was restored or this is a different cluster."
 					+ " Restore the snapshot again with `etcdutl snapshot restore --bump-revision 1000000000"
 					+ " --mark-compacted`. Alternatively, if no protected resource stores fencing tokens,"
-					+ " restart this application. [etcd " + servers + "]", true, false, null);
+					+ " restart this application. [etcd " + servers + "]", null);
 		}
 		if (revision > this.highest.get()) {
 			this.highest.accumulateAndGet(revision, Math::max);

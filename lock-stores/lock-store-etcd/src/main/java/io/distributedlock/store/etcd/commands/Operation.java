@@ -9,6 +9,7 @@ import java.util.function.Function;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.client.Request;
 import io.distributedlock.store.etcd.client.Session;
 import io.distributedlock.store.etcd.client.WindowLeases;
@@ -101,7 +102,7 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 			fail(ex);
 		}
 		catch (RuntimeException ex) {
-			fail(new StoreException("The etcd lock store failed unexpectedly: " + ex, true, false, ex));
+			fail(StoreFailures.outcomeUnknown("The etcd lock store failed unexpectedly: " + ex, ex));
 		}
 	}
 
@@ -175,7 +176,7 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		}
 		catch (StoreException ex) {
 			if (answer.succeeded() && !ex.mayHaveExecuted()) {
-				throw new StoreException(ex.getMessage(), true, ex.isRetryable(), ex);
+				throw StoreFailures.asOutcomeUnknown(ex);
 			}
 			throw ex;
 		}

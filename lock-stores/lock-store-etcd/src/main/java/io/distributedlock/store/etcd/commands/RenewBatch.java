@@ -18,6 +18,7 @@ import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.client.Session;
 import io.distributedlock.store.etcd.client.Sessions;
@@ -127,9 +128,8 @@ public final class RenewBatch {
 					return RenewReply.NOT_OWNER;
 				}
 				if (view.lease() != session.lease()) {
-					throw new StoreException(
-							"The etcd lease of this lock is being replaced. The error is temporary; retry.", false,
-							true, null);
+					throw StoreFailures.notExecutedRetryable(
+							"The etcd lease of this lock is being replaced. The error is temporary; retry.", null);
 				}
 				return item.tracked.renewed(view.revision(), end) ? RenewReply.RENEWED : RenewReply.NOT_OWNER;
 			}

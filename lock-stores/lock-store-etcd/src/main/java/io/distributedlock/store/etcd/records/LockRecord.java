@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * What etcd keeps for a lock that is not free.
@@ -172,11 +173,11 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 	}
 
 	static StoreException foreign(KeyValue stored, String text, @Nullable Throwable cause) {
-		return new StoreException("The etcd key '" + KeyLayout.text(stored.getKey())
+		return StoreFailures.notExecuted("The etcd key '" + KeyLayout.text(stored.getKey())
 				+ "' has a value that this version of the library cannot read: '"
 				+ text.substring(0, Math.min(text.length(), 80))
 				+ "'. If another application uses this prefix, configure a dedicated prefix for locks."
-				+ " Otherwise, upgrade all instances.", false, false, cause);
+				+ " Otherwise, upgrade all instances.", cause);
 	}
 
 	/**

@@ -11,6 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 
 /**
@@ -217,14 +218,14 @@ public enum JdbcErrors {
 	 * @param noConnection why there was no connection lately, null if there was one
 	 */
 	public static StoreException timedOut(String address, boolean sent, @Nullable Throwable noConnection) {
-		return new StoreException(
+		return StoreFailures.noReply(
 				(sent ? "The database did not respond in time."
 						: "The command timed out while waiting for a connection or for earlier commands, and had no"
 								+ " effect.")
 						+ " Check whether the database is down, slow or paused, whether the pool is exhausted, and"
 						+ " whether a long transaction has locked a row of the lock tables. [database " + address
 						+ ((noConnection != null) ? "; last failure to connect: " + reasons(noConnection) : "") + "]",
-				sent, true, noConnection);
+				sent, noConnection);
 	}
 
 	/**

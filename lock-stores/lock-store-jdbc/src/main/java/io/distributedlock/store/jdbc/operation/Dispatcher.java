@@ -16,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Session;
@@ -120,7 +121,7 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	private static StoreException closed(boolean sent) {
-		return new StoreException("The lock store is closed.", sent, false, null);
+		return StoreFailures.closed("The lock store is closed.", sent);
 	}
 
 	/**
@@ -154,7 +155,7 @@ public final class Dispatcher implements AutoCloseable {
 		}
 		catch (Throwable ex) {
 			// Also an Error: the callers have to be answered.
-			fail(batch.operations(), new StoreException("The lock store failed: " + ex, true, false, ex));
+			fail(batch.operations(), StoreFailures.outcomeUnknown("The lock store failed: " + ex, ex));
 		}
 		this.waiting.ended(batch);
 		if (!left.isEmpty() && !this.waiting.add(Lane.LOOK, left)) {

@@ -8,6 +8,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
@@ -71,8 +72,8 @@ public final class StartupChecks {
 	private void tryTables(Session session) throws SQLException {
 		long now = this.tables.now(session.connection());
 		if (now < TOO_OLD_OR_NEW || now > 6 * TOO_OLD_OR_NEW) {
-			throw new StoreException("The clock of the database at " + this.address + " reports an implausible time ("
-					+ now + " microseconds since 1970). Correct the clock.", false, false, null);
+			throw StoreFailures.notExecuted("The clock of the database at " + this.address
+					+ " reports an implausible time (" + now + " microseconds since 1970). Correct the clock.", null);
 		}
 		String id = LockKey.of("distributed-lock-check", AttemptId.random().toString()).id();
 		List<String> keys = List.of(id);
@@ -82,9 +83,9 @@ public final class StartupChecks {
 		Map<String, LockRow> again = this.tables.rows(session.connection(), keys, true, 0);
 		row = again.get(id);
 		if (row == null) {
-			throw new StoreException("The table " + this.tables.names().locks() + " at " + this.address
+			throw StoreFailures.notExecuted("The table " + this.tables.names().locks() + " at " + this.address
 					+ " does not return the row that was written to it."
-					+ " Check the table for triggers and row-level security policies.", false, false, null);
+					+ " Check the table for triggers and row-level security policies.", null);
 		}
 		this.tables.claims().readQueues(session.connection(), again, keys);
 		this.tables.claims().readClaims(session.connection(), again, keys);

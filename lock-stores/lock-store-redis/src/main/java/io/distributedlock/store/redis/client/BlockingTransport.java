@@ -9,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
@@ -92,7 +92,7 @@ public final class BlockingTransport implements RedisTransport {
 			});
 		}
 		catch (RejectedExecutionException ex) {
-			answer.accept(null, new StoreException("The lock store is closed.", false, false, ex));
+			answer.accept(null, StoreFailures.notExecuted("The lock store is closed.", ex));
 		}
 	}
 

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
@@ -273,7 +274,7 @@ public final class FailoverTransport implements RedisTransport {
 	}
 
 	private static StoreException closedError() {
-		return new StoreException("The lock store is closed.", false, false, null);
+		return StoreFailures.notExecuted("The lock store is closed.", null);
 	}
 
 	/**

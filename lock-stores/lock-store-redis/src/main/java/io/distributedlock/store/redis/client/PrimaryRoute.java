@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
 import org.jspecify.annotations.Nullable;
@@ -44,15 +45,16 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 
 	StoreException timedOut(boolean sent) {
 		return isUsable() ? this.transport.timedOut(sent)
-				: new StoreException("The command timed out during a Sentinel failover, before the new primary was"
+				: StoreFailures.noReply("The command timed out during a Sentinel failover, before the new primary was"
 						+ " available. The error is temporary; retry. [server " + this.transport.address() + "]", sent,
-						true, null);
+						null);
 	}
 
 	private StoreException termEnded() {
-		return new StoreException("A Sentinel failover began while the command was running on " + this.term.primary()
-				+ ", so the reply of that server was discarded. The error is temporary; retry. [server "
-				+ this.transport.address() + "]", true, true, null);
+		return StoreFailures
+			.outcomeUnknownRetryable("A Sentinel failover began while the command was running on " + this.term.primary()
+					+ ", so the reply of that server was discarded. The error is temporary; retry. [server "
+					+ this.transport.address() + "]", null);
 	}
 
 	private record GuardedAnswer(PrimaryRoute route, ReplicatedAnswer answer) implements ReplicatedAnswer {

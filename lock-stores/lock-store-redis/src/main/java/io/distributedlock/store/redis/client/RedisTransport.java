@@ -13,6 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
@@ -152,9 +153,7 @@ public interface RedisTransport extends AutoCloseable {
 	 */
 	default StoreException failed(Throwable error) {
 		StoreException failure = RedisErrors.translate(error, address());
-		return (cluster() && !pipelines() && !failure.mayHaveExecuted())
-				? new StoreException(String.valueOf(failure.getMessage()), true, failure.isRetryable(), error)
-				: failure;
+		return (cluster() && !pipelines()) ? StoreFailures.asOutcomeUnknown(failure) : failure;
 	}
 
 	/**
@@ -180,7 +179,7 @@ public interface RedisTransport extends AutoCloseable {
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new StoreException("Interrupted while waiting for Redis at " + address(), true, true, ex);
+			throw StoreFailures.outcomeUnknownRetryable("Interrupted while waiting for Redis at " + address(), ex);
 		}
 		catch (ExecutionException ex) {
 			throw RedisErrors.translate((ex.getCause() != null) ? ex.getCause() : ex, address());

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
@@ -140,7 +141,7 @@ public final class SuspendableTransport implements RedisTransport {
 
 	private RedisTransport connect() {
 		if (this.state == State.CLOSED) {
-			throw new StoreException("The lock store is closed.", false, false, null);
+			throw StoreFailures.notExecuted("The lock store is closed.", null);
 		}
 		RedisTransport transport = (this.open != null) ? this.open : this.opener.get();
 		this.open = transport;
@@ -176,7 +177,7 @@ public final class SuspendableTransport implements RedisTransport {
 			}
 		});
 		if (!accepted) {
-			failure.accept(new StoreException("The lock store is closed.", false, false, null));
+			failure.accept(StoreFailures.notExecuted("The lock store is closed.", null));
 		}
 	}
 
@@ -229,8 +230,8 @@ public final class SuspendableTransport implements RedisTransport {
 	private RedisTransport requireActive() {
 		RedisTransport transport = this.active;
 		if (transport == null) {
-			throw new StoreException("The lock store is not connected to Redis at " + this.address + ".", false, true,
-					null);
+			throw StoreFailures
+				.notExecutedRetryable("The lock store is not connected to Redis at " + this.address + ".", null);
 		}
 		return transport;
 	}

@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Answer;
@@ -204,7 +205,7 @@ public final class Dispatcher implements AutoCloseable {
 		this.underWay.add(call);
 		wakeUp();
 		if (this.closed) {
-			failAll(call, new StoreException("The lock store is closed.", false, false, null));
+			failAll(call, StoreFailures.notExecuted("The lock store is closed.", null));
 			return;
 		}
 		transmit(call);
@@ -293,9 +294,8 @@ public final class Dispatcher implements AutoCloseable {
 	 * Whatever is wrong, the caller must not wait for its timeout to learn of it.
 	 */
 	private static void unreadable(Operation<?> operation, Throwable cause) {
-		operation.fail(new StoreException(
-				"The reply from Redis to the " + operation.script() + " script could not be read: " + cause, true,
-				false, cause));
+		operation.fail(StoreFailures.outcomeUnknown(
+				"The reply from Redis to the " + operation.script() + " script could not be read: " + cause, cause));
 	}
 
 	private void refused(Transmission call, Throwable error) {
@@ -441,7 +441,7 @@ public final class Dispatcher implements AutoCloseable {
 	public void close() {
 		this.closed = true;
 		LockSupport.unpark(this.watch);
-		StoreException failure = new StoreException("The lock store is closed.", true, false, null);
+		StoreException failure = StoreFailures.outcomeUnknown("The lock store is closed.", null);
 		for (Call call : this.underWay) {
 			failAll(call, failure);
 		}

@@ -11,6 +11,7 @@ import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
@@ -186,19 +187,18 @@ public final class StoreContext {
 	StoreException failure(Answer answer) {
 		return switch (answer.kind()) {
 			case 'E' -> RedisErrors.reported(answer.rest(), this.address);
-			case 'V' -> new StoreException(
-					"The lock record in Redis was written by a newer version of this library and cannot be"
-							+ " read by this version. Finish the upgrade of all instances. [server " + this.address
-							+ "]",
-					false, false, null);
-			case 'C' -> new StoreException("The lock record in Redis was not written by this library."
+			case 'V' -> StoreFailures
+				.notExecuted("The lock record in Redis was written by a newer version of this library and cannot be"
+						+ " read by this version. Finish the upgrade of all instances. [server " + this.address + "]",
+						null);
+			case 'C' -> StoreFailures.notExecuted("The lock record in Redis was not written by this library."
 					+ " Find out what else writes under the lock prefix, and delete the key. [server " + this.address
-					+ "]", false, false, null);
-			case 'M' -> new StoreException("The key " + this.layout.markName()
+					+ "]", null);
+			case 'M' -> StoreFailures.notExecuted("The key " + this.layout.markName()
 					+ ", which stores the highest fencing token, does not contain a valid number."
 					+ " Find out what else writes under the lock prefix."
 					+ " If you delete the key, tokens restart from the server's clock. [server " + this.address + "]",
-					false, false, null);
+					null);
 			default -> throw new IllegalArgumentException(answer.toString());
 		};
 	}

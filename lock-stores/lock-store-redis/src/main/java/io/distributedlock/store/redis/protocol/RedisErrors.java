@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * What can go wrong in Redis or on the way there, and what to tell the person who has to
@@ -251,8 +252,7 @@ public enum RedisErrors {
 	 * for it.
 	 */
 	public static StoreException notSent(Throwable error, String address) {
-		StoreException why = translate(error, address);
-		return new StoreException(String.valueOf(why.getMessage()), false, why.isRetryable(), error);
+		return StoreFailures.asNotExecuted(translate(error, address));
 	}
 
 	/**
@@ -289,30 +289,30 @@ public enum RedisErrors {
 	public static StoreException timedOut(String address, boolean sent, @Nullable TimeoutException cause) {
 		String message = sent ? TIMEOUT.advice
 				: "The command timed out while waiting for earlier commands and was not sent.";
-		return new StoreException(
+		return StoreFailures.noReply(
 				message + " Server: " + address
 						+ ". Check whether the server is slow (SLOWLOG GET) or paused, or the network is overloaded.",
-				sent, true, cause);
+				sent, cause);
 	}
 
 	/**
 	 * Makes the exception for a grant of which nobody knows whether replicas have it.
 	 */
 	public static StoreException unacknowledged(Throwable error, String address) {
-		StoreException why = translate(error, address);
-		return new StoreException(
+		StoreException why = StoreFailures.asOutcomeUnknown(translate(error, address));
+		return StoreFailures.reworded(why,
 				"Redis could not confirm that its replicas received the write, so the command is treated as"
 						+ " failed. " + why.getMessage(),
-				true, why.isRetryable(), error);
+				error);
 	}
 
 	/**
 	 * Makes the exception for a command that the server found too late to execute.
 	 */
 	public static StoreException late(String address) {
-		return new StoreException("Redis received the command too late and did not execute it."
+		return StoreFailures.notExecutedRetryable("Redis received the command too late and did not execute it."
 				+ " Check whether the server's clock was adjusted or the network is overloaded. [server " + address
-				+ "]", false, true, null);
+				+ "]", null);
 	}
 
 	private StoreException exception(String detail, String address, @Nullable Throwable cause) {

@@ -17,6 +17,7 @@ import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * Asks a quorum for a grant, in one {@link Round} or, after a split vote, in a few.
@@ -141,10 +142,7 @@ final class RedlockAcquire {
 		}
 
 		private void giveUp(StoreException failure) {
-			boolean traces = takeBack();
-			StoreException told = (traces && !failure.mayHaveExecuted())
-					? new StoreException(failure.getMessage(), true, failure.isRetryable(), failure.getCause())
-					: failure;
+			StoreException told = takeBack() ? StoreFailures.asOutcomeUnknown(failure) : failure;
 			then(() -> RedlockAcquire.this.result.completeExceptionally(told));
 		}
 

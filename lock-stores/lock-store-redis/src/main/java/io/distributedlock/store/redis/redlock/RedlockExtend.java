@@ -6,6 +6,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.operation.RaiseOperation;
 
 /**
@@ -42,11 +43,9 @@ final class RedlockExtend extends RedlockRound {
 					return Offer.of(extended.firstToken(), extended.tokens());
 				}
 				if (reply instanceof ExtendReply.Yield) {
-					throw new StoreException(
-							"One server has a queue for this lock, which Redlock never creates."
-									+ " The server is probably also used as a separate Redis store."
-									+ " Configure a dedicated prefix for Redlock. [server " + node + "]",
-							false, false, null);
+					throw StoreFailures.notExecuted("One server has a queue for this lock, which Redlock never creates."
+							+ " The server is probably also used as a separate Redis store."
+							+ " Configure a dedicated prefix for Redlock. [server " + node + "]", null);
 				}
 				return Offer.none(null, ttl());
 			});

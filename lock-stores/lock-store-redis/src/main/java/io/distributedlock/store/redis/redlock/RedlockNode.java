@@ -32,6 +32,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.SuspendableTransport;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
@@ -110,7 +111,7 @@ final class RedlockNode implements AutoCloseable {
 		}
 		catch (StoreException ex) {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));
-			throw new StoreException(this.trouble, ex.mayHaveExecuted(), ex.isRetryable(), ex);
+			throw StoreFailures.reworded(ex, this.trouble, ex);
 		}
 		RedisDialect dialect;
 		try {
@@ -121,7 +122,7 @@ final class RedlockNode implements AutoCloseable {
 		catch (StoreException ex) {
 			transport.close();
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));
-			throw new StoreException(this.trouble, ex.mayHaveExecuted(), ex.isRetryable(), ex);
+			throw StoreFailures.reworded(ex, this.trouble, ex);
 		}
 		Dispatcher dispatcher = new Dispatcher(transport, dialect, ReplicaRule.NONE,
 				new Heartbeat(transport, this.settings.options().commandTimeout()));
@@ -237,10 +238,10 @@ final class RedlockNode implements AutoCloseable {
 	}
 
 	StoreException leftOut() {
-		return new StoreException(
+		return StoreFailures.notExecutedRetryable(
 				"The server has not responded recently and is skipped until it responds again. [server " + this.address
 						+ "]",
-				false, true, null);
+				null);
 	}
 
 	CompletableFuture<AcquireReply> acquire(AcquireCommand command, long deadline) {
@@ -322,14 +323,15 @@ final class RedlockNode implements AutoCloseable {
 			sending.run();
 		}
 		catch (RuntimeException | Error ex) {
-			operations.forEach((operation) -> operation.completeExceptionally(new StoreException(
-					"The command could not be sent: " + ex + ". [server " + this.address + "]", true, true, ex)));
+			operations.forEach((operation) -> operation.completeExceptionally(StoreFailures.outcomeUnknownRetryable(
+					"The command could not be sent: " + ex + ". [server " + this.address + "]", ex)));
 		}
 	}
 
 	private <R> CompletableFuture<R> notConnected() {
 		endProbe();
-		return CompletableFuture.failedFuture(new StoreException(this.trouble, false, !this.excluded, null));
+		return CompletableFuture.failedFuture(this.excluded ? StoreFailures.notExecuted(this.trouble, null)
+				: StoreFailures.notExecutedRetryable(this.trouble, null));
 	}
 
 	private void heard(@Nullable Throwable failure, long deadline) {

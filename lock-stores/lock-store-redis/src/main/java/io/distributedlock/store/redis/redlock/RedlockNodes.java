@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * The servers of a Redlock, and what a majority of them is.
@@ -114,7 +115,7 @@ record RedlockNodes(List<RedlockNode> all, long nodeTimeout) {
 		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
 				: thrown;
 		return (cause instanceof StoreException known) ? known
-				: new StoreException("A request to a Redlock server failed: " + cause, true, true, cause);
+				: StoreFailures.outcomeUnknownRetryable("A request to a Redlock server failed: " + cause, cause);
 	}
 
 	/**

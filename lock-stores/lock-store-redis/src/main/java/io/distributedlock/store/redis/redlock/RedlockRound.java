@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * Gets tokens from a quorum of servers, for an acquire or an extension (rule R10).
@@ -239,8 +240,8 @@ abstract class RedlockRound {
 		}
 		else {
 			voter.said = Said.UNCONFIRMED;
-			voter.failure = (thrown != null) ? RedlockNodes.failure(thrown) : new StoreException(
-					"The lock record no longer exists on this server. [server " + voter.node + "]", true, true, null);
+			voter.failure = (thrown != null) ? RedlockNodes.failure(thrown) : StoreFailures.outcomeUnknownRetryable(
+					"The lock record no longer exists on this server. [server " + voter.node + "]", null);
 		}
 		if (this.state == State.CONFIRMING) {
 			tallyConfirmed();

@@ -20,7 +20,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * The commands that a single vote decides: all but acquire and extend.
@@ -174,9 +174,8 @@ final class RedlockVotes {
 	}
 
 	private static RenewReply tooLate(RenewCommand command) {
-		return new RenewReply.Failed(new StoreException(
-				"The servers replied too late for the lock's ttl of " + command.ttl().toMillis() + " ms", true, true,
-				null));
+		return new RenewReply.Failed(StoreFailures.outcomeUnknownRetryable(
+				"The servers replied too late for the lock's ttl of " + command.ttl().toMillis() + " ms", null));
 	}
 
 	private List<RenewReply> answers(List<RenewCommand> asked, List<RedlockTally<RenewReply, RenewReply>> tallies) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.ReplicaCalls;
@@ -101,7 +101,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 			});
 		}
 		catch (RejectedExecutionException ex) {
-			answer.script(null, new StoreException("The lock store is closed.", false, false, ex));
+			answer.script(null, StoreFailures.notExecuted("The lock store is closed.", ex));
 		}
 	}
 

@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.replica;
 import java.time.Duration;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * How many replicas must have a grant before it counts (rule R9).
@@ -41,12 +42,10 @@ public record ReplicaRule(int replicas, Duration timeout) {
 				+ " (distributed-lock.redis.wait-replicas=all). If a replica was removed permanently, SET the" + " key "
 				+ key + " to 0 on the primary. If this Redis is not meant to have replicas, remove wait-replicas."
 				: "The required number is set by distributed-lock.redis.wait-replicas=" + demanded + ".";
-		return new StoreException(
-				"Only " + acknowledged + " of " + demanded + " Redis replicas acknowledged the lock record within "
-						+ this.timeout.toMillis()
-						+ " ms, so the command is treated as failed. INFO replication on the primary shows which"
-						+ " replicas are missing or lagging. " + demand + " [server " + address + "]",
-				true, true, null);
+		return StoreFailures.outcomeUnknownRetryable("Only " + acknowledged + " of " + demanded
+				+ " Redis replicas acknowledged the lock record within " + this.timeout.toMillis()
+				+ " ms, so the command is treated as failed. INFO replication on the primary shows which"
+				+ " replicas are missing or lagging. " + demand + " [server " + address + "]", null);
 	}
 
 }

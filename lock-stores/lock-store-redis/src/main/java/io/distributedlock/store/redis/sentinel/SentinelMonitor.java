@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.protocol.Ascii;
@@ -101,10 +101,9 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 		Map<String, String> description = describe();
 		List<String> address = (description != null) ? this.sentinel.locate(this.primaryName) : null;
 		if (description == null || address == null || address.size() < 2) {
-			throw new StoreException("The Sentinel at " + this.sentinel.address()
+			throw StoreFailures.notExecutedRetryable("The Sentinel at " + this.sentinel.address()
 					+ " does not monitor a primary named '" + this.primaryName
-					+ "'. Set spring.data.redis.sentinel.master to a name that" + " SENTINEL MASTERS lists.", false,
-					true, null);
+					+ "'. Set spring.data.redis.sentinel.master to a name that" + " SENTINEL MASTERS lists.", null);
 		}
 		return SentinelReport.of(description, address);
 	}

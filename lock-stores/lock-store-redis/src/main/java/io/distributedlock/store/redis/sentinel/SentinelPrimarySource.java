@@ -12,6 +12,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.PrimarySource;
 import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.protocol.RedisErrors;
@@ -96,7 +97,8 @@ public final class SentinelPrimarySource implements PrimarySource {
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new StoreException("Interrupted while waiting for the Sentinels at " + addresses(), false, true, ex);
+			throw StoreFailures.notExecutedRetryable("Interrupted while waiting for the Sentinels at " + addresses(),
+					ex);
 		}
 		if (this.reported.isEmpty()) {
 			throw noReport();
@@ -118,9 +120,9 @@ public final class SentinelPrimarySource implements PrimarySource {
 				return known;
 			}
 			if (kind == RedisErrors.NOAUTH || kind == RedisErrors.WRONGPASS || kind == RedisErrors.NOPERM) {
-				return new StoreException("The Sentinels at " + addresses() + " reject the user or the password."
+				return StoreFailures.notExecuted("The Sentinels at " + addresses() + " reject the user or the password."
 						+ " Check spring.data.redis.sentinel.username and spring.data.redis.sentinel.password, and"
-						+ " grant the permissions that docs/stores.md lists (Redis user).", false, false, failure);
+						+ " grant the permissions that docs/stores.md lists (Redis user).", failure);
 			}
 			cause = failure;
 		}

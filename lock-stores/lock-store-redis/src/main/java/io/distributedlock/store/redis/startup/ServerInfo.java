@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockKey;
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
@@ -101,9 +101,9 @@ public final class ServerInfo {
 					Long.parseLong(field(info, "evicted_keys")), calls(info, "flushall") + calls(info, "flushdb"));
 		}
 		catch (NumberFormatException ex) {
-			throw new StoreException(
+			throw StoreFailures.notExecuted(
 					"The INFO output of Redis at " + this.transport.address() + " cannot be read: " + ex.getMessage(),
-					false, false, ex);
+					ex);
 		}
 	}
 
@@ -111,9 +111,9 @@ public final class ServerInfo {
 	private String field(Map<String, String> info, String name) {
 		String value = info.get(name);
 		if (value == null) {
-			throw new StoreException(
+			throw StoreFailures.notExecuted(
 					"The INFO output of Redis at " + this.transport.address() + " does not contain " + name + ".",
-					false, false, null);
+					null);
 		}
 		return value;
 	}

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
@@ -126,12 +127,12 @@ public final class ServerProbe {
 		if (mayHaveShards && !dialect.layout().isCluster() && !isTornApart(dialect.onShards())) {
 			return dialect.onShards();
 		}
-		throw new StoreException("Redis at " + this.transport.address()
+		throw StoreFailures.notExecuted("Redis at " + this.transport.address()
 				+ " does not store the keys of a lock on the same server."
 				+ " A proxy appears to route each key separately. "
 				+ (mayHaveShards ? "Enable hash tags (the part of a key between braces) in the proxy, or "
 						: "A Redlock server must be a standalone server, so ")
-				+ "connect directly to the server.", false, false, null);
+				+ "connect directly to the server.", null);
 	}
 
 	/**
@@ -224,7 +225,7 @@ public final class ServerProbe {
 	}
 
 	private static StoreException oneNode(StoreException ex) {
-		return new StoreException(String.valueOf(ex.getMessage()), false, false, ex.getCause());
+		return StoreFailures.notExecuted(String.valueOf(ex.getMessage()), ex.getCause());
 	}
 
 	/**

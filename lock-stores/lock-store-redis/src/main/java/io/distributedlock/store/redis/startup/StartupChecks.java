@@ -7,6 +7,7 @@ import java.util.Map;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
@@ -92,10 +93,8 @@ public final class StartupChecks {
 			int major = Integer.parseInt(parts[0]);
 			int minor = (parts.length > 1) ? Integer.parseInt(parts[1]) : 0;
 			if (major < 6 || (major == 6 && minor < 2)) {
-				throw new StoreException(
-						"Redis " + version + " at " + this.transport.address()
-								+ " is too old for locks. Use Redis 6.2 or later, or Valkey 7.2 or later.",
-						false, false, null);
+				throw StoreFailures.notExecuted("Redis " + version + " at " + this.transport.address()
+						+ " is too old for locks. Use Redis 6.2 or later, or Valkey 7.2 or later.", null);
 			}
 		}
 		catch (NumberFormatException ex) {
@@ -169,10 +168,8 @@ public final class StartupChecks {
 	}
 
 	private StoreException naming(StoreException ex) {
-		return (ex.getCause() != null && RedisErrors.of(ex.getCause()) == RedisErrors.NOPERM)
-				? new StoreException(ex.getMessage() + " Locks run EVALSHA and EVAL " + names() + ".",
-						ex.mayHaveExecuted(), ex.isRetryable(), ex.getCause())
-				: ex;
+		return (ex.getCause() != null && RedisErrors.of(ex.getCause()) == RedisErrors.NOPERM) ? StoreFailures
+			.reworded(ex, ex.getMessage() + " Locks run EVALSHA and EVAL " + names() + ".", ex.getCause()) : ex;
 	}
 
 	/**

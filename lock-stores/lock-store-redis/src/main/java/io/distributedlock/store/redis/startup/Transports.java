@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.function.Function;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.BlockingTransport;
 import io.distributedlock.store.redis.client.FailoverTransport;
 import io.distributedlock.store.redis.client.ForeignClient;
@@ -86,19 +87,18 @@ public final class Transports {
 						(primary) -> Jedis.open(application, primary, timeout, replicas));
 			}
 			if (replicas.isOn()) {
-				throw new StoreException(
-						"Waiting for replicas requires a Lettuce or Jedis connection factory, but the" + " factory is "
-								+ application.getClass().getName()
-								+ ". Use one of those, or remove distributed-lock.redis.wait-replicas.",
-						false, false, null);
+				throw StoreFailures
+					.notExecuted("Waiting for replicas requires a Lettuce or Jedis connection factory, but the"
+							+ " factory is " + application.getClass().getName()
+							+ ". Use one of those, or remove distributed-lock.redis.wait-replicas.", null);
 			}
 			return new BlockingTransport(new ForeignClient(application), timeout, null);
 		}
 		catch (StoreException ex) {
-			throw new StoreException(
+			throw StoreFailures.reworded(StoreFailures.asNotExecuted(ex),
 					"Cannot use Redis for locks. " + ex.getMessage() + (ex.isRetryable()
 							? " Check that Redis is running and that spring.data.redis.* is set correctly." : ""),
-					false, ex.isRetryable(), ex.getCause());
+					ex.getCause());
 		}
 	}
 

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * The form of what is written to nodes: words with a space between, the first one the
@@ -29,10 +30,9 @@ public final class NodeText {
 			return fields;
 		}
 		if (fields[0].matches("[2-9]")) {
-			throw new StoreException(
-					"The lock's node in ZooKeeper was written by a newer version of this library and cannot"
-							+ " be read by this version. Finish the upgrade of all instances.",
-					false, false, null);
+			throw StoreFailures
+				.notExecuted("The lock's node in ZooKeeper was written by a newer version of this library and cannot"
+						+ " be read by this version. Finish the upgrade of all instances.", null);
 		}
 		throw foreign(null);
 	}
@@ -43,10 +43,8 @@ public final class NodeText {
 	}
 
 	static StoreException foreign(@Nullable RuntimeException cause) {
-		return new StoreException(
-				"The lock's node in ZooKeeper was not written by this library."
-						+ " Find out what else writes under the lock namespace, and delete the node.",
-				false, false, cause);
+		return StoreFailures.notExecuted("The lock's node in ZooKeeper was not written by this library."
+				+ " Find out what else writes under the lock namespace, and delete the node.", cause);
 	}
 
 }

@@ -3,6 +3,7 @@ package io.distributedlock.store.zookeeper.session;
 import java.util.concurrent.CompletionException;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.text.Printable;
 import org.apache.zookeeper.KeeperException.Code;
 
@@ -41,19 +42,19 @@ public final class Failures {
 			case UNIMPLEMENTED -> refused("The ZooKeeper server does not support an operation that locks require."
 					+ " Use ZooKeeper 3.6 or later.");
 			case THROTTLEDOP -> later("ZooKeeper is overloaded and rejected the command.");
-			default -> new StoreException(withAddress("ZooKeeper returned " + code + "."), true, true, null);
+			default -> StoreFailures.outcomeUnknownRetryable(withAddress("ZooKeeper returned " + code + "."), null);
 		};
 	}
 
 	public StoreException timedOut(boolean sent) {
-		return new StoreException(withAddress(sent ? "ZooKeeper did not respond in time."
+		return StoreFailures.noReply(withAddress(sent ? "ZooKeeper did not respond in time."
 				: "The command was not sent in time, because there was no connection to ZooKeeper or earlier"
 						+ " commands for this key received no reply. Check that a majority of the servers is running."),
-				sent, true, null);
+				sent, null);
 	}
 
 	public StoreException closed(boolean sent) {
-		return new StoreException(withAddress("The ZooKeeper lock store is closed."), sent, false, null);
+		return StoreFailures.closed(withAddress("The ZooKeeper lock store is closed."), sent);
 	}
 
 	public StoreException stalled() {
@@ -81,22 +82,22 @@ public final class Failures {
 		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
 				: thrown;
 		if (cause instanceof StoreException known) {
-			return known.getMessage().contains(this.address) ? known : new StoreException(
-					withAddress(known.getMessage()), known.mayHaveExecuted(), known.isRetryable(), known.getCause());
+			return known.getMessage().contains(this.address) ? known
+					: StoreFailures.reworded(known, withAddress(known.getMessage()), known.getCause());
 		}
-		return new StoreException(withAddress("The lock store failed: " + cause + "."), true, false, cause);
+		return StoreFailures.outcomeUnknown(withAddress("The lock store failed: " + cause + "."), cause);
 	}
 
 	public StoreException unknown(String message) {
-		return new StoreException(withAddress(message), true, true, null);
+		return StoreFailures.outcomeUnknownRetryable(withAddress(message), null);
 	}
 
 	private StoreException later(String message) {
-		return new StoreException(withAddress(message), false, true, null);
+		return StoreFailures.notExecutedRetryable(withAddress(message), null);
 	}
 
 	StoreException refused(String message) {
-		return new StoreException(withAddress(message), false, false, null);
+		return StoreFailures.notExecuted(withAddress(message), null);
 	}
 
 	private String withAddress(String message) {
