@@ -16,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
@@ -60,13 +61,11 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final WaitingOperations waiting;
 
-	private final Deadlines deadlines;
+	private final DeadlineWatch deadlines;
 
 	private final Set<Thread> workers = ConcurrentHashMap.newKeySet();
 
 	private final Set<Session> open = ConcurrentHashMap.newKeySet();
-
-	private volatile boolean closed;
 
 	/**
 	 * Makes the dispatcher of a store.
@@ -84,7 +83,9 @@ public final class Dispatcher implements AutoCloseable {
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
 		this.waiting = new WaitingOperations(this.parallelism);
-		this.deadlines = new Deadlines(sessions.address(), sessions.failures(), this.name);
+		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger,
+				(sent) -> JdbcErrors.timedOut(sessions.address(), sent, sessions.failures().lately()),
+				(sent) -> StoreFailures.closed("The lock store is closed.", sent));
 	}
 
 	public void start() {
@@ -106,9 +107,7 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	public void submitAll(Lane lane, List<? extends Operation<?>> operations) {
 		operations.forEach(this.deadlines::add);
-		if (!this.waiting.add(hasLane(lane) ? lane : Lane.LOOK, operations)) {
-			operations.forEach((operation) -> operation.fail(closed(false)));
-		}
+		this.waiting.add(hasLane(lane) ? lane : Lane.LOOK, operations);
 	}
 
 	/**
@@ -118,10 +117,6 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	private boolean hasLane(Lane lane) {
 		return this.fast != null || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.SHARES;
-	}
-
-	private static StoreException closed(boolean sent) {
-		return StoreFailures.closed("The lock store is closed.", sent);
 	}
 
 	/**
@@ -158,8 +153,8 @@ public final class Dispatcher implements AutoCloseable {
 			fail(batch.operations(), StoreFailures.outcomeUnknown("The lock store failed: " + ex, ex));
 		}
 		this.waiting.ended(batch);
-		if (!left.isEmpty() && !this.waiting.add(Lane.LOOK, left)) {
-			fail(left, closed(false));
+		if (!left.isEmpty()) {
+			this.waiting.add(Lane.LOOK, left);
 		}
 	}
 
@@ -182,9 +177,8 @@ public final class Dispatcher implements AutoCloseable {
 	private List<Operation<?>> run(Batch batch) throws InterruptedException {
 		List<Operation<?>> operations = batch.operations();
 		for (int tries = 0;; tries++) {
-			operations = stillAwaited(operations);
-			if (operations.isEmpty() || this.closed) {
-				fail(operations, closed(false));
+			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
+			if (operations.isEmpty()) {
 				return List.of();
 			}
 			List<Runnable> answers = new ArrayList<>();
@@ -211,10 +205,6 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private static List<Operation<?>> stillAwaited(List<Operation<?>> operations) {
-		return operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
-	}
-
 	private @Nullable Failure attempt(Lane lane, List<Operation<?>> operations, List<Runnable> answers) {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
@@ -227,10 +217,9 @@ public final class Dispatcher implements AutoCloseable {
 		try {
 			session = this.sessions.open(fast != null, deadline);
 			this.open.add(session);
-			operations.forEach(Operation::markSent);
-			// A timeout or close() before the mark has reported the operation as not
-			// sent.
-			List<Operation<?>> awaited = this.closed ? List.of() : stillAwaited(operations);
+			List<Operation<?>> awaited = operations.stream()
+				.filter((operation) -> !operation.isLate() && operation.markSent())
+				.toList();
 			if (awaited.isEmpty()) {
 				if (fast == null) {
 					session.rollback();
@@ -256,9 +245,7 @@ public final class Dispatcher implements AutoCloseable {
 					session.broken();
 				}
 			}
-			if (!kind.mayHaveExecuted(phase)) {
-				operations.forEach(Operation::markUnsent);
-			}
+			operations.forEach(kind.mayHaveExecuted(phase) ? Operation::markPossiblyExecuted : Operation::markUnsent);
 			return new Failure(kind, kind.exception(ex, phase, this.sessions.address(), this.sessions.dialect()));
 		}
 		finally {
@@ -305,12 +292,8 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	@Override
 	public void close() {
-		this.closed = true;
-		fail(this.waiting.close(), closed(false));
-		for (Operation<?> operation : this.deadlines.open()) {
-			operation.fail(closed(operation.wasSent()));
-		}
 		this.deadlines.close();
+		this.waiting.close();
 		long limit = System.nanoTime() + 500_000_000;
 		try {
 			for (Thread worker : this.workers) {

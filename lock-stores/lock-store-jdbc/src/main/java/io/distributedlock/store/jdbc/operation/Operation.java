@@ -1,11 +1,9 @@
 package io.distributedlock.store.jdbc.operation;
 
-import java.util.concurrent.CompletableFuture;
-
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Kind;
 
@@ -14,23 +12,18 @@ import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Kind;
  *
  * @param <R> type of the result
  */
-public abstract class Operation<R> extends CompletableFuture<R> {
+public abstract class Operation<R> extends PendingCommand<R> {
 
 	private final LockKey key;
 
-	private final long deadline;
-
 	private final Lane lane;
-
-	/** Whether the database may have seen it. */
-	private volatile boolean sent;
 
 	/** Whether it shares a transaction with nobody. */
 	private volatile boolean alone;
 
 	Operation(LockKey key, long deadline, Lane lane) {
+		super(deadline);
 		this.key = key;
-		this.deadline = deadline;
 		this.lane = lane;
 	}
 
@@ -42,23 +35,9 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		return this.key.id();
 	}
 
-	/** Reading of {@link System#nanoTime()} by which it ends. */
-	final long deadline() {
-		return this.deadline;
-	}
-
 	/** Where it waits for its first try. */
 	public final Lane lane() {
 		return this.lane;
-	}
-
-	final void markSent() {
-		this.sent = true;
-	}
-
-	/** The transaction it was part of is known to have changed nothing. */
-	final void markUnsent() {
-		this.sent = false;
 	}
 
 	/**
@@ -71,10 +50,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	final boolean isAlone() {
 		return this.alone;
-	}
-
-	final boolean wasSent() {
-		return this.sent;
 	}
 
 	/**
@@ -98,14 +73,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	/** Whether a row has to be written only because this was asked. */
 	boolean isReadOnly() {
 		return false;
-	}
-
-	final boolean isLate() {
-		return this.deadline - System.nanoTime() <= 0;
-	}
-
-	final void fail(StoreException failure) {
-		completeExceptionally(failure);
 	}
 
 	/**

@@ -76,21 +76,19 @@ final class WaitingOperations {
 	}
 
 	/**
-	 * Adds operations.
-	 * @return false if it is closed
+	 * Adds operations, unless it is closed.
 	 */
-	boolean add(Lane lane, Collection<? extends Operation<?>> operations) {
+	void add(Lane lane, Collection<? extends Operation<?>> operations) {
 		this.mutex.lock();
 		try {
 			if (this.closed) {
-				return false;
+				return;
 			}
 			Track track = this.tracks.get(lane);
 			track.waiting.addAll(operations);
 			if (track.hasRoom()) {
 				wakeOne();
 			}
-			return true;
 		}
 		finally {
 			this.mutex.unlock();
@@ -215,19 +213,13 @@ final class WaitingOperations {
 
 	/**
 	 * Ends all waiting.
-	 * @return what was not sent
 	 */
-	List<Operation<?>> close() {
+	void close() {
 		this.mutex.lock();
 		try {
 			this.closed = true;
-			List<Operation<?>> left = new ArrayList<>();
-			this.tracks.values().forEach((track) -> {
-				left.addAll(track.waiting);
-				track.waiting.clear();
-			});
+			this.tracks.values().forEach((track) -> track.waiting.clear());
 			this.idle.forEach(Condition::signal);
-			return left;
 		}
 		finally {
 			this.mutex.unlock();
