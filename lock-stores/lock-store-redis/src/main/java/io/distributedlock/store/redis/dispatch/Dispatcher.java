@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
@@ -27,20 +27,14 @@ import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Sends operations, coalesced where many meet, and sees to it that each of them ends by
- * its deadline, whatever the server does. One thread watches all deadlines; while nothing
- * is under way it wakes up for the heartbeat only.
+ * its deadline, whatever the server does.
  */
 public final class Dispatcher implements AutoCloseable {
 
 	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.Dispatcher");
-
-	private static final long TICK = 5_000_000;
-
-	private static final int IDLE_TICKS = 20;
 
 	private static final long RETRY_DELAY = 20_000_000;
 
@@ -64,19 +58,13 @@ public final class Dispatcher implements AutoCloseable {
 	/** Releases go apart from acquires if those wait for replicas. */
 	private final @Nullable AtomicReferenceArray<@Nullable Lane> releaseLanes;
 
-	private final Queue<Lane> allLanes = new ConcurrentLinkedQueue<>();
-
 	private final Set<Call> underWay = ConcurrentHashMap.newKeySet();
 
 	private final Queue<Retry> retries = new ConcurrentLinkedQueue<>();
 
 	private final Heartbeat heartbeat;
 
-	private final Thread watch;
-
-	private volatile boolean asleep;
-
-	private volatile boolean closed;
+	private final DeadlineWatch watch;
 
 	private volatile long lastAnswer = System.nanoTime();
 
@@ -90,8 +78,8 @@ public final class Dispatcher implements AutoCloseable {
 		for (LockScript script : List.of(LockScript.LEASE, LockScript.RENEW, LockScript.SHARE_RENEW)) {
 			this.lanes.put(script, new AtomicReferenceArray<>(buckets));
 		}
-		this.watch = new Thread(this::watch, "distributed-lock-redis-deadlines");
-		this.watch.setDaemon(true);
+		this.watch = new DeadlineWatch("distributed-lock-redis-deadlines", logger, transport::timedOut,
+				(sent) -> StoreFailures.closed("The lock store is closed.", sent), this::tick);
 	}
 
 	public void start() {
@@ -107,8 +95,8 @@ public final class Dispatcher implements AutoCloseable {
 			sendAlone(operation);
 		}
 		else {
+			this.watch.add(operation);
 			lane(operation, byBucket).submit(operation);
-			wakeUp();
 		}
 	}
 
@@ -118,14 +106,17 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	public void submitForBlockedCaller(Operation<?> operation) {
 		AtomicReferenceArray<@Nullable Lane> byBucket = lanes(operation);
-		boolean sent = false;
-		if (byBucket != null && !this.transport.pipelines()) {
-			operation.blockedCaller(Thread.currentThread());
-			sent = lane(operation, byBucket).sendForBlockedCaller(operation);
-			operation.blockedCaller(null);
-		}
-		if (!sent) {
+		if (byBucket == null || this.transport.pipelines()) {
 			submit(operation);
+			return;
+		}
+		this.watch.add(operation);
+		Lane lane = lane(operation, byBucket);
+		operation.blockedCaller(Thread.currentThread());
+		boolean sent = lane.sendForBlockedCaller(operation);
+		operation.blockedCaller(null);
+		if (!sent) {
+			lane.submit(operation);
 		}
 	}
 
@@ -140,11 +131,11 @@ public final class Dispatcher implements AutoCloseable {
 	public void submitAll(List<? extends Operation<?>> operations) {
 		Map<Lane, List<Operation<?>>> byLane = new LinkedHashMap<>();
 		for (Operation<?> operation : operations) {
+			this.watch.add(operation);
 			Lane lane = lane(operation, this.lanes.get(operation.script()));
 			byLane.computeIfAbsent(lane, (any) -> new ArrayList<>()).add(operation);
 		}
 		byLane.forEach(Lane::submit);
-		wakeUp();
 	}
 
 	/**
@@ -161,6 +152,7 @@ public final class Dispatcher implements AutoCloseable {
 		}
 		Map<Integer, List<Operation<?>>> byBucket = new LinkedHashMap<>();
 		for (Operation<?> operation : operations) {
+			this.watch.add(operation);
 			List<Operation<?>> call = byBucket.computeIfAbsent(operation.bucket(), (bucket) -> new ArrayList<>());
 			call.add(operation);
 			if (call.size() == Lane.MOST_PER_CALL) {
@@ -177,6 +169,7 @@ public final class Dispatcher implements AutoCloseable {
 	 * Sends an operation at once.
 	 */
 	public void sendAlone(Operation<?> operation) {
+		this.watch.add(operation);
 		send(List.of(operation), () -> {
 		});
 	}
@@ -187,7 +180,6 @@ public final class Dispatcher implements AutoCloseable {
 			Lane created = operation.script().renews() ? new Lane(RENEW_WINDOW, Integer.MAX_VALUE, this::send)
 					: new Lane(LEASE_WINDOW, LARGE, this::send);
 			if (byBucket.compareAndSet(operation.bucket(), null, created)) {
-				this.allLanes.add(created);
 				return created;
 			}
 			lane = byBucket.get(operation.bucket());
@@ -196,19 +188,27 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	private void send(List<? extends Operation<?>> unordered, Runnable whenEnded) {
-		List<? extends Operation<?>> operations = unordered.get(0).inOrder(unordered);
-		Transmission call = new Transmission(operations, whenEnded);
-		// Before the watch can see the call, so that it cannot withdraw an operation.
-		for (int i = 0; i < operations.size(); i++) {
-			operations.get(i).markSent();
-		}
-		this.underWay.add(call);
-		wakeUp();
-		if (this.closed) {
-			failAll(call, StoreFailures.notExecuted("The lock store is closed.", null));
+		List<? extends Operation<?>> operations = markSent(unordered);
+		if (operations.isEmpty()) {
+			whenEnded.run();
 			return;
 		}
+		Transmission call = new Transmission(operations.get(0).inOrder(operations), whenEnded);
+		this.underWay.add(call);
+		this.watch.wakeUp();
 		transmit(call);
+	}
+
+	/**
+	 * Returns the operations that may be sent, without a copy if that is all of them.
+	 */
+	private static List<? extends Operation<?>> markSent(List<? extends Operation<?>> operations) {
+		for (int i = 0; i < operations.size(); i++) {
+			if (!operations.get(i).markSent()) {
+				return operations.stream().filter(Operation::markSent).toList();
+			}
+		}
+		return operations;
 	}
 
 	private void transmit(Transmission call) {
@@ -222,7 +222,7 @@ public final class Dispatcher implements AutoCloseable {
 			else if (call.operations().size() == 1 && call.operations().get(0).mayBlockCurrentThread()) {
 				// The watch fails the operation first, as it does for other calls.
 				this.transport.runForBlockedCaller(script, call.withSource, call.keys, call.arguments, call,
-						call.lastDeadline() + 2 * TICK, call);
+						call.lastDeadline() + 2 * DeadlineWatch.TICK, call);
 			}
 			else {
 				this.transport.run(script, call.withSource, call.keys, call.arguments, call, call);
@@ -313,16 +313,16 @@ public final class Dispatcher implements AutoCloseable {
 		}
 		else if (kind == RedisErrors.TRYAGAIN && call.lastDeadline() - now > RETRY_DELAY) {
 			this.retries.add(new Retry(now + RETRY_DELAY, () -> transmit(call)));
-			wakeUp();
+			this.watch.wakeUp();
 		}
 		else if (kind.isAnswer() && call.operations().size() > 1) {
 			// One operation must not make the others fail; all are idempotent.
 			end(call);
 			for (Operation<?> operation : call.operations()) {
-				if (!operation.isDone()) {
-					send(List.of(operation), () -> {
-					});
-				}
+				// Redis does not undo what the script wrote before the error.
+				operation.markPossiblyExecuted();
+				send(List.of(operation), () -> {
+				});
 			}
 		}
 		else {
@@ -342,89 +342,24 @@ public final class Dispatcher implements AutoCloseable {
 		call.end();
 	}
 
-	private void wakeUp() {
-		if (this.asleep) {
-			LockSupport.unpark(this.watch);
-		}
-	}
-
-	private void watch() {
-		int idle = 0;
-		while (!this.closed) {
-			try {
-				long pause = this.heartbeat.beat(System.nanoTime());
-				idle = tick(System.nanoTime()) ? 0 : idle + 1;
-				if (idle < IDLE_TICKS) {
-					LockSupport.parkNanos(this, TICK);
-				}
-				else {
-					this.asleep = true;
-					if (isIdle()) {
-						LockSupport.parkNanos(this, pause);
-					}
-					this.asleep = false;
-					idle = 0;
-				}
-			}
-			catch (RuntimeException ex) {
-				// A heartbeat can meet a connection that is being closed.
-				logger.atLevel(this.closed ? Level.DEBUG : Level.ERROR)
-					.setCause(ex)
-					.log("A deadline of a Redis command could not be enforced");
-			}
-		}
-	}
-
 	/**
-	 * Tells whether nobody watches deadlines at the moment, since there are none.
+	 * Ends the calls that have timed out, and sends retries and the heartbeat.
+	 * @return the nanoseconds until this is needed again
 	 */
-	boolean isAsleep() {
-		return this.asleep;
-	}
-
-	private boolean isIdle() {
-		return this.underWay.isEmpty() && this.retries.isEmpty() && this.allLanes.stream().allMatch(Lane::isIdle);
-	}
-
-	private boolean tick(long now) {
-		boolean busy = false;
+	private long tick(long now) {
 		for (Call call : this.underWay) {
-			busy = true;
-			for (Operation<?> operation : call.operations()) {
-				timeOut(operation, now);
-			}
 			if (call.lastDeadline() - now <= 0) {
 				end(call);
 				suspectConnection(call, now);
 			}
 		}
-		for (Lane lane : this.allLanes) {
-			if (!lane.isIdle()) {
-				busy = true;
-				boolean any = false;
-				for (Operation<?> operation : lane.waiting()) {
-					any |= timeOut(operation, now);
-				}
-				if (any) {
-					lane.dropDone();
-				}
-			}
-		}
 		for (Retry retry : this.retries) {
-			busy = true;
 			if (retry.due() - now <= 0 && this.retries.remove(retry)) {
 				retry.action().run();
 			}
 		}
-		return busy;
-	}
-
-	private boolean timeOut(Operation<?> operation, long now) {
-		if (operation.deadline() - now > 0 || operation.isDone()) {
-			return false;
-		}
-		operation.fail(this.transport.timedOut(!operation.withdraw()));
-		return true;
+		long pause = this.heartbeat.beat(now);
+		return (this.underWay.isEmpty() && this.retries.isEmpty()) ? pause : 0;
 	}
 
 	private void suspectConnection(Call call, long now) {
@@ -439,15 +374,8 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	@Override
 	public void close() {
-		this.closed = true;
-		LockSupport.unpark(this.watch);
-		StoreException failure = StoreFailures.outcomeUnknown("The lock store is closed.", null);
-		for (Call call : this.underWay) {
-			failAll(call, failure);
-		}
-		for (Lane lane : this.allLanes) {
-			lane.waiting().forEach((operation) -> operation.fail(failure));
-		}
+		this.watch.close();
+		this.underWay.forEach(this::end);
 	}
 
 	/**

@@ -148,7 +148,7 @@ final class Lane {
 			if (next == null) {
 				break;
 			}
-			if (!next.isDone() && next.markSent()) {
+			if (!next.isDone()) {
 				batch.add(next);
 			}
 		}
@@ -171,24 +171,6 @@ final class Lane {
 	private void ended() {
 		this.underWay.decrementAndGet();
 		sendWaiting();
-	}
-
-	/**
-	 * Returns the operations that have not been sent.
-	 */
-	Iterable<Operation<?>> waiting() {
-		return this.waiting;
-	}
-
-	/**
-	 * Forgets operations that ended while they waited.
-	 */
-	void dropDone() {
-		this.waiting.removeIf(Operation::isDone);
-	}
-
-	boolean isIdle() {
-		return this.waiting.isEmpty();
 	}
 
 }

@@ -1,11 +1,10 @@
 package io.distributedlock.store.redis.dispatch;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
 import org.jspecify.annotations.Nullable;
@@ -15,31 +14,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> type of the result
  */
-public abstract class Operation<R> extends CompletableFuture<R> {
-
-	private static final int WAITING = 0;
-
-	private static final int SENT = 1;
-
-	private static final int WITHDRAWN = 2;
-
-	@SuppressWarnings("rawtypes")
-	private static final AtomicIntegerFieldUpdater<Operation> STATE = AtomicIntegerFieldUpdater
-		.newUpdater(Operation.class, "state");
+public abstract class Operation<R> extends PendingCommand<R> {
 
 	private final LockScript script;
 
 	private final String id;
 
 	private final int bucket;
-
-	private final long deadline;
-
-	/**
-	 * Changes only once, from {@code WAITING}. So an operation that is reported as not
-	 * sent is never sent afterwards.
-	 */
-	private volatile int state;
 
 	/**
 	 * The thread that is submitting this operation and may be blocked by it. Only that
@@ -48,10 +29,10 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	private @Nullable Thread blockedCaller;
 
 	protected Operation(LockScript script, LockKey key, int bucket, long deadline) {
+		super(deadline);
 		this.script = script;
 		this.id = key.id();
 		this.bucket = bucket;
-		this.deadline = deadline;
 	}
 
 	final LockScript script() {
@@ -64,30 +45,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 
 	protected final int bucket() {
 		return this.bucket;
-	}
-
-	protected final long deadline() {
-		return this.deadline;
-	}
-
-	/**
-	 * Records that a server may see this operation.
-	 * @return false if it has been withdrawn, and must not be sent
-	 */
-	final boolean markSent() {
-		return leaveWaiting(SENT);
-	}
-
-	/**
-	 * Prevents this operation from being sent.
-	 * @return false if a server may already have seen it
-	 */
-	final boolean withdraw() {
-		return leaveWaiting(WITHDRAWN);
-	}
-
-	private boolean leaveWaiting(int next) {
-		return STATE.compareAndSet(this, WAITING, next) || this.state == next;
 	}
 
 	final void blockedCaller(@Nullable Thread thread) {
@@ -144,10 +101,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	 */
 	protected void unacknowledged(StoreException failure) {
 		fail(failure);
-	}
-
-	protected final void fail(StoreException failure) {
-		completeExceptionally(failure);
 	}
 
 }

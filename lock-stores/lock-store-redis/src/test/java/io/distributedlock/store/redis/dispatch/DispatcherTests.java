@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.protocol.Answer;
@@ -24,7 +25,7 @@ class DispatcherTests {
 	private static final Throwable LOST = new IllegalStateException("Connection disconnected");
 
 	@Test
-	void anOperationThatIsSentWhileTheWatchFallsAsleepEndsByItsDeadline() throws InterruptedException {
+	void anOperationEndsByItsDeadlineWhileItsCallIsBeingPrepared() throws InterruptedException {
 		RecordingTransport transport = new RecordingTransport();
 		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
 				ReplicaRule.NONE, new Heartbeat(transport, Duration.ofSeconds(1)))) {
@@ -43,11 +44,36 @@ class DispatcherTests {
 			io.start();
 			entered.await();
 			transport.answers().get(1).accept(null, LOST);
-			await().until(dispatcher::isAsleep);
-			mayGoOn.countDown();
-			await().atMost(Duration.ofSeconds(5)).until(third::isCompletedExceptionally);
+			try {
+				await().atMost(Duration.ofSeconds(10)).until(third::isCompletedExceptionally);
+			}
+			finally {
+				mayGoOn.countDown();
+			}
 			io.join();
 		}
+	}
+
+	@Test
+	void anOperationOfASplitBatchIsNeverReportedAsNotExecuted() {
+		RecordingTransport transport = new RecordingTransport();
+		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
+				ReplicaRule.NONE, new Heartbeat(transport, Duration.ofSeconds(1)))) {
+			Throwable rejection = new IllegalStateException("OOM command not allowed when used memory > 'maxmemory'.");
+			Stub alone = new Stub(null);
+			dispatcher.sendAlone(alone);
+			List<Stub> batch = List.of(new Stub(null), new Stub(null));
+			dispatcher.sendTogether(batch);
+			for (int call = 0; call < 4; call++) {
+				transport.answers().get(call).accept(null, rejection);
+			}
+			assertThat(failure(alone).mayHaveExecuted()).isFalse();
+			assertThat(batch).allSatisfy((operation) -> assertThat(failure(operation).mayHaveExecuted()).isTrue());
+		}
+	}
+
+	private static StoreException failure(Stub operation) {
+		return (StoreException) operation.handle((reply, failure) -> failure).getNow(null);
 	}
 
 	private static final class Stub extends Operation<String> {

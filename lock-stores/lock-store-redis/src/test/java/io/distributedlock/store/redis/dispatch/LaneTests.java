@@ -52,7 +52,8 @@ class LaneTests {
 		this.ends.get(1).run();
 		assertThat(this.sent).extracting(List::size).containsExactly(1, 64, 36);
 		this.ends.get(2).run();
-		assertThat(lane.isIdle()).isTrue();
+		lane.submit(new Nothing());
+		assertThat(this.sent).extracting(List::size).containsExactly(1, 64, 36, 1);
 	}
 
 	@Test
