@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.LockInspector.StoredLock;
@@ -28,6 +27,7 @@ import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
 import io.distributedlock.store.etcd.client.EtcdErrors;
@@ -35,6 +35,7 @@ import io.distributedlock.store.etcd.client.Heartbeat;
 import io.distributedlock.store.etcd.client.InlineCalls;
 import io.distributedlock.store.etcd.client.RevisionGuard;
 import io.distributedlock.store.etcd.client.Sessions;
+import io.distributedlock.store.etcd.client.StoreLogger;
 import io.distributedlock.store.etcd.client.Timers;
 import io.distributedlock.store.etcd.client.Transactions;
 import io.distributedlock.store.etcd.client.WindowLeases;
@@ -46,7 +47,6 @@ import io.distributedlock.store.etcd.commands.ExtendOperation;
 import io.distributedlock.store.etcd.commands.Housekeeping;
 import io.distributedlock.store.etcd.commands.InspectOperation;
 import io.distributedlock.store.etcd.commands.KeptWindows;
-import io.distributedlock.store.etcd.commands.Operation;
 import io.distributedlock.store.etcd.commands.ReleaseOperation;
 import io.distributedlock.store.etcd.commands.RemoveOperation;
 import io.distributedlock.store.etcd.commands.RenewBatch;
@@ -58,6 +58,8 @@ import io.distributedlock.store.etcd.signals.Mailbox;
 import io.distributedlock.store.etcd.signals.MessageSender;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
+
+import org.slf4j.LoggerFactory;
 
 /**
  * Locks in etcd (3.4 or later), one node or a cluster.
@@ -133,7 +135,9 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 		this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
 				settings.options.queueEntryTtl(), errors, timers, transactions, sessions,
 				new TrackedAttempts(housekeeping), new Reservations(), windows, mailbox, new Scripts(),
-				ConcurrentHashMap.newKeySet());
+				new DeadlineWatch("lock-etcd-" + settings.name + "-deadlines",
+						LoggerFactory.getLogger(StoreLogger.NAME), errors::timedOut, errors::closed));
+		this.context.deadlines().start();
 		housekeeping.start(this.context);
 	}
 
@@ -315,7 +319,7 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 			this.context.mailbox().close();
 			this.context.sessions().close();
 			this.context.transactions().close();
-			this.context.underWay().forEach(Operation::close);
+			this.context.deadlines().close();
 			this.context.timers().close();
 		}
 	}

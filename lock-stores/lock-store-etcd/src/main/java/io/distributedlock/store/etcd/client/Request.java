@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import io.etcd.jetcd.ByteSequence;
@@ -19,6 +18,7 @@ import io.etcd.jetcd.options.PutOption;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.records.LockView;
 import io.distributedlock.store.etcd.records.QueueEntry;
@@ -32,7 +32,7 @@ import io.distributedlock.store.etcd.records.QueueEntry;
  */
 public final class Request {
 
-	final long deadline;
+	final PendingCommand<?> command;
 
 	private final List<Cmp> conditions = new ArrayList<>(3);
 
@@ -46,8 +46,6 @@ public final class Request {
 
 	private final Consumer<StoreException> onFailure;
 
-	private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
-
 	private @Nullable Session session;
 
 	/** Revision of the session's marker that the request depends on. */
@@ -58,8 +56,8 @@ public final class Request {
 	/** Is large, or was refused together with others, so that it must go alone now. */
 	private boolean alone;
 
-	public Request(long deadline, Consumer<Answer> onAnswer, Consumer<StoreException> onFailure) {
-		this.deadline = deadline;
+	public Request(PendingCommand<?> command, Consumer<Answer> onAnswer, Consumer<StoreException> onFailure) {
+		this.command = command;
 		this.onAnswer = onAnswer;
 		this.onFailure = onFailure;
 	}
@@ -227,10 +225,7 @@ public final class Request {
 	 * @return false if it was given up before
 	 */
 	boolean begin() {
-		if (System.nanoTime() - this.deadline >= 0) {
-			cancel();
-		}
-		if (!this.state.compareAndSet(State.WAITING, State.SENT)) {
+		if (this.command.isLate() || !this.command.markSent()) {
 			return false;
 		}
 		for (Owner each : this.owners) {
@@ -247,18 +242,13 @@ public final class Request {
 	 */
 	void again() {
 		this.alone = true;
-		this.state.set(State.WAITING);
-	}
-
-	/**
-	 * Gives up a request that waits.
-	 * @return true if it was not sent and never will be
-	 */
-	public boolean cancel() {
-		return this.state.compareAndSet(State.WAITING, State.CANCELLED) || this.state.get() == State.CANCELLED;
+		this.command.markUnsent();
 	}
 
 	void answered(Answer answer) {
+		if (answer.succeeded()) {
+			this.command.markPossiblyExecuted();
+		}
 		unlist();
 		try {
 			this.onAnswer.accept(answer);
@@ -280,12 +270,6 @@ public final class Request {
 
 	private void unlist() {
 		this.owners.forEach((each) -> each.answered(this));
-	}
-
-	private enum State {
-
-		WAITING, SENT, CANCELLED
-
 	}
 
 	/**

@@ -23,6 +23,7 @@ import io.etcd.jetcd.options.PutOption;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.etcd.records.KeyLayout;
 
 /**
@@ -236,7 +237,7 @@ public final class Sessions {
 		finally {
 			this.mutex.unlock();
 		}
-		Request request = new Request(deadline, (answer) -> {
+		Request request = new Request(new PendingCommand<>(deadline), (answer) -> {
 			if (answer.succeeded()) {
 				session.sawMarker(answer.revision());
 			}

@@ -162,7 +162,6 @@ public final class Transactions {
 			this.mutex.unlock();
 		}
 		for (Request request : left) {
-			request.cancel();
 			request.failed(this.errors.closed());
 		}
 	}
@@ -197,10 +196,7 @@ public final class Transactions {
 						break;
 					}
 				}
-				else if (request.cancel()) {
-					continue;
-				}
-				else {
+				else if (!request.command.isLate() && !request.command.isDone()) {
 					// Its attempt was given up.
 					this.timers.soon(() -> request.failed(this.errors.givenUp(false)));
 				}
@@ -228,9 +224,9 @@ public final class Transactions {
 	private void send(List<Request> call) {
 		long atLeast = this.revisions.highest();
 		long sentAt = System.nanoTime();
-		long deadline = call.get(0).deadline;
+		long deadline = call.get(0).command.deadline();
 		for (Request request : call) {
-			deadline = (request.deadline - deadline > 0) ? request.deadline : deadline;
+			deadline = (request.command.deadline() - deadline > 0) ? request.command.deadline() : deadline;
 		}
 		AtomicBoolean freed = new AtomicBoolean();
 		// One of several servers may hang: others need not wait any longer, and the next

@@ -127,7 +127,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 			throw this.context.errors().givenUp(true);
 		}
 		this.context.attempts().wheel().watch(this.tracked);
-		succeed(new Granted(written.firstToken(), written.firstTokens()));
+		complete(new Granted(written.firstToken(), written.firstTokens()));
 	}
 
 	/**
@@ -200,7 +200,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	 * The lock is shared, or all shares have ended.
 	 */
 	private void meetShares() {
-		delegate(ExclusiveScripts.acquirePlain(this.context, this.command, timeLeft(), this.enqueue), this::succeed);
+		delegate(ExclusiveScripts.acquirePlain(this.context, this.command, timeLeft(), this.enqueue), this::complete);
 	}
 
 	/**
@@ -287,7 +287,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 		if (!queued) {
 			this.context.attempts().forgetIfNothing(this.tracked);
 		}
-		succeed(new Refused(holder, freeIn, queued, found != null && found.state() == LockRecord.State.COOLING));
+		complete(new Refused(holder, freeIn, queued, found != null && found.state() == LockRecord.State.COOLING));
 	}
 
 	/**
@@ -303,7 +303,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	}
 
 	@Override
-	void unanswered(boolean sent) {
+	protected void beforeFailure(boolean sent) {
 		if (sent) {
 			this.tracked.unsure(System.nanoTime() + this.command.ttl().toNanos());
 			this.context.attempts().wheel().watch(this.tracked);

@@ -1,10 +1,10 @@
 package io.distributedlock.store.etcd.commands;
 
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
 import io.distributedlock.store.etcd.client.EtcdErrors;
@@ -37,11 +37,11 @@ import io.etcd.jetcd.ByteSequence;
  * @param windows when kept locks and shares end
  * @param mailbox the signals
  * @param scripts turns of commands that look at all there is of a lock
- * @param underWay operations that have not ended
+ * @param deadlines ends operations that time out
  */
 public record Context(KeyLayout layout, String instance, Duration reservation, Duration queueEntryTtl,
 		EtcdErrors errors, Timers timers, Transactions transactions, Sessions sessions, TrackedAttempts attempts,
-		Reservations reservations, KeptWindows windows, Mailbox mailbox, Scripts scripts, Set<Operation<?>> underWay) {
+		Reservations reservations, KeptWindows windows, Mailbox mailbox, Scripts scripts, DeadlineWatch deadlines) {
 
 	private static final int SLOTS = 256;
 

@@ -65,7 +65,7 @@ public final class EndOperation extends Operation<Boolean> {
 		LockView grant = sure ? known.grant() : null;
 		Session doubtful = known.doubtful();
 		if (doubtful != null) {
-			this.context.sessions().fence(doubtful, this.deadline).whenComplete((fenced, failure) -> attempt(() -> {
+			this.context.sessions().fence(doubtful, deadline()).whenComplete((fenced, failure) -> attempt(() -> {
 				if (failure != null) {
 					throw this.context.errors().translate(failure);
 				}
@@ -202,7 +202,7 @@ public final class EndOperation extends Operation<Boolean> {
 	 * the lock to an attempt that nobody remembers, on a lease that others keep alive.
 	 */
 	@Override
-	void unanswered(boolean sent) {
+	protected void beforeFailure(boolean sent) {
 		if (this.tracked != null) {
 			this.tracked.notFinished();
 			this.context.attempts().notEnded(this.tracked);
@@ -213,7 +213,7 @@ public final class EndOperation extends Operation<Boolean> {
 		if (this.tracked != null) {
 			this.context.attempts().forget(this.tracked);
 		}
-		succeed(true);
+		complete(true);
 	}
 
 }

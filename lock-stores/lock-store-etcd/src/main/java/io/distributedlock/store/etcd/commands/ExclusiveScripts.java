@@ -42,19 +42,23 @@ public final class ExclusiveScripts {
 	 */
 	public static CompletableFuture<List<AcquireReply>> acquire(Context context, List<AcquireCommand> commands) {
 		Duration shortest = commands.stream().map(AcquireCommand::timeout).min(Duration::compareTo).orElseThrow();
-		return acquire(context, commands, System.nanoTime() + shortest.toNanos());
+		return acquire(context, commands, 0, System.nanoTime() + shortest.toNanos());
 	}
 
 	private static CompletableFuture<List<AcquireReply>> acquire(Context context, List<AcquireCommand> commands,
-			long deadline) {
-		List<AcquireCommand> first = commands.subList(0, Math.min(MOST_ASKED, commands.size()));
+			int from, long deadline) {
+		int to = Math.min(from + MOST_ASKED, commands.size());
 		Duration timeout = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
-		CompletableFuture<List<AcquireReply>> replies = acquireSome(context, first, timeout).start();
-		if (first.size() == commands.size()) {
+		Script<List<AcquireReply>> replies = acquireSome(context, commands.subList(from, to), timeout);
+		if (from > 0) {
+			// A failure of this part is that of the whole request, which has written.
+			replies.markPossiblyExecuted();
+		}
+		replies.start();
+		if (to == commands.size()) {
 			return replies;
 		}
-		List<AcquireCommand> others = commands.subList(first.size(), commands.size());
-		return replies.thenCompose((some) -> acquire(context, others, deadline)
+		return replies.thenCompose((some) -> acquire(context, commands, to, deadline)
 			.thenApply((more) -> Stream.concat(some.stream(), more.stream()).toList()));
 	}
 

@@ -51,7 +51,7 @@ public final class ExtendOperation extends Operation<ExtendReply> {
 	void step() {
 		TrackedAttempt known = this.tracked;
 		if (known == null || !known.isHeld(System.nanoTime())) {
-			succeed(new ExtendReply.NotOwner());
+			complete(new ExtendReply.NotOwner());
 			return;
 		}
 		LockRecord record = known.record();
@@ -68,10 +68,10 @@ public final class ExtendOperation extends Operation<ExtendReply> {
 		LockRecord record = view.record();
 		if (record == null || !record.isHeldBy(this.attempt)) {
 			// Lost. What is left of it is taken away when its time is over.
-			succeed(new ExtendReply.NotOwner());
+			complete(new ExtendReply.NotOwner());
 		}
 		else if (this.tokens > 0 && view.queue().stream().anyMatch((entry) -> !entry.key().equals(ownEntry()))) {
-			succeed(new ExtendReply.Yield());
+			complete(new ExtendReply.Yield());
 		}
 		else {
 			write(known, record, view.revision());
@@ -94,11 +94,11 @@ public final class ExtendOperation extends Operation<ExtendReply> {
 					.filter((entry) -> !entry.key().equals(ownEntry()))
 					.toList();
 				if (!known.isHeld(System.nanoTime()) || !known.held(session, written, answer.revision(), others, end)) {
-					succeed(new ExtendReply.NotOwner());
+					complete(new ExtendReply.NotOwner());
 					return;
 				}
 				this.context.attempts().wheel().watch(known);
-				succeed(new ExtendReply.Extended(written.lastFirstToken(), written.lastTokens()));
+				complete(new ExtendReply.Extended(written.lastFirstToken(), written.lastTokens()));
 			}).ifLives(session)
 				.ifUnchanged(record(), revision)
 				.put(record(), next.encode(), session.lease())
@@ -115,7 +115,7 @@ public final class ExtendOperation extends Operation<ExtendReply> {
 	 * The record may be on another lease now, or may still come there.
 	 */
 	@Override
-	void unanswered(boolean sent) {
+	protected void beforeFailure(boolean sent) {
 		if (sent && this.tracked != null) {
 			this.tracked.unsure(this.tracked.endsAt());
 		}

@@ -34,7 +34,7 @@ public final class InspectOperation extends Operation<Optional<StoredLock>> {
 		long askedAt = System.nanoTime();
 		read((answer) -> {
 			WholeLock lock = WholeLock.of(answer, askedAt);
-			withWindowEnds(lock.lock(), lock.shares(), () -> succeed(describe(lock)));
+			withWindowEnds(lock.lock(), lock.shares(), () -> complete(describe(lock)));
 		}, WholeLock.questions(this.context.layout(), this.key));
 	}
 

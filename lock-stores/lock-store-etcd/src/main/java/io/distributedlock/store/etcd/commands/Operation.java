@@ -3,12 +3,11 @@ package io.distributedlock.store.etcd.commands;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.client.Request;
 import io.distributedlock.store.etcd.client.Session;
@@ -19,7 +18,6 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One command under way: a number of requests, each of which depends on the answer to the
@@ -27,32 +25,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> type of the result
  */
-public abstract class Operation<R> extends CompletableFuture<R> {
+public abstract class Operation<R> extends PendingCommand<R> {
 
 	final Context context;
 
 	final LockKey key;
 
-	final long deadline;
-
-	private @Nullable Future<?> timer;
-
-	private volatile @Nullable Request request;
-
 	private volatile boolean usesWindowLease;
 
-	private volatile boolean delegated;
-
 	Operation(Context context, LockKey key, Duration timeout) {
+		super(System.nanoTime() + timeout.toNanos());
 		this.context = context;
 		this.key = key;
-		this.deadline = System.nanoTime() + timeout.toNanos();
 	}
 
 	public Operation<R> start() {
-		this.context.underWay().add(this);
-		whenComplete((result, failure) -> this.context.underWay().remove(this));
-		this.timer = this.context.timers().at(this.deadline, this::timeOut);
+		this.context.deadlines().add(this);
 		attempt(this::step);
 		return this;
 	}
@@ -61,13 +49,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	 * Does the next step from what is known.
 	 */
 	abstract void step();
-
-	/**
-	 * Called when the operation ends without an answer.
-	 * @param sent whether a request may still be executed
-	 */
-	void unanswered(boolean sent) {
-	}
 
 	ByteSequence record() {
 		return this.context.layout().record(this.key.id());
@@ -85,7 +66,7 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	 * Returns the time that is left for what this operation leaves to another one.
 	 */
 	final Duration timeLeft() {
-		return Duration.ofNanos(Math.max(0, this.deadline - System.nanoTime()));
+		return Duration.ofNanos(Math.max(0, deadline() - System.nanoTime()));
 	}
 
 	/**
@@ -106,11 +87,6 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		}
 	}
 
-	final void succeed(R result) {
-		stopTimer();
-		complete(result);
-	}
-
 	/**
 	 * A request of this operation failed.
 	 */
@@ -118,51 +94,11 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		fail(failure);
 	}
 
-	final void fail(StoreException failure) {
-		stopTimer();
-		if (!isDone()) {
-			unanswered(failure.mayHaveExecuted());
-		}
-		completeExceptionally(failure);
-	}
-
-	private void stopTimer() {
-		Future<?> running = this.timer;
-		if (running != null) {
-			running.cancel(false);
-		}
-	}
-
-	private void timeOut() {
-		giveUp(this.context.errors()::timedOut);
-	}
-
-	/**
-	 * Ends the operation without an answer, since the store is closed.
-	 */
-	public final void close() {
-		stopTimer();
-		giveUp(this.context.errors()::closed);
-	}
-
-	private void giveUp(Function<Boolean, StoreException> failure) {
-		if (isDone()) {
-			return;
-		}
-		Request last = this.request;
-		boolean sent = (last != null && !last.cancel()) || this.delegated;
-		unanswered(sent);
-		completeExceptionally(failure.apply(sent));
-	}
-
 	/**
 	 * Makes a request of this operation.
 	 */
 	final Request request(Consumer<Request.Answer> onAnswer) {
-		return new Request(this.deadline, (answer) -> {
-			// It stays the latest request: if the timeout meets the answer, it was sent.
-			attempt(() -> accept(answer, onAnswer));
-		}, (failure) -> {
+		return new Request(this, (answer) -> attempt(() -> onAnswer.accept(answer)), (failure) -> {
 			if (this.usesWindowLease) {
 				this.context.windows().leases().writeFailed(failure);
 			}
@@ -170,23 +106,9 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 		});
 	}
 
-	private static void accept(Request.Answer answer, Consumer<Request.Answer> onAnswer) {
-		try {
-			onAnswer.accept(answer);
-		}
-		catch (StoreException ex) {
-			if (answer.succeeded() && !ex.mayHaveExecuted()) {
-				throw StoreFailures.asOutcomeUnknown(ex);
-			}
-			throw ex;
-		}
-	}
-
 	final void submit(Request next) {
-		this.request = next;
-		if (isDone()) {
-			next.cancel();
-		}
+		// An earlier request has ended, and has marked any effect that it had.
+		markUnsent();
 		this.context.transactions().submit(next);
 	}
 
@@ -195,11 +117,14 @@ public abstract class Operation<R> extends CompletableFuture<R> {
 	 * write at any time, so a timeout of this one no longer means that nothing was sent.
 	 */
 	final <T> void delegate(Operation<T> other, Consumer<T> next) {
-		this.delegated = true;
+		if (!markSent()) {
+			return;
+		}
 		other.start().whenComplete((result, failure) -> attempt(() -> {
 			if (failure != null) {
 				throw this.context.errors().translate(failure);
 			}
+			markPossiblyExecuted();
 			next.accept(result);
 		}));
 	}

@@ -133,7 +133,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			}
 			else {
 				ended();
-				succeed(reply.get());
+				complete(reply.get());
 			}
 		});
 	}
@@ -146,11 +146,11 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 		ended();
 		List<QueueEntry> unseen = readsQueue ? answer.queue() : List.of();
 		if (unseen.isEmpty()) {
-			succeed(new ReleaseReply.Released(false));
+			complete(new ReleaseReply.Released(false));
 			return;
 		}
 		ReserveOperation.of(this.context, this.key, unseen.get(0))
-			.whenComplete((reserved, failure) -> succeed(new ReleaseReply.Released(Boolean.TRUE.equals(reserved))));
+			.whenComplete((reserved, failure) -> complete(new ReleaseReply.Released(Boolean.TRUE.equals(reserved))));
 	}
 
 	private void passedOn(Request.Answer answer) {
@@ -160,7 +160,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 		}
 		ended();
 		this.context.endLater(this.key, answer.revision(), this.context.reservation());
-		succeed(new ReleaseReply.Released(true));
+		complete(new ReleaseReply.Released(true));
 	}
 
 	/**
@@ -186,7 +186,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	private void cooled(long revision, long end) {
 		ended();
 		this.context.windows().schedule(ScheduledExpiry.record(this.context, this.key, revision, end));
-		succeed(new ReleaseReply.Released(false));
+		complete(new ReleaseReply.Released(false));
 	}
 
 	/**
@@ -213,7 +213,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 					throw this.context.errors().givenUp(true);
 				}
 				this.context.attempts().wheel().watch(next);
-				succeed(new ReleaseReply.Succeeded(written.firstToken(), written.firstTokens()));
+				complete(new ReleaseReply.Succeeded(written.firstToken(), written.firstTokens()));
 			}).ifLives(session).ifUnchanged(record(), revision).put(record(), held.encode(), session.lease());
 			if (this.context.attempts().queued(this.key.id()) != null) {
 				request.delete(ownEntry());
@@ -234,7 +234,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 					ended();
 					this.context.endLater(this.key, answer.revision(), this.context.reservation());
 					this.context.attempts().forget(next);
-					succeed(new ReleaseReply.Queued(false));
+					complete(new ReleaseReply.Queued(false));
 				}
 				else {
 					found(answer.view());
@@ -259,7 +259,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 					throw this.context.errors().givenUp(true);
 				}
 				this.context.attempts().queued(next);
-				succeed(new ReleaseReply.Queued(true));
+				complete(new ReleaseReply.Queued(true));
 			}).ifLives(session);
 			this.context.passOn(request, this.key, revision, first);
 			request.put(ownEntry(), QueueEntry.encode(own.attempt(), this.context.instance(), since), session.lease())
@@ -278,7 +278,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	private void notOwner(LockView view) {
 		Successor own = this.successor;
 		if (own == null || this.next == null) {
-			succeed(new ReleaseReply.NotOwner());
+			complete(new ReleaseReply.NotOwner());
 		}
 		else if (view.isHeldBy(own.attempt()) || view.isReservedFor(own.attempt())) {
 			AcquireCommand again = new AcquireCommand(this.key, own.attempt(), own.ttl(), own.tokens(), true,
@@ -294,7 +294,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 					.map(QueueEntry::decode)
 					.anyMatch((entry) -> entry.attempt().equals(own.attempt()));
 				if (waits && this.next.refreshed(System.nanoTime() + this.context.queueEntryTtl().toNanos())) {
-					succeed(new ReleaseReply.Queued(true));
+					complete(new ReleaseReply.Queued(true));
 				}
 				else {
 					nothing();
@@ -305,7 +305,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 
 	private void repeated(AcquireReply reply) {
 		if (reply instanceof AcquireReply.Granted granted) {
-			succeed(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
+			complete(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
 		}
 		else {
 			nothing();
@@ -322,11 +322,11 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			if (own != null && !own.isOver()) {
 				this.context.attempts().forget(own);
 			}
-			succeed(new ReleaseReply.NotOwner());
+			complete(new ReleaseReply.NotOwner());
 			return;
 		}
 		delegate(new EndOperation(this.context, this.key, own.attempt(), this.command.timeout()),
-				(done) -> succeed(new ReleaseReply.NotOwner()));
+				(done) -> complete(new ReleaseReply.NotOwner()));
 	}
 
 	/**
@@ -348,7 +348,7 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	}
 
 	@Override
-	void unanswered(boolean sent) {
+	protected void beforeFailure(boolean sent) {
 		TrackedAttempt own = this.next;
 		if (own == null) {
 			return;

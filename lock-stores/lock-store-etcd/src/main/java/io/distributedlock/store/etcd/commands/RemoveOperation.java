@@ -57,7 +57,7 @@ public final class RemoveOperation extends Operation<Boolean> {
 			return;
 		}
 		if (record == null || view.isShared() || !this.wanted.test(view)) {
-			succeed(false);
+			complete(false);
 			return;
 		}
 		if (next != null && !next.isPlain()) {
@@ -81,7 +81,7 @@ public final class RemoveOperation extends Operation<Boolean> {
 	}
 
 	private void follow(Script<Boolean> script) {
-		delegate(script, this::succeed);
+		delegate(script, this::complete);
 	}
 
 	private void removed(Request.Answer answer, @Nullable QueueEntry next) {
@@ -96,7 +96,7 @@ public final class RemoveOperation extends Operation<Boolean> {
 			// Somebody joined the queue unseen, just before the lock became free.
 			ReserveOperation.of(this.context, this.key, answer.queue().get(0));
 		}
-		succeed(true);
+		complete(true);
 	}
 
 }

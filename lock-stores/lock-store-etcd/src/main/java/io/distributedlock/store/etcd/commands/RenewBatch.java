@@ -113,7 +113,7 @@ public final class RenewBatch {
 						Item item = this.items.get(i);
 						item.reply.complete(renewed(item, answer.getGetResponses().get(i), session, end));
 					}
-					succeed(true);
+					complete(true);
 				}, this.items.stream()
 					.map((item) -> Op.get(this.context.layout().record(item.command.key().id()), GetOption.DEFAULT))
 					.toArray(Op[]::new));
@@ -139,12 +139,12 @@ public final class RenewBatch {
 		}
 
 		@Override
-		void unanswered(boolean sent) {
+		protected void beforeFailure(boolean sent) {
 			// The replies follow when the operation itself has failed.
-			whenComplete((done, failure) -> fail(failure));
+			whenComplete((done, failure) -> failItems(failure));
 		}
 
-		private void fail(@Nullable Throwable failure) {
+		private void failItems(@Nullable Throwable failure) {
 			if (failure != null) {
 				RenewReply failed = new RenewReply.Failed(this.context.errors().translate(failure));
 				this.items.forEach((item) -> item.reply.complete(failed));

@@ -31,14 +31,14 @@ final class ReserveOperation extends Operation<Boolean> {
 		if (!this.next.isPlain()) {
 			Scripts.advance(this.context, this.key)
 				.start()
-				.whenComplete((served, failure) -> succeed(Boolean.TRUE.equals(served)));
+				.whenComplete((served, failure) -> complete(Boolean.TRUE.equals(served)));
 			return;
 		}
 		Request request = request((answer) -> {
 			if (answer.succeeded()) {
 				this.context.endLater(this.key, answer.revision(), this.context.reservation());
 			}
-			succeed(answer.succeeded());
+			complete(answer.succeeded());
 		});
 		this.context.passOn(request, this.key, 0, this.next);
 		submit(request);

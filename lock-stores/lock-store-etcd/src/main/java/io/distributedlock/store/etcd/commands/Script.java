@@ -195,7 +195,7 @@ public final class Script<R> extends Operation<R> {
 				readWhole();
 			}
 			else {
-				succeed(decision.done(new Done(this.context, this.tracked, draft, writer, draft.base, 0, now)));
+				complete(decision.done(new Done(this.context, this.tracked, draft, writer, draft.base, 0, now)));
 			}
 			return;
 		}
@@ -205,7 +205,7 @@ public final class Script<R> extends Operation<R> {
 				this.latest = seen;
 				Done done = new Done(this.context, this.tracked, draft, writer, seen, answer.revision(), now);
 				followUp(done);
-				succeed(decision.done(done));
+				complete(decision.done(done));
 			}
 			else {
 				sawMarkers(sessions.values(), answer.body().getGetResponses());
@@ -261,7 +261,7 @@ public final class Script<R> extends Operation<R> {
 	}
 
 	@Override
-	void unanswered(boolean sent) {
+	protected void beforeFailure(boolean sent) {
 		this.latest = null;
 		for (TrackedAttempt tracked : this.tracked) {
 			if (sent) {

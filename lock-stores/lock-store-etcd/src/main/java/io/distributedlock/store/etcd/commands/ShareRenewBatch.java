@@ -92,7 +92,7 @@ public final class ShareRenewBatch {
 						renewed(this.items.get(i), found.get(2 * i).getKvs(), found.get(2 * i + 1).getKvs(), session,
 								end);
 					}
-					succeed(true);
+					complete(true);
 				}, this.items.stream()
 					.map((item) -> item.command)
 					.flatMap((command) -> Stream.of(layout.record(command.key().id()),
@@ -134,12 +134,12 @@ public final class ShareRenewBatch {
 		}
 
 		@Override
-		void unanswered(boolean sent) {
+		protected void beforeFailure(boolean sent) {
 			// The replies follow when the operation itself has failed.
-			whenComplete((done, failure) -> fail(failure));
+			whenComplete((done, failure) -> failItems(failure));
 		}
 
-		private void fail(@Nullable Throwable failure) {
+		private void failItems(@Nullable Throwable failure) {
 			if (failure != null) {
 				RenewReply failed = new RenewReply.Failed(this.context.errors().translate(failure));
 				this.items.forEach((item) -> item.reply.complete(failed));

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
+import io.distributedlock.spi.internal.PendingCommand;
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -85,8 +86,8 @@ class SessionsTests {
 	}
 
 	private Request write(Session session, CompletableFuture<Boolean> reply) {
-		return new Request(System.nanoTime() + 20_000_000_000L, (answer) -> reply.complete(answer.succeeded()),
-				reply::completeExceptionally)
+		return new Request(new PendingCommand<>(System.nanoTime() + 20_000_000_000L),
+				(answer) -> reply.complete(answer.succeeded()), reply::completeExceptionally)
 			.ifLives(session)
 			.put(this.layout.record("late"), KeyLayout.bytes("late"), session.lease());
 	}

@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewCommand;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.etcd.attempts.Reservations;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.attempts.TrackedAttempts;
@@ -39,6 +39,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.helpers.NOPLogger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -56,6 +57,9 @@ class CleanupTests {
 	private final EtcdErrors errors = new EtcdErrors("test", "/test/");
 
 	private final Timers timers = new Timers("cleanup-test");
+
+	private final DeadlineWatch deadlines = new DeadlineWatch("cleanup-test-deadlines", NOPLogger.NOP_LOGGER,
+			this.errors::timedOut, this.errors::closed);
 
 	private final KeyLayout layout = new KeyLayout("/test/");
 
@@ -80,6 +84,7 @@ class CleanupTests {
 
 	@BeforeEach
 	void open() {
+		this.deadlines.start();
 		this.transactions = new Transactions(client.getKVClient(), new RevisionGuard(), this.errors, this.timers);
 		this.sessions = new Sessions(client.getLeaseClient(), client.getKVClient(), this.layout, "jvm", this.errors,
 				this.transactions, this.timers, Duration.ofSeconds(5), Duration.ofMillis(100), (session) -> {
@@ -89,6 +94,7 @@ class CleanupTests {
 	@AfterEach
 	void close() {
 		this.sessions.close();
+		this.deadlines.close();
 		this.timers.close();
 	}
 
@@ -100,7 +106,7 @@ class CleanupTests {
 						Duration.ofSeconds(1)), this.timers),
 				new Mailbox(client.getWatchClient(), this.transactions, this.errors, this.layout, "none", this.timers,
 						housekeeping),
-				new Scripts(), ConcurrentHashMap.newKeySet());
+				new Scripts(), this.deadlines);
 	}
 
 	private Session session(Duration time) {

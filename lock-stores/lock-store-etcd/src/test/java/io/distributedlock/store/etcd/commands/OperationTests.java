@@ -4,14 +4,15 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.helpers.NOPLogger;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.etcd.client.ClientFixture;
 import io.distributedlock.store.etcd.client.EtcdErrors;
 import io.distributedlock.store.etcd.client.Request;
@@ -37,12 +38,13 @@ class OperationTests {
 			Timers timers = new Timers("test");
 			EtcdErrors errors = new EtcdErrors("nobody", "/x/");
 			Transactions transactions = new Transactions(client.getKVClient(), new RevisionGuard(), errors, timers);
+			DeadlineWatch deadlines = new DeadlineWatch("test", NOPLogger.NOP_LOGGER, errors::timedOut, errors::closed);
 			Probe probe = new Probe(
 					new Context(new KeyLayout("/x/"), "jvm-1", Duration.ofSeconds(1), Duration.ofSeconds(1), errors,
-							timers, transactions, null, null, null, null, null, null, ConcurrentHashMap.newKeySet()));
+							timers, transactions, null, null, null, null, null, null, deadlines));
 			probe.start();
 			ClientFixture.answer(probe.sent.join());
-			probe.close();
+			deadlines.close();
 			timers.close();
 			assertThatExceptionOfType(CompletionException.class).isThrownBy(probe::join)
 				.havingCause()
