@@ -34,9 +34,6 @@ public final class CommandQueues {
 			return local;
 		});
 		task.start();
-		if (this.context.isClosed()) {
-			task.close();
-		}
 		if (first[0]) {
 			work(task);
 		}
@@ -96,11 +93,6 @@ public final class CommandQueues {
 			return local;
 		}));
 		return open;
-	}
-
-	void close() {
-		// Only the replies; the work ends by itself, or is not begun.
-		open().forEach(KeyTask::close);
 	}
 
 }

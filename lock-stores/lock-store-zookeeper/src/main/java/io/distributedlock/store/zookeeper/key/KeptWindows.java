@@ -4,14 +4,12 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.spi.internal.EarliestTimers;
 import io.distributedlock.store.zookeeper.node.KeyView;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.node.WindowStamp;
@@ -27,51 +25,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeptWindows {
 
-	private static final int MAX_TIMERS = 4096;
-
 	private static final int MAX_OBSERVED = 8192;
 
 	/** How long a reading of the leader's clock is used to estimate its time. */
 	private static final long READING_LIFETIME = Duration.ofSeconds(10).toNanos();
 
-	private final ScheduledExecutorService timer;
+	private final EarliestTimers timers;
 
 	private final Duration tickTime;
 
-	/** Guarded by this object. */
-	private final NavigableSet<Timer> scheduled = new TreeSet<>();
-
-	/** When each window was first seen, least recently used first. Guarded likewise. */
+	/** When each window was first seen, least recently used first. Guarded by this. */
 	private final Map<String, Long> observed = new LinkedHashMap<>(16, 0.75f, true);
-
-	private long sequence;
 
 	private volatile @Nullable ClockReading reading;
 
 	KeptWindows(ScheduledExecutorService timer, Duration tickTime) {
-		this.timer = timer;
+		this.timers = new EarliestTimers((delay, task) -> timer.schedule(task, delay, TimeUnit.NANOSECONDS));
 		this.tickTime = tickTime;
 	}
 
 	/**
 	 * Ends a window that starts now on time, unless too many others end before it.
 	 */
-	synchronized void schedule(Duration window, Runnable end) {
-		Timer added = new Timer(System.nanoTime() + window.toNanos(), this.sequence++);
-		this.scheduled.add(added);
-		Timer evicted = (this.scheduled.size() > MAX_TIMERS) ? this.scheduled.pollLast() : null;
-		if (evicted == added) {
-			return;
-		}
-		if (evicted != null && evicted.task != null) {
-			evicted.task.cancel(false);
-		}
-		added.task = this.timer.schedule(() -> {
-			synchronized (this) {
-				this.scheduled.remove(added);
-			}
-			end.run();
-		}, window.toNanos(), TimeUnit.NANOSECONDS);
+	void schedule(Duration window, Runnable end) {
+		this.timers.schedule(System.nanoTime() + window.toNanos(), end);
 	}
 
 	/**
@@ -119,27 +96,6 @@ public final class KeptWindows {
 	}
 
 	private record ClockReading(long millis, long asked) {
-	}
-
-	private static final class Timer implements Comparable<Timer> {
-
-		private final long end;
-
-		private final long number;
-
-		private @Nullable Future<?> task;
-
-		Timer(long end, long number) {
-			this.end = end;
-			this.number = number;
-		}
-
-		@Override
-		public int compareTo(Timer other) {
-			return (this.end != other.end) ? Long.signum(this.end - other.end)
-					: Long.compare(this.number, other.number);
-		}
-
 	}
 
 }

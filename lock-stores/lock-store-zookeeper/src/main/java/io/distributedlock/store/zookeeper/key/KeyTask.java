@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -17,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.zookeeper.node.HeldRecord;
 import io.distributedlock.store.zookeeper.node.KeyView;
 import io.distributedlock.store.zookeeper.session.Session;
@@ -37,18 +37,11 @@ public abstract class KeyTask<R> {
 
 	protected final LockKey key;
 
-	private final CompletableFuture<R> reply = new CompletableFuture<>();
-
-	private final Duration timeout;
+	private final PendingCommand<R> reply;
 
 	private @Nullable LocalKey local;
 
 	private final AtomicBoolean passedOne = new AtomicBoolean();
-
-	private volatile boolean sent;
-
-	/** Guarded by this task. Once it is set, {@code sent} no longer changes. */
-	private boolean givenUp;
 
 	/** Whether what is read now is no older than this task. */
 	private volatile boolean current;
@@ -56,7 +49,7 @@ public abstract class KeyTask<R> {
 	protected KeyTask(StoreContext context, LockKey key, Duration timeout) {
 		this.context = context;
 		this.key = key;
-		this.timeout = timeout;
+		this.reply = new PendingCommand<>(System.nanoTime() + timeout.toNanos());
 	}
 
 	protected CompletableFuture<R> reply() {
@@ -82,34 +75,12 @@ public abstract class KeyTask<R> {
 
 	/** Starts the clock. */
 	void start() {
-		ScheduledFuture<?> timer = this.context.timer()
-			.schedule(() -> this.reply.completeExceptionally(this.context.failures().timedOut(giveUp())),
-					this.timeout.toNanos(), TimeUnit.NANOSECONDS);
+		this.context.deadlines().add(this.reply);
 		this.reply.whenComplete((answer, failure) -> {
-			timer.cancel(false);
 			if (failure != null) {
 				this.context.commands().withdraw(this);
 			}
 		});
-	}
-
-	/** The store is closed, and nobody waits for the answer any more. */
-	void close() {
-		this.reply.completeExceptionally(this.context.failures().closed(giveUp()));
-	}
-
-	/** Returns whether a command was sent. If none was, none will be. */
-	private synchronized boolean giveUp() {
-		this.givenUp = true;
-		return this.sent;
-	}
-
-	/** Returns false if the task is reported as not sent, so that it must not send. */
-	private synchronized boolean markSent() {
-		if (!this.givenUp) {
-			this.sent = true;
-		}
-		return this.sent;
 	}
 
 	/**
@@ -161,8 +132,8 @@ public abstract class KeyTask<R> {
 		}
 		StoreException failure = this.context.failures()
 			.unexpected((thrown != null) ? thrown : new IllegalStateException("no reply"));
-		this.reply.completeExceptionally(failure);
-		if (this.sent && (failure.mayHaveExecuted() || hasSomething())) {
+		this.reply.fail(failure);
+		if (!this.reply.withdraw() && (failure.mayHaveExecuted() || hasSomething())) {
 			undo();
 		}
 		else {
@@ -216,7 +187,7 @@ public abstract class KeyTask<R> {
 	protected final CompletableFuture<Session> connection(SessionKeeper keeper) {
 		CompletableFuture<Session> result = new CompletableFuture<>();
 		Consumer<Session> action = (session) -> {
-			if (this.reply.isDone() || !markSent()) {
+			if (!this.reply.markSent()) {
 				result.completeExceptionally(this.context.failures().timedOut(false));
 			}
 			else {

@@ -14,6 +14,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.node.WaitRecord.State;
@@ -46,6 +47,8 @@ public final class StoreContext {
 
 	private final KeptWindows windows;
 
+	private final DeadlineWatch deadlines;
+
 	private final Grants grants = new Grants(this);
 
 	private final CommandQueues commands = new CommandQueues(this);
@@ -63,6 +66,9 @@ public final class StoreContext {
 		this.capacity = new BucketCapacity(base);
 		this.endedSessions = new EndedSessions(base.settings().tickTime());
 		this.windows = new KeptWindows(base.timer(), base.settings().tickTime());
+		this.deadlines = new DeadlineWatch("lock-zookeeper-deadlines", StoreLog.logger(), base.failures()::timedOut,
+				base.failures()::closed);
+		this.deadlines.start();
 		base.timer().scheduleWithFixedDelay(this.observations::sweep, 10, 10, TimeUnit.SECONDS);
 	}
 
@@ -88,6 +94,10 @@ public final class StoreContext {
 
 	public ScheduledThreadPoolExecutor timer() {
 		return this.base.timer();
+	}
+
+	DeadlineWatch deadlines() {
+		return this.deadlines;
 	}
 
 	public HolderNodes holders() {
@@ -143,7 +153,7 @@ public final class StoreContext {
 	public void close() {
 		this.closed = true;
 		timer().shutdownNow();
-		this.commands.close();
+		this.deadlines.close();
 	}
 
 	// What is known of ZooKeeper
