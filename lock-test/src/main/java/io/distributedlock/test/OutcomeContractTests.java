@@ -67,6 +67,43 @@ public interface OutcomeContractTests extends ContractBench {
 		});
 	}
 
+	/**
+	 * The engine does not clean up after such a command, so its lock would stay held.
+	 */
+	@ContractTest
+	default void acquisitionThatIsReportedAsNotExecutedHasNoEffect() {
+		connect("jvm-1", "jvm-2");
+		List<LockKey> notExecuted = new ArrayList<>();
+		for (int i = 0; i < TIMEOUTS; i++) {
+			notExecuted.addAll(acquireConcurrently(client("jvm-1").store(), i, scarce(i), () -> {
+			}));
+		}
+		LockStore closing = closing("jvm-8");
+		notExecuted.addAll(acquireConcurrently(closing, TIMEOUTS, Duration.ofSeconds(1), closing::close));
+		client("jvm-1").awaitAnswers(key());
+		pass(Duration.ofMillis(100));
+		for (LockKey next : notExecuted) {
+			assertThat(client("jvm-2").acquire(next, AttemptId.random()))
+				.as("reply for %s, whose earlier acquisition was reported as not executed", next)
+				.isInstanceOf(AcquireReply.Granted.class);
+		}
+	}
+
+	/** Returns the keys whose acquisitions were reported as not executed. */
+	private List<LockKey> acquireConcurrently(LockStore store, int round, Duration timeout, Runnable afterSending) {
+		Map<LockKey, CompletionStage<AcquireReply>> replies = new LinkedHashMap<>();
+		for (int i = 0; i < 8; i++) {
+			LockKey next = numbered(round * 8 + i);
+			replies.put(next, store
+				.acquire(new AcquireCommand(next, AttemptId.random(), StoreClient.LONG_TTL, 1, false, timeout)));
+		}
+		afterSending.run();
+		return replies.keySet()
+			.stream()
+			.filter((next) -> Commands.isReportedAsNotExecuted(replies.get(next), timeout))
+			.toList();
+	}
+
 	@ContractTest
 	default void aReleaseWithoutAnAnswerCanBeSentAgain() {
 		for (int i = 0; i < TIMEOUTS; i++) {

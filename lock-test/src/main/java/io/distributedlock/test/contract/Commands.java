@@ -2,6 +2,7 @@ package io.distributedlock.test.contract;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +73,24 @@ public final class Commands {
 		}
 		catch (TimeoutException ex) {
 			throw new AssertionError("The store neither replied nor failed within the command's timeout", ex);
+		}
+	}
+
+	/**
+	 * Waits for a command to end, and returns whether the store reported it as not
+	 * executed.
+	 * @param stage what the store returned
+	 * @param timeout the timeout of the command
+	 * @return false for a reply and for an unknown outcome
+	 */
+	public static boolean isReportedAsNotExecuted(CompletionStage<?> stage, Duration timeout) {
+		outcome(stage, timeout);
+		try {
+			stage.toCompletableFuture().join();
+			return false;
+		}
+		catch (CompletionException ex) {
+			return ex.getCause() instanceof StoreException failure && !failure.mayHaveExecuted();
 		}
 	}
 
