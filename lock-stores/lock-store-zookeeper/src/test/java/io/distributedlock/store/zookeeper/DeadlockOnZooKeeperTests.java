@@ -15,6 +15,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.test.DeadlockContractTests;
+import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -96,9 +97,9 @@ class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 	@Tag("timing")
 	void aMessageThatNobodyReadsIsDeletedAlsoIfItsSenderWasCutOffMeanwhile() throws Exception {
 		String mailbox = "/distributed-lock/jvm/dead!";
-		try (Wire wire = new Wire(server.port());
+		try (TcpProxy wire = new TcpProxy(server.port());
 				ZooKeeperLockStore other = store("other");
-				ZooKeeperLockStore sender = ZooKeeperLockStore.builder(wire.connectString())
+				ZooKeeperLockStore sender = ZooKeeperLockStore.builder(wire.address())
 					.instanceId("cut-off")
 					.tickTime(Duration.ofSeconds(1))
 					.ttl(Duration.ofSeconds(20))
@@ -111,10 +112,10 @@ class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 				sender.send("dead", "1p;to nobody");
 				return session.zk().getChildren(mailbox, false).size() > 0;
 			});
-			wire.cut();
+			wire.disconnect();
 			// Past the moment at which it would have been deleted.
 			Thread.sleep(3000);
-			wire.mend();
+			wire.restore();
 			await().atMost(Duration.ofSeconds(15)).until(() -> session.zk().getChildren(mailbox, false).isEmpty());
 			session.zk().delete(mailbox, -1);
 		}

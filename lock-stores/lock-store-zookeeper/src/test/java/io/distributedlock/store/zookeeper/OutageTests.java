@@ -52,6 +52,7 @@ import io.distributedlock.store.zookeeper.node.ShareRecord;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
+import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -84,15 +85,15 @@ class OutageTests {
 
 	private static ZooKeeperServerProcess server;
 
-	private final Wire wire = new Wire(server.port());
+	private final TcpProxy wire = new TcpProxy(server.port());
 
-	private final Wire second = new Wire(server.port());
+	private final TcpProxy second = new TcpProxy(server.port());
 
 	private final Cluster direct = new Cluster(server.connectString());
 
-	private final Cluster wired = new Cluster(this.wire.connectString());
+	private final Cluster wired = new Cluster(this.wire.address());
 
-	private final Cluster both = new Cluster(this.wire.connectString() + "," + this.second.connectString());
+	private final Cluster both = new Cluster(this.wire.address() + "," + this.second.address());
 
 	/** Permissions are changed in it. */
 	private final String namespace = "outage-" + AttemptId.random();
@@ -113,8 +114,8 @@ class OutageTests {
 
 	@AfterEach
 	void close() throws Exception {
-		this.wire.free();
-		this.wire.mend();
+		this.wire.resume();
+		this.wire.restore();
 		this.direct.close();
 		this.both.close();
 		this.wired.close();
@@ -166,11 +167,11 @@ class OutageTests {
 		Cluster.acquire(store, this.key, this.attempt, LONG);
 		release(store, this.key, this.attempt, Duration.ZERO);
 		Session idle = store.session(LONG);
-		this.wire.block();
+		this.wire.holdTraffic();
 		long before = System.nanoTime();
 		store.sessions().closeIdle(Duration.ZERO);
 		Duration taken = Duration.ofNanos(System.nanoTime() - before);
-		this.wire.free();
+		this.wire.resume();
 		assertThat(taken).isLessThan(Duration.ofSeconds(5));
 		assertThat(store.session(LONG)).isNotSameAs(idle);
 		await().until(() -> !idle.zk().getState().isAlive());
@@ -179,7 +180,7 @@ class OutageTests {
 	@Test
 	void closingTheStoreDoesNotWaitForAServerThatDoesNotAnswer() {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", LONG);
-		this.wire.block();
+		this.wire.holdTraffic();
 		long before = System.nanoTime();
 		store.close();
 		assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(15));
@@ -228,13 +229,13 @@ class OutageTests {
 		release(store, this.key, this.attempt, Duration.ZERO);
 		ZooKeeper zk = other.session(TTL).zk();
 		String path = store.context().layout().held(this.key.id());
-		this.wire.block();
+		this.wire.holdTraffic();
 		CompletionStage<AcquireReply> late = store.acquire(command(this.key, SHORT));
 		assertThat(failure(late)).hasMessageContaining("in time");
 		// Deletions need a permission on the bucket.
 		String bucket = store.context().layout().waitBucket(Layout.bucket(this.key.id()));
 		zk.setACL(bucket, permissions(Perms.ADMIN | Perms.WRITE), -1);
-		this.wire.free();
+		this.wire.resume();
 		assertThat(failure(store.acquire(command(this.key, Cluster.TIMEOUT)))).hasMessageContaining("denied access");
 		zk.setACL(bucket, OPEN, -1);
 		await().atMost(Duration.ofSeconds(15)).until(() -> zk.exists(path, false) == null);
@@ -245,7 +246,7 @@ class OutageTests {
 	void commandsThatTimeOutBehindOneWithoutAnswerDoNotPileUpAndTheKeyGoesOn() {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", LONG);
 		Cluster.acquire(store, this.key, this.attempt, LONG);
-		this.wire.block();
+		this.wire.holdTraffic();
 		CompletionStage<AcquireReply> stuck = store.acquire(command(this.key, LONG, Duration.ofSeconds(30)));
 		List<CompletionStage<AcquireReply>> replies = new ArrayList<>();
 		for (int i = 0; i < 10_000; i++) {
@@ -259,7 +260,7 @@ class OutageTests {
 			releases.add(store
 				.release(new ReleaseCommand(this.key, AttemptId.random(), Duration.ZERO, Duration.ofSeconds(30))));
 		}
-		this.wire.free();
+		this.wire.resume();
 		assertThat(Cluster.answer(stuck)).isInstanceOf(AcquireReply.Refused.class);
 		releases.forEach((reply) -> assertThat(Cluster.answer(reply)).isInstanceOf(ReleaseReply.NotOwner.class));
 		release(store, this.key, this.attempt, Duration.ZERO);
@@ -269,7 +270,7 @@ class OutageTests {
 	void commandsOfManyKeysLeaveNothingBehindWhileThereIsNoConnection() throws Exception {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", TTL);
 		Session session = store.session(TTL);
-		this.wire.cut();
+		this.wire.disconnect();
 		await().until(() -> !session.isConnected());
 		List<CompletionStage<AcquireReply>> replies = new ArrayList<>();
 		for (int i = 0; i < 500; i++) {
@@ -277,7 +278,7 @@ class OutageTests {
 		}
 		replies.forEach((reply) -> assertThat(failure(reply)).matches((failure) -> !failure.mayHaveExecuted()));
 		await().until(() -> store.context().commands().open().size() == 0);
-		this.wire.mend();
+		this.wire.restore();
 		assertThat(Cluster.acquire(store, this.key, this.attempt, TTL)).isInstanceOf(AcquireReply.Granted.class);
 	}
 
@@ -290,12 +291,12 @@ class OutageTests {
 			AcquireCommand refused = new AcquireCommand(this.key, this.attempt, LONG, 1, false, SHORT.multipliedBy(3));
 			failure(store.acquire(refused));
 			await().until(() -> store.sessions().forTtl(LONG).trouble() != null);
-			this.wire.cut();
-			this.second.cut();
+			this.wire.disconnect();
+			this.second.disconnect();
 			// It is tried again after a second, and there is no connection then.
 			await().pollDelay(Duration.ofMillis(1100)).until(() -> true);
-			this.wire.mend();
-			this.second.mend();
+			this.wire.restore();
+			this.second.restore();
 		}
 		finally {
 			zk.setACL("/" + this.namespace + "/jvm", OPEN, -1);
@@ -309,8 +310,8 @@ class OutageTests {
 		Duration ttl = Duration.ofSeconds(20);
 		try (ZooKeeperLockStore store = store(this.both, "jvm-1", ttl)) {
 			Cluster.acquire(store, this.key, this.attempt, ttl);
-			Wire used = this.wire.isInUse() ? this.wire : this.second;
-			used.block();
+			TcpProxy used = this.wire.hasOpenConnections() ? this.wire : this.second;
+			used.holdTraffic();
 			long blocked = System.nanoTime();
 			await().atMost(Duration.ofSeconds(20))
 				.until(() -> Cluster.answer(store.renew(List.of(new RenewCommand(this.key, this.attempt, ttl, SHORT))))
@@ -319,7 +320,7 @@ class OutageTests {
 			logger.info("A server fell silent: locking again through another one after {} ms", taken.toMillis());
 			// The client itself would notice after 13 s.
 			assertThat(taken).isLessThan(ttl.dividedBy(2));
-			used.free();
+			used.resume();
 		}
 	}
 
@@ -492,10 +493,10 @@ class OutageTests {
 		Duration cooling = Duration.ofSeconds(2);
 		Cluster.acquire(store, this.key, this.attempt, TTL);
 		release(store, this.key, this.attempt, cooling);
-		this.wire.cut();
+		this.wire.disconnect();
 		// It is to be ended after the time, and that command has a second.
 		await().pollDelay(cooling.plusMillis(1200)).until(() -> true);
-		this.wire.mend();
+		this.wire.restore();
 		ZooKeeper zk = other.session(TTL).zk();
 		await().atMost(Duration.ofSeconds(9))
 			.until(() -> zk.exists(store.context().layout().wait(this.key.id()), false) == null);
@@ -534,11 +535,11 @@ class OutageTests {
 			.hasSize(1);
 		zk.setACL(forbidden, READ_ONLY, -1);
 		try {
-			this.wire.block();
+			this.wire.holdTraffic();
 			List<CompletionStage<AcquireReply>> replies = keys.stream()
 				.map((one) -> store.acquire(command(one, Cluster.TIMEOUT)))
 				.toList();
-			this.wire.free();
+			this.wire.resume();
 			assertThat(failure(replies.get(7))).hasMessageContaining("denied access");
 			for (int i = 0; i < replies.size(); i++) {
 				if (i != 7) {
@@ -556,7 +557,7 @@ class OutageTests {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", TTL);
 		Cluster.acquire(store, this.key, this.attempt, TTL);
 		await().until(() -> store.context().commands().open().isEmpty());
-		this.wire.block();
+		this.wire.holdTraffic();
 		CompletionStage<ReleaseReply> sent = store
 			.release(new ReleaseCommand(this.key, this.attempt, Duration.ZERO, Cluster.TIMEOUT));
 		CompletionStage<AcquireReply> behind = store.acquire(command(this.key, Cluster.TIMEOUT));

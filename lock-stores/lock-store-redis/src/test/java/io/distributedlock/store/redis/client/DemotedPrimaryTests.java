@@ -16,6 +16,7 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,7 +31,7 @@ class DemotedPrimaryTests {
 	@ParameterizedTest
 	@CsvSource({ "lettuce,0", "lettuce,1", "jedis,0", "jedis,1" })
 	void connectionsToADemotedPrimaryAreReplaced(String client, int replicas) {
-		try (RedisGroup redis = RedisGroup.start(1); MuteProxy proxy = new MuteProxy(redis.servers().get(0).port())) {
+		try (RedisGroup redis = RedisGroup.start(1); TcpProxy proxy = new TcpProxy(redis.servers().get(0).port())) {
 			try (StoreFixture jvm = new StoreFixture(
 					RedisLockStore.builder(connections(client, proxy.port())).waitReplicas(replicas).build())) {
 				LockKey key = LockKey.of("moved", 1);
@@ -42,7 +43,7 @@ class DemotedPrimaryTests {
 				next.command("REPLICAOF", "NO", "ONE");
 				old.command("REPLICAOF", "127.0.0.1", String.valueOf(next.port()));
 				RedisGroup.awaitFollowers(next, 1);
-				proxy.leadTo(next.port());
+				proxy.redirectTo(next.port());
 				await().atMost(Duration.ofSeconds(10))
 					.ignoreExceptions()
 					.until(() -> jvm.acquireAgain(key, AttemptId.random()) instanceof AcquireReply.Granted);

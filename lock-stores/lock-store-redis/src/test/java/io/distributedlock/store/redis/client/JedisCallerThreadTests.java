@@ -25,6 +25,7 @@ import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.test.InMemoryLockServer;
+import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,7 +49,7 @@ class JedisCallerThreadTests {
 
 	private static RedisServerProcess redis;
 
-	private HoldingProxy proxy;
+	private TcpProxy proxy;
 
 	private RedisLockStore store;
 
@@ -66,7 +67,7 @@ class JedisCallerThreadTests {
 
 	@BeforeEach
 	void connect(TestInfo test) {
-		this.proxy = new HoldingProxy(redis.port());
+		this.proxy = new TcpProxy(redis.port());
 		this.store = RedisLockStore
 			.builder(new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", this.proxy.port())))
 			.prefix(test.getTestMethod().orElseThrow().getName() + ":")
@@ -80,14 +81,14 @@ class JedisCallerThreadTests {
 	 * The first calls only borrow a connection in the background, and do not block.
 	 */
 	private boolean hasConnectionForCallers() throws Exception {
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		FutureTask<CompletableFuture<AcquireReply>> reply = new FutureTask<>(
 				() -> asBlockedCaller(() -> acquire(AttemptId.random().toString(), LONG)));
 		Thread caller = new Thread(reply);
 		caller.start();
 		await().pollInterval(Duration.ofMillis(5)).until(() -> reply.isDone() || isReading(caller));
 		boolean blocked = !reply.isDone();
-		this.proxy.letGo();
+		this.proxy.resume();
 		reply.get().join();
 		return blocked;
 	}
@@ -98,7 +99,7 @@ class JedisCallerThreadTests {
 
 	@AfterEach
 	void disconnect() throws IOException {
-		this.proxy.letGo();
+		this.proxy.resume();
 		this.engine.close();
 		this.proxy.close();
 	}
@@ -123,14 +124,14 @@ class JedisCallerThreadTests {
 	@Test
 	void asynchronousCallsDoNotBlock() {
 		Lease held = this.engine.acquire(LockRequest.of("order", 1).withTtl(Duration.ofMinutes(2)));
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
 		assertThat(released).isNotDone();
 		CompletableFuture<Lease> acquired = this.engine
 			.acquireAsync(LockRequest.of("order", 2).withTtl(Duration.ofMinutes(2)))
 			.toCompletableFuture();
 		assertThat(released).isNotDone();
-		this.proxy.letGo();
+		this.proxy.resume();
 		assertThat(released).succeedsWithin(LONG).isEqualTo(true);
 		assertThat(acquired.join().release()).isTrue();
 	}
@@ -139,16 +140,16 @@ class JedisCallerThreadTests {
 	void backgroundReleaseDoesNotBlock() {
 		Lease lease = this.engine.acquire(LockRequest.of(LockKey.of("order", 1),
 				LockSettings.NONE.withTtl(Duration.ofMinutes(2)).withBackgroundRelease(true)));
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		lease.close();
 		assertThat(lease.state()).isEqualTo(LeaseState.HELD);
-		this.proxy.letGo();
+		this.proxy.resume();
 		await().pollInterval(Duration.ofMillis(5)).until(() -> lease.state() == LeaseState.RELEASED);
 	}
 
 	@Test
 	void storeThatDelegatesIsNotBlocked() {
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		try (LockStore composite = InMemoryLockServer.create().connect("composite")) {
 			BlockedCaller.mark(composite);
 			CompletableFuture<AcquireReply> reply = acquire("order", LONG).toCompletableFuture();
@@ -160,12 +161,12 @@ class JedisCallerThreadTests {
 	@Test
 	void lateReplyIsNotReadByTheNextCommand() {
 		assertThat(asBlockedCaller(() -> acquire("taken", LONG)).join()).isInstanceOf(AcquireReply.Granted.class);
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		assertThat(asBlockedCaller(() -> acquire("free", Duration.ofMillis(100)))).failsWithin(LONG)
 			.withThrowableThat()
 			.havingCause()
 			.isInstanceOfSatisfying(StoreException.class, (ex) -> assertThat(ex.mayHaveExecuted()).isTrue());
-		this.proxy.letGo();
+		this.proxy.resume();
 		for (int i = 0; i < 2 * JedisCallerConnections.LIMIT; i++) {
 			assertThat(asBlockedCaller(() -> acquire("taken", LONG)).join()).isInstanceOf(AcquireReply.Refused.class);
 		}
@@ -173,7 +174,7 @@ class JedisCallerThreadTests {
 
 	@Test
 	void silentServerIsAnOutageAfterTheTimeoutOfTheCommand() {
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		// The timeout is a sixth of the ttl, far below the timeout of the connection.
 		LockRequest request = LockRequest.of("order", 1).withTtl(Duration.ofMillis(600)).withWaitTime(Duration.ZERO);
 		assertThat(CompletableFuture.runAsync(() -> assertThatExceptionOfType(LockStoreException.class)
@@ -182,7 +183,7 @@ class JedisCallerThreadTests {
 	}
 
 	private <T> T whileReadingFromSocket(Supplier<T> call, boolean interrupt) throws Exception {
-		this.proxy.holdAll();
+		this.proxy.holdReplies();
 		FutureTask<T> result = new FutureTask<>(call::get);
 		Thread caller = new Thread(result);
 		caller.start();
@@ -190,7 +191,7 @@ class JedisCallerThreadTests {
 		if (interrupt) {
 			caller.interrupt();
 		}
-		this.proxy.letGo();
+		this.proxy.resume();
 		return result.get(LONG.toSeconds(), TimeUnit.SECONDS);
 	}
 

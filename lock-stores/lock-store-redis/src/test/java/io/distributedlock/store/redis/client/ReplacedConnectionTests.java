@@ -13,6 +13,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -28,17 +29,17 @@ class ReplacedConnectionTests {
 	@Tag("timing")
 	void whatWasUnderWayOnTheOldConnectionIsAnsweredNonetheless() throws Exception {
 		try (RedisServerProcess redis = RedisServerProcess.start();
-				HoldingProxy proxy = new HoldingProxy(redis.port());
+				TcpProxy proxy = new TcpProxy(redis.port());
 				StoreFixture jvm = StoreFixture.lettuce(proxy.port()).awaitSignals("replaced")) {
-			int before = proxy.connections();
-			proxy.hold();
+			int before = proxy.acceptedConnections();
+			proxy.holdRepliesOnOpenConnections();
 			CompletionStage<AcquireReply> patient = acquire(jvm, "patient", Duration.ofSeconds(5));
 			CompletionStage<AcquireReply> impatient = acquire(jvm, "impatient", Duration.ofMillis(100));
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(impatient));
-			await().until(() -> proxy.connections() > before);
+			await().until(() -> proxy.acceptedConnections() > before);
 			assertThat(StoreFixture.get(acquire(jvm, "next", Duration.ofSeconds(1))))
 				.isInstanceOf(AcquireReply.Granted.class);
-			proxy.letGo();
+			proxy.resume();
 			assertThat(StoreFixture.get(patient)).isInstanceOf(AcquireReply.Granted.class);
 		}
 	}

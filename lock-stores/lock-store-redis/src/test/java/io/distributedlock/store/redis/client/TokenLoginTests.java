@@ -20,6 +20,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -54,7 +55,7 @@ class TokenLoginTests {
 
 	@Test
 	void theLoginOfTheApplicationGoesOnWhenLocksConnectAnewOrEnd() {
-		try (RedisGroup redis = RedisGroup.start(1); MuteProxy proxy = new MuteProxy(redis.servers().get(0).port())) {
+		try (RedisGroup redis = RedisGroup.start(1); TcpProxy proxy = new TcpProxy(redis.servers().get(0).port())) {
 			RedisServerProcess old = redis.servers().get(0);
 			RedisServerProcess next = redis.servers().get(1);
 			AuthXManager login = login();
@@ -74,7 +75,7 @@ class TokenLoginTests {
 					next.command("REPLICAOF", "NO", "ONE");
 					old.command("REPLICAOF", "127.0.0.1", String.valueOf(next.port()));
 					RedisGroup.awaitFollowers(next, 1);
-					proxy.leadTo(next.port());
+					proxy.redirectTo(next.port());
 					LockKey other = LockKey.of("moved", 2);
 					await().atMost(Duration.ofSeconds(10))
 						.ignoreExceptions()

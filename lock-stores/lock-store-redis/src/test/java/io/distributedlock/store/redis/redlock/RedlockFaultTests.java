@@ -22,10 +22,10 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
-import io.distributedlock.store.redis.client.MuteProxy;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -47,7 +47,7 @@ class RedlockFaultTests {
 
 	private final AttemptId a = AttemptId.random();
 
-	private final List<MuteProxy> proxies = new ArrayList<>();
+	private final List<TcpProxy> proxies = new ArrayList<>();
 
 	private RedlockFixture redlock;
 
@@ -59,7 +59,7 @@ class RedlockFaultTests {
 	@AfterEach
 	void stop() {
 		this.redlock.close();
-		this.proxies.forEach(MuteProxy::close);
+		this.proxies.forEach(TcpProxy::close);
 	}
 
 	private RedlockLockStore connect() {
@@ -71,7 +71,7 @@ class RedlockFaultTests {
 	 */
 	private RedlockLockStore connectThroughProxies() {
 		for (RedisServerProcess server : this.redlock.servers()) {
-			this.proxies.add(new MuteProxy(server.port()));
+			this.proxies.add(new TcpProxy(server.port()));
 		}
 		return this.redlock.connect(RedlockLockStore
 			.builder(this.proxies.stream().map((proxy) -> StoreFixture.lettuceFactory(proxy.port())).toList())
@@ -215,11 +215,11 @@ class RedlockFaultTests {
 	void anAcquireWhoseAnswersAreLostLeavesNothingBehind() {
 		RedlockLockStore store = connectThroughProxies();
 		warmUp(store);
-		this.proxies.subList(0, 3).forEach(MuteProxy::mute);
+		this.proxies.subList(0, 3).forEach(TcpProxy::discardReplies);
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> RedlockFixture.acquire(store, KEY, this.a))
 			.matches(StoreException::mayHaveExecuted);
 		awaitNothingLeft();
-		this.proxies.forEach(MuteProxy::speak);
+		this.proxies.forEach(TcpProxy::restore);
 		await().ignoreExceptions()
 			.until(() -> RedlockFixture.acquire(store, KEY, AttemptId.random()) instanceof Granted);
 		await().untilAsserted(() -> assertThat(RedlockFixture.leftBehind(store)).isZero());
@@ -233,7 +233,7 @@ class RedlockFaultTests {
 		// whose
 		// offer was the highest need not write it, whichever that is.
 		String raise = new String(LockScript.RAISE.text(ScriptClock.TIME).digest(), StandardCharsets.US_ASCII);
-		this.proxies.forEach((proxy) -> proxy.muteFrom(raise));
+		this.proxies.forEach((proxy) -> proxy.discardRepliesFrom(raise));
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> RedlockFixture.acquire(store, KEY, this.a))
 			.withMessageContaining("fencing token could not be confirmed")
 			.matches(StoreException::mayHaveExecuted);
@@ -244,10 +244,10 @@ class RedlockFaultTests {
 	void aReleaseWhoseAnswersAreLostIsUnknownAndCanBeSentAgain() {
 		RedlockLockStore store = connectThroughProxies();
 		RedlockFixture.hold(store, KEY, this.a);
-		this.proxies.subList(0, 3).forEach(MuteProxy::mute);
+		this.proxies.subList(0, 3).forEach(TcpProxy::discardReplies);
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> RedlockFixture.release(store, KEY, this.a))
 			.matches(StoreException::mayHaveExecuted);
-		this.proxies.forEach(MuteProxy::speak);
+		this.proxies.forEach(TcpProxy::restore);
 		await().ignoreExceptions()
 			.untilAsserted(() -> assertThat(RedlockFixture.release(store, KEY, this.a))
 				.isInstanceOf(ReleaseReply.NotOwner.class));

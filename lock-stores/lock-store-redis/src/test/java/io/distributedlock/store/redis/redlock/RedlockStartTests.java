@@ -19,9 +19,9 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
-import io.distributedlock.store.redis.client.MuteProxy;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.FreePorts;
+import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -185,7 +185,7 @@ class RedlockStartTests {
 		redlock.servers().forEach((server) -> factories.add(StoreFixture.lettuceFactory(server.port())));
 		factories.add(StoreFixture.lettuceFactory(later));
 		RedlockLockStore store = redlock.connect(RedlockLockStore.builder(factories));
-		this.resources.add(0, new MuteProxy(later, redlock.server(0).port()));
+		this.resources.add(0, new TcpProxy(later, redlock.server(0).port()));
 		await().untilAsserted(
 				() -> assertThat(store.check()).anyMatch((advice) -> advice.contains("are the same server")));
 		assertThat(RedlockFixture.acquire(store, KEY, AttemptId.random())).isInstanceOf(Granted.class);

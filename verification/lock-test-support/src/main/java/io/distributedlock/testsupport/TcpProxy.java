@@ -1,0 +1,300 @@
+package io.distributedlock.testsupport;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A TCP proxy on 127.0.0.1 that injects network faults between a client and a server.
+ * <ul>
+ * <li>The {@code hold} methods delay data until {@link #resume()}. Neither side is
+ * notified.</li>
+ * <li>The {@code discard} methods and {@link #disconnect()} lose data, and apply until
+ * {@link #restore()}.</li>
+ * </ul>
+ */
+public final class TcpProxy implements AutoCloseable {
+
+	private final ServerSocket listener;
+
+	private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+
+	private final AtomicInteger accepted = new AtomicInteger();
+
+	private final ReentrantLock mutex = new ReentrantLock();
+
+	private final Condition resumed = this.mutex.newCondition();
+
+	private volatile int targetPort;
+
+	private volatile boolean holdingRequests;
+
+	/** Replies are held on the connections up to this number. */
+	private volatile int lastHeldConnection;
+
+	private volatile boolean discardingReplies;
+
+	private volatile @Nullable String discardTrigger;
+
+	private volatile boolean disconnected;
+
+	/**
+	 * Starts a proxy on a free port.
+	 * @param targetPort the port of the server
+	 */
+	public TcpProxy(int targetPort) {
+		this(0, targetPort);
+	}
+
+	/**
+	 * Starts a proxy on the given port.
+	 * @param port the port of the proxy
+	 * @param targetPort the port of the server
+	 */
+	public TcpProxy(int port, int targetPort) {
+		this.targetPort = targetPort;
+		try {
+			this.listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+		start(() -> {
+			while (true) {
+				Connection connection = new Connection(this.listener.accept());
+				start(connection::serve);
+			}
+		});
+	}
+
+	public int port() {
+		return this.listener.getLocalPort();
+	}
+
+	public String address() {
+		return "127.0.0.1:" + port();
+	}
+
+	/**
+	 * Returns the number of connections since the start, including the closed ones.
+	 * @return the number of connections
+	 */
+	public int acceptedConnections() {
+		return this.accepted.get();
+	}
+
+	public boolean hasOpenConnections() {
+		return !this.connections.isEmpty();
+	}
+
+	/**
+	 * Forwards new connections to another server. Open connections are not affected.
+	 * @param targetPort the port of the server
+	 */
+	public void redirectTo(int targetPort) {
+		this.targetPort = targetPort;
+	}
+
+	/**
+	 * Holds requests and replies on all connections, including new ones.
+	 */
+	public void holdTraffic() {
+		this.holdingRequests = true;
+		holdReplies();
+	}
+
+	/**
+	 * Holds replies on all connections, including new ones.
+	 */
+	public void holdReplies() {
+		this.lastHeldConnection = Integer.MAX_VALUE;
+	}
+
+	/**
+	 * Holds replies on the connections that are open now.
+	 */
+	public void holdRepliesOnOpenConnections() {
+		this.lastHeldConnection = this.accepted.get();
+	}
+
+	/**
+	 * Delivers the held data, and stops holding.
+	 */
+	public void resume() {
+		this.mutex.lock();
+		try {
+			this.holdingRequests = false;
+			this.lastHeldConnection = 0;
+			this.resumed.signalAll();
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	/**
+	 * Discards all replies. Requests still reach the server.
+	 */
+	public void discardReplies() {
+		this.discardingReplies = true;
+	}
+
+	/**
+	 * Discards the reply to the next request that contains the text, and all later ones.
+	 * @param text a part of the request
+	 */
+	public void discardRepliesFrom(String text) {
+		this.discardTrigger = text;
+	}
+
+	/**
+	 * Closes all connections, and rejects new ones.
+	 */
+	public void disconnect() {
+		this.disconnected = true;
+		this.connections.forEach(Connection::close);
+	}
+
+	/**
+	 * Accepts connections and forwards replies again. If replies were discarded, the open
+	 * connections are closed, because their streams are incomplete.
+	 */
+	public void restore() {
+		if (this.discardingReplies) {
+			disconnect();
+		}
+		this.discardTrigger = null;
+		this.discardingReplies = false;
+		this.disconnected = false;
+	}
+
+	@Override
+	public void close() {
+		close(this.listener);
+		disconnect();
+		resume();
+	}
+
+	private static void close(Closeable socket) {
+		try {
+			socket.close();
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
+	private static void start(Task task) {
+		Thread thread = new Thread(() -> {
+			try {
+				task.run();
+			}
+			catch (IOException ex) {
+				// A socket was closed, or the server is down.
+			}
+		}, "tcp-proxy");
+		thread.setDaemon(true);
+		thread.start();
+	}
+
+	private final class Connection {
+
+		private final int number = TcpProxy.this.accepted.incrementAndGet();
+
+		private final Socket client;
+
+		private final Socket server = new Socket();
+
+		Connection(Socket client) {
+			this.client = client;
+		}
+
+		void serve() throws IOException {
+			// Registered before the check, so that disconnect() cannot miss it.
+			TcpProxy.this.connections.add(this);
+			try {
+				if (!TcpProxy.this.disconnected) {
+					this.server
+						.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), TcpProxy.this.targetPort));
+					this.client.setTcpNoDelay(true);
+					this.server.setTcpNoDelay(true);
+					start(this::forwardReplies);
+					forwardRequests();
+				}
+			}
+			finally {
+				close();
+			}
+		}
+
+		private void forwardRequests() throws IOException {
+			InputStream input = this.client.getInputStream();
+			byte[] buffer = new byte[8192];
+			for (int count = input.read(buffer); count >= 0; count = input.read(buffer)) {
+				String trigger = TcpProxy.this.discardTrigger;
+				// Before the request is forwarded, so that its reply cannot pass.
+				if (trigger != null && new String(buffer, 0, count, StandardCharsets.ISO_8859_1).contains(trigger)) {
+					discardReplies();
+				}
+				waitWhile(() -> TcpProxy.this.holdingRequests);
+				this.server.getOutputStream().write(buffer, 0, count);
+			}
+		}
+
+		private void forwardReplies() throws IOException {
+			try {
+				InputStream input = this.server.getInputStream();
+				byte[] buffer = new byte[8192];
+				for (int count = input.read(buffer); count >= 0; count = input.read(buffer)) {
+					waitWhile(() -> this.number <= TcpProxy.this.lastHeldConnection);
+					if (!TcpProxy.this.discardingReplies) {
+						this.client.getOutputStream().write(buffer, 0, count);
+					}
+				}
+			}
+			finally {
+				close();
+			}
+		}
+
+		private void waitWhile(BooleanSupplier held) {
+			TcpProxy.this.mutex.lock();
+			try {
+				while (held.getAsBoolean()) {
+					TcpProxy.this.resumed.awaitUninterruptibly();
+				}
+			}
+			finally {
+				TcpProxy.this.mutex.unlock();
+			}
+		}
+
+		void close() {
+			TcpProxy.close(this.client);
+			TcpProxy.close(this.server);
+			TcpProxy.this.connections.remove(this);
+		}
+
+	}
+
+	private interface Task {
+
+		void run() throws IOException;
+
+	}
+
+}
