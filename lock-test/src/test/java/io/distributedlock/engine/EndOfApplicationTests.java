@@ -11,7 +11,6 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,10 +59,10 @@ class EndOfApplicationTests extends EngineFixture {
 
 	@ParameterizedTest
 	@MethodSource("kindsOfLocks")
-	@Tag("timing")
+	@ExcludePauses
 	void aLeaseWithoutAThreadDelaysNothingAndIsRenewedUntilItIsGivenBack(LockRequest request) {
 		Lease lease = this.engine.acquireAsync(request.withTtl(Duration.ofMillis(600))).join();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(finish(LONG)).isTrue();
 		assertThat(since(start)).isLessThan(MOMENT);
 		eventually().until(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0);
@@ -99,10 +98,10 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void whoEndsTheApplicationWithinItsWorkIsNotWaitedForAndGivesItsLockBack() {
 		Lease lease = this.engine.acquire(stock());
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(this.engine.finish(LONG, LockContext.owner())).isTrue();
 		assertThat(since(start)).isLessThan(MOMENT);
 		assertThat(lease.isHeld()).isTrue();
@@ -112,6 +111,7 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void whatAThreadInExitHoldsIsKeptForItsHelpersUntilTheEngineIsClosed() throws Exception {
 		CompletableFuture<Lease> held = new CompletableFuture<>();
 		CountDownLatch never = new CountDownLatch(1);
@@ -133,7 +133,7 @@ class EndOfApplicationTests extends EngineFixture {
 		};
 		exiting.start();
 		Lease lease = held.get(10, TimeUnit.SECONDS);
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(finish(LONG)).isTrue();
 		assertThat(since(start)).isLessThan(MOMENT);
 		assertThat(lease.isHeld()).isTrue();
@@ -144,12 +144,12 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aThreadThatHasEndedIsNotWaitedFor() throws Exception {
 		Thread thread = new Thread(() -> this.engine.acquire(stock()));
 		thread.start();
 		thread.join();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(finish(LONG)).isTrue();
 		assertThat(since(start)).isLessThan(MOMENT);
 	}
@@ -163,8 +163,8 @@ class EndOfApplicationTests extends EngineFixture {
 		assertThat(lease.release()).isTrue();
 	}
 
-	private static Duration since(long start) {
-		return Duration.ofNanos(System.nanoTime() - start);
+	private Duration since(long start) {
+		return Duration.ofNanos(this.clock.nanoTime() - start);
 	}
 
 }

@@ -18,6 +18,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
 import io.distributedlock.engine.gate.StoreGates;
+import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
@@ -32,7 +33,10 @@ public abstract class EngineFixture {
 
 	protected static final Duration SHORT_TTL = Duration.ofSeconds(1);
 
-	protected final InMemoryLockServer server = InMemoryLockServer.create();
+	/** The clock of the server and the engines. See {@link ExcludePauses}. */
+	protected final Ticker clock = TestClock.current();
+
+	protected final InMemoryLockServer server = InMemoryLockServer.builder().ticker(this.clock).build();
 
 	protected final FaultyLockStore faults = FaultyLockStore.around(this.server.connect("jvm-1"));
 
@@ -42,10 +46,10 @@ public abstract class EngineFixture {
 	protected final ExecutorService threads = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 0, TimeUnit.NANOSECONDS,
 			new SynchronousQueue<>());
 
-	protected final LockEngine engine = LockEngine.builder().store(this.faults.store()).build();
+	protected final LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faults.store()).build();
 
 	protected LockEngine engine(Consumer<LockEngine.Builder> customizer) {
-		LockEngine.Builder builder = LockEngine.builder();
+		LockEngine.Builder builder = LockEngine.builder().ticker(this.clock);
 		customizer.accept(builder);
 		LockEngine made = builder.build();
 		this.engines.add(made);

@@ -21,6 +21,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -41,7 +42,9 @@ class EngineReviewTests {
 
 	private static final StoreException UNKNOWN = new StoreException("planned", true, true, null);
 
-	private final InMemoryLockServer server = InMemoryLockServer.create();
+	private final Ticker clock = TestClock.current();
+
+	private final InMemoryLockServer server = InMemoryLockServer.builder().ticker(this.clock).build();
 
 	private final FaultyLockStore faulty = FaultyLockStore.around(this.server.connect("jvm-1"));
 
@@ -154,6 +157,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@ExcludePauses
 	void aHungHolderIsNotKeptAliveByThoseWhoWaitForIt() {
 		LockEngine engine = engine();
 		LockRequest hung = this.request.withTtl(Duration.ofMillis(500)).withMaxHold(Duration.ofMillis(500));
@@ -220,6 +224,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@ExcludePauses
 	void aRenewalOnItsWayCannotCutTheNextHoldersTimeShort() {
 		LockEngine engine = engine(64);
 		LockRequest shortLived = this.request.withTtl(Duration.ofMillis(600));
@@ -233,13 +238,14 @@ class EngineReviewTests {
 		Lease lease = next.join();
 		this.faulty.heldBack().get(0).deliver();
 		LockEngine other = other();
-		await().pollDelay(Duration.ofMillis(900)).until(() -> true);
+		letPass(Duration.ofMillis(900));
 		assertThat(other.tryAcquire(this.once).isPresent() && lease.isHeld()).isFalse();
 		lease.close();
 	}
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void nothingIsRenewedAfterItsDeadline() {
 		LockEngine engine = engine(64);
 		this.faulty.next(CommandKind.RENEW, Fault.holdBack());
@@ -255,6 +261,7 @@ class EngineReviewTests {
 	}
 
 	@Test
+	@ExcludePauses
 	void aGrantThatIsLostOnItsWayToTheNextCallerIsGivenBack() {
 		LockEngine engine = engine(64);
 		Lease first = engine.acquire(this.request);
@@ -262,7 +269,7 @@ class EngineReviewTests {
 		CompletableFuture<Lease> next = inBackground(engine, this.request.withTtl(Duration.ofMillis(500)));
 		awaitWaiters(engine, 1);
 		first.close();
-		await().pollDelay(Duration.ofMillis(550)).until(() -> true);
+		letPass(Duration.ofMillis(550));
 		assertThat(engine.tryAcquire(this.once)).as("one that notices the loss").isEmpty();
 		assertThat(next).succeedsWithin(Duration.ofSeconds(10)).satisfies(Lease::close);
 	}
@@ -337,7 +344,7 @@ class EngineReviewTests {
 	}
 
 	private LockEngine engine() {
-		return keep(LockEngine.builder().store(this.faulty.store()).listener(countHandoffs()));
+		return keep(LockEngine.builder().ticker(this.clock).store(this.faulty.store()).listener(countHandoffs()));
 	}
 
 	/**
@@ -345,13 +352,14 @@ class EngineReviewTests {
 	 */
 	private LockEngine engine(int handoffs) {
 		return keep(LockEngine.builder()
+			.ticker(this.clock)
 			.store(this.faulty.store())
 			.handoff(handoffs, Duration.ofSeconds(20))
 			.listener(countHandoffs()));
 	}
 
 	private LockEngine other() {
-		return keep(LockEngine.builder().store(this.server.connect("jvm-2")));
+		return keep(LockEngine.builder().ticker(this.clock).store(this.server.connect("jvm-2")));
 	}
 
 	private LockEngine keep(LockEngine.Builder builder) {
@@ -377,6 +385,11 @@ class EngineReviewTests {
 
 	private static void awaitWaiters(LockEngine engine, int callers) {
 		await().until(() -> engine.waiting().stream().anyMatch((waited) -> waited.waiters() == callers));
+	}
+
+	private void letPass(Duration time) {
+		long start = this.clock.nanoTime();
+		await().pollInterval(Duration.ofMillis(5)).until(() -> this.clock.nanoTime() - start >= time.toNanos());
 	}
 
 	/**

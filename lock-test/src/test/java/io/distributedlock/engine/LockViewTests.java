@@ -15,7 +15,6 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -103,6 +102,7 @@ class LockViewTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void unlockTellsThatTheLockWasLost() {
 		Lock short1 = this.engine.asLock(stock().withTtl(SHORT_TTL).withRenew(false).withWaitTime(Duration.ZERO));
 		short1.lock();
@@ -112,7 +112,7 @@ class LockViewTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aLockIsHeldUntilItIsUnlockedUnlessItHasAMaxHoldOfItsOwn() {
 		LockSettings shortHold = LockSettings.NONE.withMaxHold(Duration.ofMillis(100));
 		LockEngine limiting = engine((builder) -> builder.store(this.server.connect("limiting"))

@@ -18,6 +18,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
@@ -205,6 +206,7 @@ class DeadlineRulesTests extends EngineFixture {
 	@Test
 	@Tag("E6")
 	@Tag("timing")
+	@ExcludePauses
 	void aRenewalOfAShortLeaseWhoseReplyIsLostIsTriedAgainInTime() {
 		FaultyLockStore lossy = FaultyLockStore.around(this.server.connect("lossy"));
 		LockEngine engine = engine((builder) -> builder.store(lossy.store()));

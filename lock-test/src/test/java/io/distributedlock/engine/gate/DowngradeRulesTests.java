@@ -21,6 +21,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.DowngradeReply;
 import io.distributedlock.spi.LockStore;
@@ -213,7 +214,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void theShareIsRenewedAsOne() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
@@ -229,7 +230,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void maxHoldCountsFromWhenTheWriterCame() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300)));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
@@ -276,6 +277,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aFailureThatWouldOnlyRepeatLeavesTheLockExclusiveAndRenewed() {
 		this.faults.next(CommandKind.DOWNGRADE,
 				Fault.failBefore(new StoreException("not permitted", false, false, null)));
@@ -291,7 +293,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aDowngradeThatFailedIsTriedAgain() {
 		this.faults.next(CommandKind.DOWNGRADE, Fault.failBefore(new StoreException("refused", false, true, null)));
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -305,6 +307,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void nobodyOfThisJvmGetsInWhileTheOutcomeIsUnknown() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropReply() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -327,6 +330,7 @@ class DowngradeRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void anUnknownDowngradeThatNeverSucceedsEndsTheLeaseAtItsDeadline() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropRequest() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -343,6 +347,7 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aShareThatTheLostReaderMayHaveIsTakenAway() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropReply() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -408,6 +413,7 @@ class DowngradeRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void aDowngradeWaitsForTheRenewalThatIsUnderWay() {
 		this.faults.next(CommandKind.RENEW, Fault.holdBack());
 		Lease writer = this.engine.acquire(writing().withTtl(Duration.ofSeconds(3)));

@@ -15,6 +15,7 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -42,6 +43,7 @@ class FairRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void theOrderHoldsWhenAllSignalsAreLost() throws Exception {
 		this.faults.loseSignals(() -> true);
 		LockEngine other = engine(
@@ -184,6 +186,7 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aLeaseWhoseRenewalsAreRefusedIsLostAndTheNextIsServed() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withTtl(SHORT_TTL));
 		Future<Lease> next = waitingThread(this.engine, fair());
@@ -196,6 +199,7 @@ class FairRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void aReleaseWithoutAnAnswerIsRepeatedAndTheNextIsServed() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withTtl(SHORT_TTL));
 		Future<Lease> next = waitingThread(this.engine, fair());
@@ -206,6 +210,7 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void anOutageIsToldAsSuch() {
 		this.faults.otherwise((kind) -> Fault.dropRequest());
 		assertThatExceptionOfType(LockStoreException.class)
@@ -216,13 +221,14 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aMinHoldKeepsTheLockFromTheNext() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withMinHold(Duration.ofMillis(1500)));
 		Future<Lease> next = waitingThread(this.engine, fair());
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		holder.close();
 		next.get(5, TimeUnit.SECONDS).close();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(200));
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThan(Duration.ofMillis(200));
 	}
 
 }

@@ -14,6 +14,7 @@ import io.distributedlock.LeaseState;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -66,6 +67,7 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E3")
+	@ExcludePauses
 	void whenTheStoreForgetsTheGrantAllItsLeasesAreLostAndANewCallerMayHoldTheKey() {
 		Lease outer = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		Lease nested = this.engine.acquire(stock().withTtl(SHORT_TTL));
@@ -156,6 +158,7 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
+	@ExcludePauses
 	void aReArmingWithoutAnAnswerEndsTheGrantAndTheCallerGetsANewOne() throws Exception {
 		Lease first = heldByAnother(this.engine, stock());
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(Duration.ofSeconds(2)));
@@ -169,7 +172,7 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
-	@Tag("timing")
+	@ExcludePauses
 	void theWatchdogDoesNotRenewALeaseThatDoesNotWantItAlsoAfterOneThatDid() throws Exception {
 		Lease first = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(SHORT_TTL).withRenew(false));
@@ -218,6 +221,7 @@ class GrantRulesTests extends EngineFixture {
 	@Test
 	@Tag("E8")
 	@Tag("timing")
+	@ExcludePauses
 	void whileAnotherJvmWaitsTheTurnEndsWithTheBlockOrItsTime() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		Set<Thread> hammering = new HashSet<>();

@@ -12,6 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.FaultyLockStore;
@@ -76,6 +77,7 @@ class HandoffBoundsTests extends EngineFixture {
 	@Test
 	@Tag("E8")
 	@Tag("timing")
+	@ExcludePauses
 	void aJvmThatComesWaitsForTheTimeOfTheTurnAtMostHoweverLargeTheBlockIs() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(64, Duration.ofMillis(200)));
 		LockEngine other = otherJvm("visitor");
@@ -84,9 +86,9 @@ class HandoffBoundsTests extends EngineFixture {
 		eventually().until(() -> this.store.count(CommandKind.EXTEND) >= 6);
 		List<Long> waits = new ArrayList<>();
 		for (int i = 0; i < 5; i++) {
-			long start = System.nanoTime();
+			long start = this.clock.nanoTime();
 			other.acquire(PATIENT).close();
-			waits.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+			waits.add(TimeUnit.NANOSECONDS.toMillis(this.clock.nanoTime() - start));
 		}
 		end(callers);
 		waits.sort(null);

@@ -20,6 +20,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -40,7 +41,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
-	@Tag("timing")
+	@ExcludePauses
 	void afterItsMaxHoldALeaseIsRenewedNoMoreAndLost() {
 		AtomicInteger warned = new AtomicInteger();
 		LockEngine listening = engine(
@@ -52,10 +53,11 @@ class HoldRulesTests extends EngineFixture {
 					}
 
 				}));
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		Lease lease = listening.acquire(stock().withTtl(SHORT_TTL).withMaxHold(Duration.ofSeconds(1)));
 		eventually().until(() -> lease.state() == LeaseState.LOST);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(5));
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isBetween(Duration.ofSeconds(1),
+				Duration.ofSeconds(5));
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::close)
 			.withMessageContaining("maxHold")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.MAX_HOLD));
@@ -64,7 +66,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
-	@Tag("timing")
+	@ExcludePauses
 	void maxHoldCountsForEachLeaseFromItsOwnStart() throws Exception {
 		LockRequest request = stock().withTtl(SHORT_TTL).withMaxHold(Duration.ofSeconds(3));
 		Lease first = heldByAnother(this.engine, request);
@@ -79,6 +81,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E10")
+	@ExcludePauses
 	void aMinHoldKeepsTheKeyTakenAfterTheRelease() {
 		LockEngine other = otherJvm("jvm-2");
 		Lease lease = this.engine.acquire(stock().withMinHold(Duration.ofSeconds(2)));
@@ -95,15 +98,16 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E10")
+	@ExcludePauses
 	void whileCoolingTheSameOwnerMayNotReEnterAndWaitersAreServedAfterwards() throws Exception {
 		this.engine.acquire(stock().withMinHold(Duration.ofSeconds(2))).close();
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(50))))
 			.withMessageContaining("within the wait time of 50ms")
 			.withMessageContaining("kept after its release for another ");
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		this.engine.acquire(stock()).close();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
 		eventually().until(() -> gateCount(this.engine) == 0);
 	}
 
@@ -226,6 +230,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
+	@ExcludePauses
 	void aNestedLeaseCanLengthenTheTtlButNeverShortenIt() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofSeconds(5)));
 		Lease shorter = this.engine.acquire(stock().withTtl(Duration.ofSeconds(1)));
@@ -250,14 +255,15 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
+	@ExcludePauses
 	void anExtensionIsAFloorThatRenewalsDoNotShorten() {
 		Lease lease = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		lease.extend(Duration.ofSeconds(5));
 		assertThat(lease.remaining()).isGreaterThan(Duration.ofMillis(4_900));
-		long extended = System.nanoTime();
+		long extended = this.clock.nanoTime();
 		long renewals = this.faults.count(CommandKind.RENEW);
 		eventually().until(() -> this.faults.count(CommandKind.RENEW) > renewals);
-		Duration since = Duration.ofNanos(System.nanoTime() - extended);
+		Duration since = Duration.ofNanos(this.clock.nanoTime() - extended);
 		assertThat(lease.remaining().plus(since)).isGreaterThan(Duration.ofMillis(4_900));
 		assertThat(this.engine.find(key(), null))
 			.hasValueSatisfying((stored) -> assertThat(stored.remaining()).isGreaterThanOrEqualTo(lease.remaining()));
@@ -278,6 +284,7 @@ class HoldRulesTests extends EngineFixture {
 	@Test
 	@Tag("E5")
 	@Tag("E11")
+	@ExcludePauses
 	void aRenewalThatIsExecutedAfterALongerExtensionDoesNotEndTheLockBeforeTheLease() {
 		Lease lease = this.engine.acquire(stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.holdBack());
@@ -293,7 +300,7 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@Tag("timing")
+	@ExcludePauses
 	void aRenewalThatCertainlyWasNotExecutedDoesNotPreventAnExtension() {
 		Lease lease = this.engine.acquire(stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.failBefore(new StoreException("away", false, true, null)));
@@ -331,6 +338,7 @@ class HoldRulesTests extends EngineFixture {
 	@Test
 	@Tag("E12")
 	@Tag("timing")
+	@ExcludePauses
 	void aReleaseWithoutAnAnswerIsReportedAndRepeatedButNeverThrown() {
 		AtomicReference<Throwable> unconfirmed = new AtomicReference<>();
 		AtomicInteger released = new AtomicInteger();
@@ -361,6 +369,7 @@ class HoldRulesTests extends EngineFixture {
 	@Test
 	@Tag("E12")
 	@Tag("timing")
+	@ExcludePauses
 	void aReleaseWithoutAnAnswerDoesNotStopTheNextLocalCaller() throws Exception {
 		Lease lease = heldByAnother(this.engine, stock().withTtl(Duration.ofSeconds(3)));
 		this.faults.next(CommandKind.RELEASE, Fault.dropReply());
@@ -386,17 +395,17 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@Tag("timing")
+	@ExcludePauses
 	void afterAnExtensionIsOverTheLeaseIsRenewedByItsOwnTtlAgain() {
 		Lease lease = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		lease.extend(Duration.ofSeconds(2));
-		long start = System.nanoTime();
-		eventually().until(() -> Duration.ofNanos(System.nanoTime() - start).compareTo(Duration.ofSeconds(4)) > 0);
+		long start = this.clock.nanoTime();
+		eventually().until(() -> Duration.ofNanos(this.clock.nanoTime() - start).compareTo(Duration.ofSeconds(4)) > 0);
 		assertThat(lease.release()).isTrue();
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aLeaseOfAThreadThatHasEndedIsNotRenewedForEverAndTheLossSaysWhy() throws Exception {
 		AtomicReference<Lease> leaked = new AtomicReference<>();
 		Thread careless = new Thread(() -> leaked.set(this.engine.acquire(stock().withTtl(SHORT_TTL))));
@@ -410,7 +419,7 @@ class HoldRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aShutdownRefusesNewCallersRenewsHoldersAndWaitsForThem() throws Exception {
 		Lease held = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(20)));

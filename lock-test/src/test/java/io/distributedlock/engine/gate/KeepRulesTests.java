@@ -11,6 +11,7 @@ import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;
@@ -38,9 +39,10 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void afterANormalEndTheKeyIsRefusedToAllUntilTheTtlFromAcquisitionIsOver() {
 		LockEngine other = otherJvm("jvm-2");
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(this.engine.<String, RuntimeException>execute(once(), (lease) -> "done")).isEqualTo("done");
 		assertThat(this.engine.find(key(), null)).hasValueSatisfying((stored) -> {
 			assertThat(stored.state()).isEqualTo(State.COOLING);
@@ -54,6 +56,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void afterAnExceptionTheKeyIsFreeAtOnce() {
 		assertThatIllegalStateException().isThrownBy(() -> this.engine.executeWithoutResult(once(), (lease) -> {
 			throw new IllegalStateException("the work's own");
@@ -63,6 +66,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void whoAcquiresALeaseDecidesHimselfWhetherToKeep() {
 		this.engine.acquire(once()).close();
 		assertThat(storeIsEmpty()).isTrue();
@@ -75,6 +79,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void whatANestedLeaseKeepsStaysTakenAfterTheOuterOneToo() {
 		Lease outer = this.engine.acquire(stock().withTtl(TTL));
 		this.engine.executeWithoutResult(once(), (lease) -> assertThat(outer.isHeld()).isTrue());
@@ -95,6 +100,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void workUnderALockThatWasLostIsNotReportedAsKept() {
 		assertThatExceptionOfType(LockLostException.class)
 			.isThrownBy(() -> this.engine.executeWithoutResult(once().withTtl(Duration.ofSeconds(30)), (lease) -> {
@@ -113,7 +119,7 @@ class KeepRulesTests extends EngineFixture {
 
 	@Test
 	void localWaitersWaitUntilItIsOver() throws Exception {
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		Lease lease = heldByAnother(this.engine, stock().withTtl(TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock());
 		lease.keep();
@@ -125,6 +131,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void anAsynchronousReleaseKeepsToo() throws Exception {
 		Lease lease = this.engine.acquireAsync(stock().withTtl(TTL)).get(5, TimeUnit.SECONDS);
 		lease.keep();
@@ -146,8 +153,9 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void theTimeCountsFromAcquisitionAlsoAfterARenewal() {
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		this.engine.executeWithoutResult(stock().withTtl(Duration.ofSeconds(3)).withKeep(true),
 				(lease) -> eventually().until(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0));
 		// The clock of the test starts a moment before the acquisition.
@@ -155,15 +163,16 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void workThatTookLongerThanTheTtlKeepsNothing() {
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		this.engine.executeWithoutResult(once(),
 				(lease) -> eventually().until(() -> since(start).compareTo(TTL.plusMillis(100)) > 0));
 		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	@Test
+	@ExcludePauses
 	void theWindowMayBeLongerThanTheTtl() {
 		LockRequest payment = stock().withTtl(TTL).withKeepFor(Duration.ofMinutes(10));
 		this.engine.executeWithoutResult(payment, (lease) -> assertThat(lease.remaining()).isLessThan(TTL));
@@ -172,7 +181,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void theWindowMayBeShorterThanTheTtl() {
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
 		});
@@ -192,13 +201,13 @@ class KeepRulesTests extends EngineFixture {
 		eventually().until(() -> this.server.size() == 1);
 		// From now on the first JVM is as good as dead.
 		this.faults.otherwise((kind) -> Fault.dropRequest());
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		other.acquire(payment.withWaitTime(Duration.ofSeconds(10))).close();
 		assertThat(since(start)).isLessThan(Duration.ofSeconds(5));
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aNestedLeaseBringsItsOwnWindow() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(1)));
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
@@ -208,6 +217,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aNestedLeaseShortensNoWindow() {
 		this.engine.executeWithoutResult(stock().withTtl(Duration.ofMinutes(1)).withKeep(true),
 				(lease) -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (nested) -> {
@@ -216,6 +226,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void whatANestedLeaseAsksForDoesNotShortenTheWindowOfWhoKeepsByHand() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(10)));
 		this.engine.executeWithoutResult(stock().withKeep(true).withTtl(Duration.ofSeconds(5)), (lease) -> {
@@ -226,7 +237,7 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void workThatFailedIsNotKeptForItsWindowBecauseANestedOneWasDone() {
 		assertThatIllegalStateException()
 			.isThrownBy(() -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofDays(1)), (lease) -> {
@@ -248,8 +259,8 @@ class KeepRulesTests extends EngineFixture {
 		return this.engine.find(key(), null).orElseThrow().remaining();
 	}
 
-	private static Duration since(long start) {
-		return Duration.ofNanos(System.nanoTime() - start);
+	private Duration since(long start) {
+		return Duration.ofNanos(this.clock.nanoTime() - start);
 	}
 
 }

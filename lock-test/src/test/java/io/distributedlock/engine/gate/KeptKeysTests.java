@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -71,7 +72,7 @@ class KeptKeysTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void unconfirmedKeepIsNotRetriedAfterTheLockHasExpired() {
 		StoreException outage = new StoreException("No route.", false, true, null);
 		this.faults.otherwise((kind) -> (kind == CommandKind.RELEASE) ? Fault.failBefore(outage) : Fault.none());

@@ -20,6 +20,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
@@ -181,7 +182,7 @@ class LostHoldTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void pastItsMaxHoldAHoldTakesNobodyInButCanStillBeGivenBack() {
 		Lease outer = this.engine.acquire(stock().withMaxHold(Duration.ofMillis(50)));
 		this.engine.acquire(stock()).close();

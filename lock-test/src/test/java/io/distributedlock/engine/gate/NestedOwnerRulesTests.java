@@ -17,7 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.EngineFixture;
-import org.junit.jupiter.api.Tag;
+import io.distributedlock.engine.ExcludePauses;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -98,7 +98,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void lockOfAChildIsRenewedAfterTheThreadOfItsParentHasEnded() throws Exception {
 		LockRequest request = STOCK.withTtl(SHORT_TTL).asWork();
 		Lease inner = onThread(() -> {
@@ -106,7 +106,9 @@ class NestedOwnerRulesTests extends EngineFixture {
 				return acquire(outer.owner().forCall("child"), request);
 			}
 		}).get();
-		eventually().during(SHORT_TTL.plusMillis(300)).until(inner::isHeld);
+		long start = this.clock.nanoTime();
+		eventually().until(() -> this.clock.nanoTime() - start > SHORT_TTL.plusMillis(300).toNanos());
+		assertThat(inner.isHeld()).isTrue();
 	}
 
 	@Test

@@ -12,9 +12,9 @@ import io.distributedlock.LeaseState;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockStore;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -87,12 +87,12 @@ class PermitRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void permitsAreRenewed() throws Exception {
 		Lease first = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));
-		long start = System.nanoTime();
-		eventually().until(() -> System.nanoTime() - start > SHORT_TTL.multipliedBy(2).toNanos());
+		long start = this.clock.nanoTime();
+		eventually().until(() -> this.clock.nanoTime() - start > SHORT_TTL.multipliedBy(2).toNanos());
 		assertThat(first.isHeld() && second.isHeld()).isTrue();
 		first.close();
 		second.close();
@@ -111,6 +111,7 @@ class PermitRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aMinHoldKeepsThePermitTaken() throws Exception {
 		LockRequest two = stock().withPermits(2).withWaitTime(Duration.ofSeconds(5));
 		Lease kept = heldByAnother(this.engine, two.withMinHold(Duration.ofMillis(1500)));

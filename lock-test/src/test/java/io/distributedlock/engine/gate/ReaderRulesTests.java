@@ -21,6 +21,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -102,6 +103,7 @@ class ReaderRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void aWaitingWriterIsNotStarvedByReadersThatComeAgainAndAgain() throws Exception {
 		AtomicBoolean stop = new AtomicBoolean();
 		List<Future<Integer>> readers = new ArrayList<>();
@@ -194,7 +196,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aReaderThatStaysTooLongLosesItsLeaseAndTheOthersKeepTheirs() throws Exception {
 		LockRequest brief = reading().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300));
 		Lease first = heldByAnother(this.engine, brief);
@@ -232,7 +234,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aRoomIsRenewedOnceForAllAndAsLongAsAnybodyIsIn() throws Exception {
 		Lease first = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
@@ -245,7 +247,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aReaderThatIsNotRenewedEndsAfterItsTtlWhateverOthersDo() throws Exception {
 		Lease renewed = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease single = heldByAnother(this.engine, reading().withTtl(SHORT_TTL).withRenew(false));
@@ -280,6 +282,7 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void aReaderWhoseAnswerIsLostLeavesNothingBehind() {
 		this.faults.next(CommandKind.ACQUIRE_SHARED, Fault.dropReply());
 		assertThatExceptionOfType(LockStoreException.class)

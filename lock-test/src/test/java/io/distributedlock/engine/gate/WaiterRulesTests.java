@@ -21,6 +21,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -41,6 +42,7 @@ class WaiterRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E4")
+	@ExcludePauses
 	void oneCallersTimeoutDoesNotCancelTheQueueEntryWhileOthersWait() throws Exception {
 		Lease elsewhere = heldByAnother(otherJvm("jvm-2"), stock());
 		Future<Lease> impatient = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(1)));
@@ -169,6 +171,7 @@ class WaiterRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E13")
+	@ExcludePauses
 	void anAcquireWhoseReplyIsLostLeavesNothingBehind() {
 		this.faults.next(CommandKind.ACQUIRE, Fault.dropReply());
 		assertThatExceptionOfType(LockStoreException.class)

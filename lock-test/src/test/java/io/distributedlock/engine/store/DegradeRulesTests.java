@@ -21,6 +21,7 @@ import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
 import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -72,6 +73,7 @@ class DegradeRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
+	@ExcludePauses
 	void aLocalLockThatWasLostStaysLostUntilItsLeaseIsClosed() {
 		outage();
 		Lease lost = this.degrading.acquire(stock().withTtl(Duration.ofMillis(500)).withRenew(false));
@@ -94,6 +96,7 @@ class DegradeRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void contentionIsNoOutage() throws Exception {
 		Lease other = heldByAnother(otherJvm("jvm-2"), stock());
 		CompletableFuture<Lease> waiting = this.degrading.acquireAsync(stock().withWaitTime(Duration.ofSeconds(1)));
@@ -175,11 +178,12 @@ class DegradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
+	@ExcludePauses
 	void aLocalLockIsRenewedWithoutTheStore() throws Exception {
 		outage();
 		try (Lease lease = this.degrading.acquire(stock().withTtl(SHORT_TTL))) {
-			Thread.sleep(3 * SHORT_TTL.toMillis());
+			long start = this.clock.nanoTime();
+			eventually().until(() -> this.clock.nanoTime() - start >= 3 * SHORT_TTL.toNanos());
 			assertThat(lease.isHeld()).isTrue();
 			lease.extend(Duration.ofSeconds(5));
 			assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(4));

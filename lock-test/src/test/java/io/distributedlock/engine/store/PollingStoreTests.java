@@ -15,6 +15,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
@@ -47,11 +48,12 @@ class PollingStoreTests extends EngineFixture {
 	private final AtomicInteger inside = new AtomicInteger();
 
 	@Test
+	@ExcludePauses
 	void everyJvmGetsItsTurnsThoughTheStoreHasNoQueue() throws Exception {
 		List<LockEngine> jvms = List.of(polling("a"), polling("b"), polling("c"));
 		List<AtomicLong> turns = new ArrayList<>();
 		AtomicLong longest = new AtomicLong();
-		long end = System.nanoTime() + RUN.toNanos();
+		long end = this.clock.nanoTime() + RUN.toNanos();
 		List<Future<?>> workers = new ArrayList<>();
 		for (LockEngine jvm : jvms) {
 			AtomicLong leases = new AtomicLong();
@@ -74,20 +76,21 @@ class PollingStoreTests extends EngineFixture {
 
 	@Test
 	@Tag("timing")
+	@ExcludePauses
 	void aLoneJvmUsesMostOfTheTime() throws Exception {
 		LockEngine jvm = polling("a");
 		AtomicLong leases = new AtomicLong();
 		AtomicLong longest = new AtomicLong();
 		AtomicLong busy = new AtomicLong();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		List<Future<?>> workers = new ArrayList<>();
 		for (int i = 0; i < 4; i++) {
 			workers.add(onThread(() -> {
-				while (System.nanoTime() - start < RUN.toNanos()) {
+				while (this.clock.nanoTime() - start < RUN.toNanos()) {
 					try (Lease lease = jvm.acquire(stock())) {
-						long begun = System.nanoTime();
+						long begun = this.clock.nanoTime();
 						LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-						busy.addAndGet(System.nanoTime() - begun);
+						busy.addAndGet(this.clock.nanoTime() - begun);
 						leases.addAndGet((lease.fencingToken() > 0) ? 1 : 0);
 					}
 				}
@@ -103,9 +106,10 @@ class PollingStoreTests extends EngineFixture {
 	}
 
 	@Test
+	@ExcludePauses
 	void oneTryIsAnsweredAtOnceWhileItsJvmStepsBack() throws Exception {
 		LockEngine jvm = polling("a");
-		long end = System.nanoTime() + RUN.toNanos();
+		long end = this.clock.nanoTime() + RUN.toNanos();
 		AtomicLong ignored = new AtomicLong();
 		List<Future<?>> workers = new ArrayList<>();
 		for (LockEngine other : List.of(jvm, polling("b"))) {
@@ -117,15 +121,15 @@ class PollingStoreTests extends EngineFixture {
 			}
 		}
 		long longest = 0;
-		while (System.nanoTime() - end < 0) {
-			long asked = System.nanoTime();
+		while (this.clock.nanoTime() - end < 0) {
+			long asked = this.clock.nanoTime();
 			try (Lease lease = jvm.acquire(stock().withWaitTime(Duration.ZERO))) {
 				enter(lease);
 			}
 			catch (LockNotAcquiredException ex) {
 				assertThat(ex.reason()).isEqualTo(LockNotAcquiredException.Reason.BUSY);
 			}
-			longest = Math.max(longest, System.nanoTime() - asked);
+			longest = Math.max(longest, this.clock.nanoTime() - asked);
 			LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(500));
 		}
 		for (Future<?> worker : workers) {
@@ -154,9 +158,9 @@ class PollingStoreTests extends EngineFixture {
 		LockEngine jvm = ofOneCaller(new ManualTicker());
 		assertThat(storeIsEmpty()).isTrue();
 		// The pause is one of real time, a quarter of a turn at least.
-		long asked = System.nanoTime();
+		long asked = this.clock.nanoTime();
 		Lease next = jvm.acquire(stock());
-		assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThan(Duration.ofMillis(12));
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - asked)).isGreaterThan(Duration.ofMillis(12));
 		next.release();
 	}
 
@@ -199,10 +203,10 @@ class PollingStoreTests extends EngineFixture {
 	}
 
 	private void work(LockEngine jvm, long end, AtomicLong leases, AtomicLong longest) {
-		while (System.nanoTime() - end < 0) {
-			long asked = System.nanoTime();
+		while (this.clock.nanoTime() - end < 0) {
+			long asked = this.clock.nanoTime();
 			try (Lease lease = jvm.acquire(stock().withWaitTime(Duration.ofSeconds(20)))) {
-				long waited = System.nanoTime() - asked;
+				long waited = this.clock.nanoTime() - asked;
 				longest.accumulateAndGet(waited, Math::max);
 				enter(lease);
 				leases.incrementAndGet();
