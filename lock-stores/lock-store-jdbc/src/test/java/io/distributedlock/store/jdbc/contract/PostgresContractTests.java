@@ -1,5 +1,7 @@
 package io.distributedlock.store.jdbc.contract;
 
+import java.time.Duration;
+
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,7 +53,23 @@ class PostgresContractTests extends LockStoreContractTests implements QueueContr
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).build();
+		return JdbcLockStore.builder(pool)
+			.instanceId(instance)
+			.reservation(Duration.ofSeconds(2))
+			.queueEntryTtl(queueEntryTtl())
+			.build();
+	}
+
+	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
+
+	@Override
+	public Duration shortTtl() {
+		return Duration.ofMillis(1300);
+	}
+
+	@Override
+	public Duration queueEntryTtl() {
+		return Duration.ofMillis(2200);
 	}
 
 }

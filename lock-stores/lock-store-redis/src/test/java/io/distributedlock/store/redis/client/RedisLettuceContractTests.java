@@ -1,5 +1,7 @@
 package io.distributedlock.store.redis.client;
 
+import java.time.Duration;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -45,7 +47,23 @@ class RedisLettuceContractTests extends LockStoreContractTests implements QueueC
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(StoreFixture.lettuceFactory(redis.port())).instanceId(instance).build();
+		return RedisLockStore.builder(StoreFixture.lettuceFactory(redis.port()))
+			.instanceId(instance)
+			.reservation(Duration.ofSeconds(2))
+			.queueEntryTtl(queueEntryTtl())
+			.build();
+	}
+
+	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
+
+	@Override
+	public Duration shortTtl() {
+		return Duration.ofMillis(1300);
+	}
+
+	@Override
+	public Duration queueEntryTtl() {
+		return Duration.ofMillis(2200);
 	}
 
 }
