@@ -28,7 +28,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -155,9 +154,8 @@ class SeveralStoresTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void healthTellsTheStore() {
-		this.runner.withPropertyValues("distributed-lock.ttl=900ms").run((context) -> {
+		this.runner.withPropertyValues("distributed-lock.ttl=3s").run((context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);
 			try (Lease one = locks.acquire(LockRequest.of("stock", "1"));
 					Lease other = locks.acquire(LockRequest.of("stock", "1").withStore("jdbc"))) {

@@ -122,7 +122,6 @@ class RedisLockStoreAutoConfigurationTests {
 	@Test
 	void lockDeletedBehindItsBackIsLost() {
 		this.runner.withBean(Shop.class)
-			.withPropertyValues("distributed-lock.locks.stock.ttl=600ms")
 			.run((context) -> assertThatExceptionOfType(LockLostException.class)
 				.isThrownBy(() -> context.getBean(Shop.class).buy("42", () -> redis.command("FLUSHALL"))));
 	}

@@ -1,6 +1,7 @@
 package io.distributedlock.application.lifecycle;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
@@ -25,6 +26,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * The tests of an application with three contexts. Spring pauses a context when another
@@ -34,7 +36,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 @TestClassOrder(ClassOrderer.ClassName.class)
 class PausedContextTests {
 
-	private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+	/** Far below the shutdown timeout, for which a context would wait for the lease. */
+	private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
 	private static @Nullable RedisServerProcess redis;
 
@@ -78,7 +81,7 @@ class PausedContextTests {
 
 		@Test
 		void leavesALeaseOpen(@Autowired LockTemplate locks) {
-			lease = locks.acquireAsync(LockRequest.of("leader").withTtl(Duration.ofSeconds(1))).join();
+			lease = locks.acquireAsync(LockRequest.of("leader").withTtl(Duration.ofSeconds(3))).join();
 			assertThat(lease.isHeld()).isTrue();
 		}
 
@@ -92,7 +95,10 @@ class PausedContextTests {
 		void beginsAtOnceAndFindsTheLockTaken(@Autowired LockTemplate locks, TestReporter reporter) {
 			reporter.publishEntry("pause", pause.toString());
 			assertThat(pause).isLessThan(LONGEST_PAUSE);
-			assertThat(locks.tryAcquire(LockRequest.of("leader").withWaitTime(Duration.ofMillis(1500)))).isEmpty();
+			// Only a renewal by the paused context increases the remaining time.
+			AtomicReference<Duration> previous = new AtomicReference<>(lease.remaining());
+			await().until(lease::remaining, (remaining) -> remaining.compareTo(previous.getAndSet(remaining)) > 0);
+			assertThat(locks.tryAcquire(LockRequest.of("leader").withWaitTime(Duration.ZERO))).isEmpty();
 		}
 
 	}
