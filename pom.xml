@@ -116,7 +116,8 @@
 		<!-- The compiler checks the documentation's links and tags; pages are made with -Pall, and for a release. -->
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 		<!-- Most test classes are over before code is worth a second look of the compiler. The same goes for Maven (.mvn/jvm.config). -->
-		<surefire.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1</surefire.jvm.args>
+		<!-- MetaspaceSize avoids full collections during startup, and TieredStopAtLevel would shrink the code cache to 48 MB. -->
+		<surefire.jvm.args>-Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</surefire.jvm.args>
 		<!-- Tests with @Tag("all") take long, or need many servers: they run with -Pall, and the others without. -->
 		<test.left-out>all</test.left-out>
 		<test.chosen/>

@@ -17,6 +17,10 @@ for release in "${RELEASES[@]}"; do
 done
 [[ $directory != --check ]] || exit 0
 
+# The older releases lack these JVM options.
+MAVEN_OPTS="$(<"$root/.mvn/jvm.config") ${MAVEN_OPTS:-}"
+export MAVEN_OPTS
+
 for index in "${!RELEASES[@]}"; do
   checkout=$(printf '%s/%02d-%s' "$directory" $((index + 1)) "${RELEASES[index]}")
   git clone --quiet --no-hardlinks --no-checkout "$root" "$checkout"
