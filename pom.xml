@@ -111,6 +111,7 @@
 		<maven.deploy.skip>false</maven.deploy.skip>
 		<!-- Starters have no classes, and a public repository wants their Javadoc all the same. -->
 		<empty-javadoc.phase>none</empty-javadoc.phase>
+		<kotlin-tests.phase>process-test-sources</kotlin-tests.phase>
 		<!-- Only the sample is an application; the others skip `spring-boot:run`. -->
 		<spring-boot.run.skip>true</spring-boot.run.skip>
 		<!-- The compiler checks the documentation's links and tags; pages are made with -Pall, and for a release. -->
@@ -375,7 +376,7 @@
 					<executions>
 						<execution>
 							<id>kotlin-test-compile</id>
-							<phase>process-test-sources</phase>
+							<phase>${kotlin-tests.phase}</phase>
 							<goals>
 								<goal>test-compile</goal>
 							</goals>
@@ -595,6 +596,21 @@
 			<properties>
 				<test.left-out/>
 				<test.chosen/>
+			</properties>
+		</profile>
+		<!-- The Kotlin compiler is not incremental. .ci/run sets the variable, because the sources of its clone do not change. -->
+		<profile>
+			<id>reuse-kotlin-classes</id>
+			<activation>
+				<property>
+					<name>env.CI_SOURCES_UNCHANGED</name>
+				</property>
+				<file>
+					<exists>${basedir}/target/test-classes</exists>
+				</file>
+			</activation>
+			<properties>
+				<kotlin-tests.phase>none</kotlin-tests.phase>
 			</properties>
 		</profile>
 		<!-- .ci/steps/nullness.sh sets the property to a pattern for the files that NullAway does not check. -->
