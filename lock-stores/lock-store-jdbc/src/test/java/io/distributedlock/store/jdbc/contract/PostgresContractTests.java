@@ -36,7 +36,7 @@ class PostgresContractTests extends LockStoreContractTests implements QueueContr
 	@BeforeAll
 	static void start() {
 		server = PostgresServer.start();
-		pool = Databases.pool(server.url(), 30);
+		pool = Databases.pool(server.url(), 45);
 		Databases.initialize(pool);
 	}
 
