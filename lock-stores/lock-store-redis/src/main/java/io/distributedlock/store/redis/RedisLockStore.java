@@ -42,7 +42,7 @@ import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Signals;
-import io.distributedlock.store.redis.client.SuspendableTransport;
+import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.operation.AbandonOperation;
@@ -97,7 +97,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final Duration commandTimeout;
 
-	private final SuspendableTransport transport;
+	private final TransportSupervisor transport;
 
 	private final RedisDialect dialect;
 
@@ -119,7 +119,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final AtomicBoolean closed = new AtomicBoolean();
 
-	private RedisLockStore(Builder settings, SuspendableTransport transport, RedisDialect dialect) {
+	private RedisLockStore(Builder settings, TransportSupervisor transport, RedisDialect dialect) {
 		this.name = settings.name;
 		this.reservation = settings.options.reservation();
 		this.commandTimeout = settings.options.commandTimeout();
@@ -569,7 +569,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			// An unusable prefix should not cost a connection.
 			new KeyLayout(this.prefix, false);
 			ReplicaRule rule = replicas();
-			SuspendableTransport transport = open(rule);
+			TransportSupervisor transport = open(rule);
 			try {
 				return new RedisLockStore(this, transport, dialect(transport, rule));
 			}
@@ -592,7 +592,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			return dialect;
 		}
 
-		private SuspendableTransport open(ReplicaRule rule) {
+		private TransportSupervisor open(ReplicaRule rule) {
 			for (int tried = 1;; tried++) {
 				try {
 					return Transports.open(this.application, this.options.commandTimeout(), rule);

@@ -29,6 +29,9 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 
 	BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> guard(
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		if (isPermanent()) {
+			return answer;
+		}
 		return (reply, error) -> {
 			if (isUsable()) {
 				answer.accept(reply, error);
@@ -40,7 +43,12 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 	}
 
 	ReplicatedAnswer guard(ReplicatedAnswer answer) {
-		return new GuardedAnswer(this, answer);
+		return isPermanent() ? answer : new GuardedAnswer(this, answer);
+	}
+
+	/** The term of {@link PrimarySource#configured()} never ends, and needs no guard. */
+	private boolean isPermanent() {
+		return this.term.primary() == null;
 	}
 
 	StoreException timedOut(boolean sent) {

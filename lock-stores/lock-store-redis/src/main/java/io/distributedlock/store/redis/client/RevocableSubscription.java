@@ -1,7 +1,7 @@
 package io.distributedlock.store.redis.client;
 
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.store.redis.client.RedisTransport.Subscriber;
@@ -16,7 +16,7 @@ final class RevocableSubscription implements Subscriber {
 
 	private final Subscriber subscriber;
 
-	private final CountDownLatch outcome = new CountDownLatch(1);
+	private volatile CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
 	private volatile boolean revoked;
 
@@ -30,15 +30,10 @@ final class RevocableSubscription implements Subscriber {
 	}
 
 	/**
-	 * Waits until Redis has confirmed or rejected the subscription.
+	 * Waits until Redis has confirmed or rejected the subscription or its successor.
 	 */
 	void awaitOutcome(Duration limit) {
-		try {
-			this.outcome.await(limit.toNanos(), TimeUnit.NANOSECONDS);
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
+		this.outcome.completeOnTimeout(false, limit.toNanos(), TimeUnit.NANOSECONDS).join();
 	}
 
 	/**
@@ -48,14 +43,18 @@ final class RevocableSubscription implements Subscriber {
 	RevocableSubscription revoke() {
 		this.revoked = true;
 		this.subscriber.disconnected();
-		return new RevocableSubscription(this.channel, this.subscriber);
+		RevocableSubscription successor = new RevocableSubscription(this.channel, this.subscriber);
+		if (!this.outcome.isDone()) {
+			successor.outcome = this.outcome;
+		}
+		return successor;
 	}
 
 	@Override
 	public void subscribed() {
 		if (!this.revoked) {
 			this.subscriber.subscribed();
-			this.outcome.countDown();
+			this.outcome.complete(true);
 		}
 	}
 
@@ -70,7 +69,7 @@ final class RevocableSubscription implements Subscriber {
 	public void failed(Throwable cause) {
 		if (!this.revoked) {
 			this.subscriber.failed(cause);
-			this.outcome.countDown();
+			this.outcome.complete(true);
 		}
 	}
 

@@ -256,6 +256,16 @@ public enum RedisErrors {
 	}
 
 	/**
+	 * Creates the exception for a store that could not connect.
+	 */
+	public static StoreException unusable(StoreException failure) {
+		String advice = failure.isRetryable()
+				? " Check that Redis is running and that spring.data.redis.* is set correctly." : "";
+		return StoreFailures.reworded(StoreFailures.asNotExecuted(failure),
+				"Cannot use Redis for locks. " + failure.getMessage() + advice, failure.getCause());
+	}
+
+	/**
 	 * Makes the exception for an error that a script reported for one operation.
 	 */
 	public static StoreException reported(String message, String address) {

@@ -34,7 +34,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
-import io.distributedlock.store.redis.client.SuspendableTransport;
+import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.operation.AbandonOperation;
@@ -105,7 +105,7 @@ final class RedlockNode implements AutoCloseable {
 	 * @throws StoreException if it cannot be reached, or the examiner's
 	 */
 	void connect(Consumer<Map<String, String>> examiner) {
-		SuspendableTransport transport;
+		TransportSupervisor transport;
 		try {
 			transport = Transports.open(this.application, this.settings.options().commandTimeout(), ReplicaRule.NONE);
 		}
@@ -383,7 +383,7 @@ final class RedlockNode implements AutoCloseable {
 	/**
 	 * What belongs to one set of connections.
 	 */
-	private record Link(SuspendableTransport transport, Dispatcher dispatcher, StoreContext context,
+	private record Link(TransportSupervisor transport, Dispatcher dispatcher, StoreContext context,
 			RedisDialect dialect) {
 
 		Map<String, String> info() {

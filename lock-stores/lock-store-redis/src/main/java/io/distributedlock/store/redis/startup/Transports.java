@@ -2,11 +2,10 @@ package io.distributedlock.store.redis.startup;
 
 import java.time.Duration;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
-import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.BlockingTransport;
-import io.distributedlock.store.redis.client.FailoverTransport;
 import io.distributedlock.store.redis.client.ForeignClient;
 import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.client.JedisSentinel;
@@ -16,7 +15,8 @@ import io.distributedlock.store.redis.client.LettuceTransport;
 import io.distributedlock.store.redis.client.PrimarySource;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Sentinel;
-import io.distributedlock.store.redis.client.SuspendableTransport;
+import io.distributedlock.store.redis.client.TransportSupervisor;
+import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.JedisReplicaCalls;
 import io.distributedlock.store.redis.replica.LettuceReplicaCalls;
 import io.distributedlock.store.redis.replica.ReplicaRule;
@@ -69,49 +69,37 @@ public final class Transports {
 		return application.toString();
 	}
 
-	public static SuspendableTransport open(RedisConnectionFactory application, Duration timeout,
-			ReplicaRule replicas) {
-		PrimaryTracker tracker = new PrimaryTracker();
-		return new SuspendableTransport(() -> connect(application, timeout, replicas, tracker), timeout);
-	}
-
-	private static RedisTransport connect(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas,
-			PrimaryTracker tracker) {
-		try {
-			if (LETTUCE && Lettuce.handles(application)) {
-				return follow(application, Lettuce.sentinels(application, timeout), tracker, timeout,
-						(primary) -> Lettuce.open(application, primary, timeout, replicas));
-			}
-			if (JEDIS && JedisClient.handles(application)) {
-				return follow(application, Jedis.sentinels(application, timeout), tracker, timeout,
-						(primary) -> Jedis.open(application, primary, timeout, replicas));
-			}
-			if (replicas.isOn()) {
-				throw StoreFailures
-					.notExecuted("Waiting for replicas requires a Lettuce or Jedis connection factory, but the"
-							+ " factory is " + application.getClass().getName()
-							+ ". Use one of those, or remove distributed-lock.redis.wait-replicas.", null);
-			}
-			return new BlockingTransport(new ForeignClient(application), timeout, null);
+	public static TransportSupervisor open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
+		if (LETTUCE && Lettuce.handles(application)) {
+			return follow(application, () -> Lettuce.sentinels(application, timeout), timeout,
+					(primary) -> Lettuce.open(application, primary, timeout, replicas));
 		}
-		catch (StoreException ex) {
-			throw StoreFailures.reworded(StoreFailures.asNotExecuted(ex),
-					"Cannot use Redis for locks. " + ex.getMessage() + (ex.isRetryable()
-							? " Check that Redis is running and that spring.data.redis.* is set correctly." : ""),
-					ex.getCause());
+		if (JEDIS && JedisClient.handles(application)) {
+			return follow(application, () -> Jedis.sentinels(application, timeout), timeout,
+					(primary) -> Jedis.open(application, primary, timeout, replicas));
 		}
+		if (replicas.isOn()) {
+			throw RedisErrors.unusable(StoreFailures
+				.notExecuted("Waiting for replicas requires a Lettuce or Jedis connection factory, but the factory is "
+						+ application.getClass().getName()
+						+ ". Use one of those, or remove distributed-lock.redis.wait-replicas.", null));
+		}
+		return new TransportSupervisor(null,
+				(primary) -> new BlockingTransport(new ForeignClient(application), timeout, null), timeout);
 	}
 
 	/**
 	 * Opens a transport that follows the primary. In a Cluster, the client does that.
 	 */
-	private static RedisTransport follow(RedisConnectionFactory application, Sentinel.@Nullable Group sentinels,
-			PrimaryTracker tracker, Duration timeout, Function<@Nullable RedisNode, RedisTransport> opener) {
-		if (isCluster(application)) {
-			return opener.apply(null);
-		}
-		return FailoverTransport.open((sentinels != null) ? new SentinelPrimarySource(sentinels, tracker, timeout)
-				: PrimarySource.configured(), opener, timeout);
+	private static TransportSupervisor follow(RedisConnectionFactory application,
+			Supplier<Sentinel.@Nullable Group> sentinels, Duration timeout,
+			Function<@Nullable RedisNode, RedisTransport> opener) {
+		PrimaryTracker tracker = new PrimaryTracker();
+		Supplier<PrimarySource> sources = () -> {
+			Sentinel.Group group = sentinels.get();
+			return (group != null) ? new SentinelPrimarySource(group, tracker, timeout) : PrimarySource.configured();
+		};
+		return new TransportSupervisor(isCluster(application) ? null : sources, opener, timeout);
 	}
 
 	/**

@@ -7,11 +7,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
+import io.distributedlock.store.redis.client.RedisTransport.Subscriber;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import org.junit.jupiter.api.AfterEach;
@@ -23,9 +25,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * Rule R16, with servers whose replies the test controls.
+ * Rule R16 and suspension, with servers whose replies the test controls.
  */
-class FailoverTransportTests {
+class TransportSupervisorTests {
 
 	private static final RedisNode A = new RedisNode("a", 1);
 
@@ -37,7 +39,8 @@ class FailoverTransportTests {
 
 	private final Set<RedisNode> unreachable = ConcurrentHashMap.newKeySet();
 
-	private final RedisTransport transport = FailoverTransport.open(this.source, this::open, Duration.ofSeconds(1));
+	private final TransportSupervisor transport = new TransportSupervisor(() -> this.source, this::open,
+			Duration.ofSeconds(1));
 
 	@AfterEach
 	void close() {
@@ -133,11 +136,91 @@ class FailoverTransportTests {
 		assertThat(this.opened.get(0).closed).isTrue();
 	}
 
+	@Test
+	void commandThatFailedAsNotSentIsNotSentAfterResume() {
+		this.source.change(A, true);
+		CompletableFuture<Object> waiting = run(true);
+		this.transport.suspend();
+		assertThat(waiting.getNow("")).isInstanceOfSatisfying(StoreException.class,
+				(failure) -> assertThat(failure.mayHaveExecuted()).isFalse());
+		this.source.change(A, false);
+		this.transport.resume();
+		this.transport.close();
+		assertThat(this.opened).hasSize(2).allSatisfy((server) -> assertThat(server.commands).isEmpty());
+	}
+
+	@Test
+	void temporaryTransportFollowsThePrimaryAndIsClosedWhenNoReplyIsAwaited() {
+		this.transport.subscribe(new byte[0], new Signals("a"));
+		this.transport.suspend();
+		assertThat(this.opened.get(0).closed).isTrue();
+		this.source.change(A, true);
+		AtomicBoolean wanted = new AtomicBoolean(true);
+		this.transport.run(null, false, List.of(), List.of(), wanted::get, (reply, error) -> wanted.set(false));
+		await().until(() -> this.opened.size() == 2);
+		this.source.change(B, false);
+		await().until(() -> this.opened.size() == 3 && this.opened.get(2).commands.size() == 1);
+		this.transport.suspend();
+		Server temporary = this.opened.get(2);
+		assertThat(temporary.closed).isFalse();
+		assertThat(temporary.subscribers).isEmpty();
+		temporary.commands.get(0).accept(List.of(), null);
+		await().until(() -> temporary.closed);
+	}
+
+	@Test
+	void temporaryTransportBecomesThePermanentOneOnResume() {
+		Signals signals = new Signals("a");
+		this.transport.subscribe(new byte[0], signals);
+		this.transport.suspend();
+		assertThat(signals.areArriving()).isFalse();
+		run(true);
+		this.transport.resume();
+		this.opened.get(0).subscribers.get(0).disconnected();
+		assertThat(signals.areArriving()).isTrue();
+		assertThat(this.opened).hasSize(2);
+		assertThat(this.opened.get(1).commands).hasSize(1);
+	}
+
+	@Test
+	void heartbeatReconnectsOnlyAfterResume() {
+		this.transport.suspend();
+		this.transport.ping();
+		this.transport.suspend();
+		assertThat(this.opened).hasSize(1);
+		this.unreachable.add(A);
+		this.transport.resume();
+		assertFailure(run(true).join(), false);
+		this.unreachable.clear();
+		this.transport.ping();
+		await().until(() -> this.opened.size() == 2);
+		this.transport.close();
+		assertThat(this.opened.get(1).commands).isEmpty();
+	}
+
+	@Test
+	void clientThatFollowsThePrimaryItselfIsNotReplaced() {
+		Server server = new Server();
+		List<Server> servers = new CopyOnWriteArrayList<>();
+		try (TransportSupervisor cluster = new TransportSupervisor(null, (primary) -> {
+			servers.add(server);
+			return server;
+		}, Duration.ofSeconds(1))) {
+			BiConsumer<List<byte[]>, Throwable> answer = (reply, error) -> {
+			};
+			cluster.demoted();
+			cluster.run(null, false, List.of(), List.of(), () -> true, answer);
+			assertThat(server.commands).containsExactly(answer);
+		}
+		assertThat(servers).hasSize(1);
+		assertThat(server.closed).isTrue();
+	}
+
 	private static final class Source implements PrimarySource {
 
 		private volatile Term term = new Term(A, false);
 
-		private Runnable listener;
+		private volatile Runnable listener;
 
 		@Override
 		public Term current() {
@@ -162,7 +245,15 @@ class FailoverTransportTests {
 
 		private final List<ReplicatedAnswer> replicated = new CopyOnWriteArrayList<>();
 
+		private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
+
 		private volatile boolean closed;
+
+		@Override
+		public void subscribe(byte[] channel, Subscriber subscriber) {
+			this.subscribers.add(subscriber);
+			subscriber.subscribed();
+		}
 
 		@Override
 		public void run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,

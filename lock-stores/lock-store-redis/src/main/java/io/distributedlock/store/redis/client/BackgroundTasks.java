@@ -1,0 +1,101 @@
+package io.distributedlock.store.redis.client;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/**
+ * Resolves the host name and closes former transports, because neither may delay the
+ * worker of the {@link TransportSupervisor}. Only that worker calls this class.
+ */
+final class BackgroundTasks {
+
+	private static final long LOOKUP_NANOS = Duration.ofSeconds(2).toNanos();
+
+	private final ScheduledThreadPoolExecutor executor = executor("background");
+
+	/** Former transports. The thread that removes one closes it. */
+	private final Set<RedisTransport> retired = ConcurrentHashMap.newKeySet();
+
+	private final HostAddresses addresses = new HostAddresses();
+
+	private final Executor worker;
+
+	private final BiConsumer<RedisTransport, String> reconnect;
+
+	private volatile RedisTransport current;
+
+	/**
+	 * Waits for the first lookup, because it shows which addresses are connected. A later
+	 * one could already return the addresses of another server.
+	 */
+	BackgroundTasks(RedisTransport first, Duration timeout, Executor worker,
+			BiConsumer<RedisTransport, String> reconnect) {
+		this.current = first;
+		this.worker = worker;
+		this.reconnect = reconnect;
+		CompletableFuture.runAsync(this::lookUp, this.executor)
+			.completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS)
+			.join();
+		this.executor.scheduleWithFixedDelay(this::lookUp, LOOKUP_NANOS, LOOKUP_NANOS, TimeUnit.NANOSECONDS);
+	}
+
+	static ScheduledThreadPoolExecutor executor(String name) {
+		ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
+			Thread thread = new Thread(task, "distributed-lock-redis-" + name);
+			thread.setDaemon(true);
+			return thread;
+		});
+		executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+		executor.setKeepAliveTime(1, TimeUnit.SECONDS);
+		executor.allowCoreThreadTimeOut(true);
+		return executor;
+	}
+
+	private void lookUp() {
+		RedisTransport transport = this.current;
+		try {
+			Set<InetAddress> resolved = transport.resolve();
+			this.worker.execute(() -> {
+				if (!resolved.isEmpty() && transport == this.current
+						&& this.addresses.hasMoved(resolved, System.nanoTime())) {
+					this.reconnect.accept(transport, "the host name now resolves to " + resolved);
+				}
+			});
+		}
+		catch (RuntimeException ex) {
+			TransportSupervisor.failoverLogger.debug("Could not resolve the host name of Redis at {}",
+					transport.address(), ex);
+		}
+	}
+
+	void replace(RedisTransport next, Duration closeDelay) {
+		RedisTransport former = this.current;
+		this.current = next;
+		this.addresses.reconnected();
+		this.retired.add(former);
+		this.executor.execute(this::lookUp);
+		this.executor.schedule(() -> closeRetired(former), closeDelay.toNanos(), TimeUnit.NANOSECONDS);
+	}
+
+	private void closeRetired(RedisTransport transport) {
+		if (this.retired.remove(transport)) {
+			transport.close();
+		}
+	}
+
+	/** Closes the current transport and all former ones. */
+	void closeAll() {
+		this.executor.shutdown();
+		this.current.close();
+		this.retired.forEach(this::closeRetired);
+		this.executor.shutdownNow();
+	}
+
+}
