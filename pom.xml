@@ -90,6 +90,7 @@
 		<cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 		<error-prone.version>2.42.0</error-prone.version>
 		<flatten-maven-plugin.version>1.7.3</flatten-maven-plugin.version>
+		<fray.version>0.9.2</fray.version>
 		<maven-checkstyle-plugin.version>3.6.0</maven-checkstyle-plugin.version>
 		<maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
 		<maven-compiler-plugin.version>3.15.0</maven-compiler-plugin.version>
@@ -663,6 +664,13 @@
 			</activation>
 			<modules>
 				<module>verification/lock-container-tests</module>
+			</modules>
+		</profile>
+		<!-- The engine under a controlled scheduler, which needs JDK 25: verification/lock-interleavings/run.sh -->
+		<profile>
+			<id>interleavings</id>
+			<modules>
+				<module>verification/lock-interleavings</module>
 			</modules>
 		</profile>
 		<!-- Test coverage: mvn -B verify -Pcoverage -pl verification/lock-coverage -am -->

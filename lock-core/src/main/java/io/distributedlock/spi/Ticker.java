@@ -8,7 +8,8 @@ package io.distributedlock.spi;
 public interface Ticker {
 
 	/** The clock of the JVM. */
-	Ticker SYSTEM = System::nanoTime;
+	// Not a method reference, which the scheduler of lock-interleavings cannot redirect.
+	Ticker SYSTEM = () -> System.nanoTime();
 
 	/**
 	 * Returns the time since an arbitrary, fixed moment. Compare two readings only by the

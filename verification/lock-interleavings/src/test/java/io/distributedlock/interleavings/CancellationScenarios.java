@@ -1,0 +1,137 @@
+package io.distributedlock.interleavings;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.LockRequest;
+import io.distributedlock.engine.LockEngine;
+
+/**
+ * Callers that stop waiting because of a timeout, an interrupt or a cancellation.
+ */
+final class CancellationScenarios extends Scenarios {
+
+	static final List<Scenario> ALL = List.of(new Scenario("timeout", CancellationScenarios::timeout),
+			new Scenario("interrupt", CancellationScenarios::interrupt),
+			new Scenario("tryLockInterrupt", CancellationScenarios::tryLockInterrupt),
+			new Scenario("asyncCancel", CancellationScenarios::asyncCancel),
+			new Scenario("leaveAgainstGrant", CancellationScenarios::leaveAgainstGrant),
+			new Scenario("leavePollingStore", CancellationScenarios::leavePollingStore));
+
+	private CancellationScenarios() {
+	}
+
+	private static void timeout(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		LockRequest request = anyKind(world);
+		LockRequest brief = maybeReading(world, request)
+			.withWaitTime(world.choose(Duration.ofMillis(5), Duration.ofMillis(5), Duration.ZERO));
+		world.thread("holder", () -> world.cycle(a, request));
+		world.thread("short wait", () -> cycleUnless(world, b, brief, Reason.TIMED_OUT, Reason.BUSY));
+		world.thread("long wait", () -> world.cycle(b, request));
+		world.sometime("pause", () -> world.pauseJvm(Duration.ofMillis(6)));
+	}
+
+	private static void interrupt(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		LockRequest request = anyKind(world);
+		LockRequest interrupted = maybeReading(world, request);
+		boolean[] sent = new boolean[1];
+		world.thread("holder", () -> world.cycle(a, request));
+		Thread victim = world.thread("victim", () -> {
+			cycleUnless(world, b, interrupted, Reason.INTERRUPTED);
+			world.check(!sent[0] || Thread.currentThread().isInterrupted(), "The interrupt was swallowed");
+		});
+		world.thread("long wait", () -> world.cycle(b, request));
+		world.sometime("interrupter", () -> {
+			victim.interrupt();
+			sent[0] = true;
+		});
+	}
+
+	/**
+	 * {@link Lock#tryLock()} returns true or false, also if the thread is interrupted.
+	 */
+	private static void tryLockInterrupt(World world) {
+		Lock lock = world.engine().asLock(X);
+		world.uses(X);
+		Thread victim = world.thread("victim", () -> {
+			if (lock.tryLock()) {
+				lock.unlock();
+			}
+		});
+		world.sometime("interrupter", victim::interrupt);
+	}
+
+	private static void asyncCancel(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		LockRequest request = anyKind(world);
+		LockRequest cancelled = maybeReading(world, request);
+		world.thread("holder", () -> world.cycle(a, request));
+		world.thread("long wait", () -> world.workAndClose(b.acquireAsync(request).get(), request));
+		CompletableFuture<Lease> future = b.acquireAsync(cancelled);
+		world.sometime("canceller", () -> {
+			if (!future.cancel(false)) {
+				world.workAndClose(future.get(), cancelled);
+			}
+		});
+	}
+
+	/**
+	 * A caller that is already waiting leaves just as the lock is passed to it (rule E4).
+	 */
+	private static void leaveAgainstGrant(World world) throws Exception {
+		LockEngine a = world.engine();
+		LockEngine b = world.choose(true, false, false) ? world.engine() : a;
+		LockRequest request = anyKind(world);
+		LockRequest leaving = maybeReading(world, request).withWaitTime(Duration.ofMillis(20));
+		Lease held = a.acquire(X);
+		world.enter(held, X);
+		World.Body leave = () -> world.pauseJvm(Duration.ofMillis(20));
+		boolean timesOut = world.choose(true, false);
+		if (world.choose(true, true, false)) {
+			Thread victim = world.thread("victim",
+					() -> cycleUnless(world, b, leaving, Reason.INTERRUPTED, Reason.TIMED_OUT));
+			leave = timesOut ? leave : victim::interrupt;
+		}
+		else {
+			CompletableFuture<Lease> future = b.acquireAsync(leaving);
+			future.thenAccept(Lease::releaseAsync);
+			leave = timesOut ? leave : () -> future.cancel(false);
+		}
+		world.sleep(Duration.ofMillis(2));
+		world.thread("long wait", () -> world.cycle(b, request));
+		world.sleep(Duration.ofMillis(2));
+		world.thread("leave", leave);
+		world.thread("closer", () -> {
+			world.exit(held);
+			held.close();
+		});
+	}
+
+	/** Callers leave a local queue while it polls or pauses for other instances. */
+	private static void leavePollingStore(World world) {
+		world.useStoreWithoutQueue();
+		LockEngine a = world.engine();
+		LockEngine b = world.engine();
+		LockRequest leaving = X.withWaitTime(Duration.ofMillis(world.choose(0, 10, 30)));
+		int millis = world.choose(0, 9, 29);
+		world.mayTake(Duration.ofMillis(390));
+		world.thread("holder", () -> hold(world, a, X, millis));
+		Thread victim = world.thread("victim", () -> {
+			cycleUnless(world, b, leaving, Reason.BUSY, Reason.TIMED_OUT, Reason.INTERRUPTED);
+			cycleUnless(world, b, leaving, Reason.BUSY, Reason.TIMED_OUT, Reason.INTERRUPTED);
+		});
+		world.thread("long wait", () -> world.cycle(b, X));
+		world.sometime("disturber",
+				world.<World.Body>choose(victim::interrupt, () -> world.pauseJvm(Duration.ofMillis(10))));
+	}
+
+}

@@ -1,0 +1,125 @@
+package io.distributedlock.interleavings;
+
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+
+import kotlin.Unit;
+import org.pastalab.fray.core.TestRunner;
+import org.pastalab.fray.core.command.Configuration;
+import org.pastalab.fray.core.command.ExecutionInfo;
+import org.pastalab.fray.core.command.LambdaExecutor;
+import org.pastalab.fray.core.command.NetworkDelegateType;
+import org.pastalab.fray.core.command.SystemTimeDelegateType;
+import org.pastalab.fray.core.randomness.ControlledRandomProvider;
+
+/**
+ * Runs one scenario under Fray, and prints the first schedule of each kind of failure.
+ */
+final class Explorer {
+
+	/**
+	 * Virtual nanoseconds per reading of the clock. Fray also reads it twice per step.
+	 */
+	private static final long TICK = 200;
+
+	/** The command that replays the running schedule. */
+	static volatile String running;
+
+	final Scenario scenario;
+
+	long schedules;
+
+	long failures;
+
+	/** The real time that the schedules have taken. */
+	long nanos;
+
+	/** Equal for two runs that have explored the same interleavings. */
+	long fingerprint;
+
+	private final Set<String> kinds = new TreeSet<>();
+
+	private Schedule current;
+
+	private Throwable failure;
+
+	private String parameters;
+
+	Explorer(Scenario scenario) {
+		this.scenario = scenario;
+	}
+
+	/** Runs the schedule of a seed. */
+	void explore(long seed) {
+		long start = System.nanoTime();
+		run(seed);
+		this.schedules++;
+		this.nanos += System.nanoTime() - start;
+		if (this.failure != null) {
+			this.failures++;
+			if (this.kinds.add(this.failure.toString().replaceAll("\\d+", "N"))) {
+				System.out.printf("FAILED %s (%s, %s): %s%n  Replay: %s%n", this.scenario.name(), this.current.strategy,
+						this.parameters, this.failure, running);
+			}
+		}
+	}
+
+	/** Runs the schedule of a seed, and prints its context switches and its failure. */
+	void replay(long seed) {
+		// The first runs in a JVM fill static caches, which takes additional steps.
+		for (int i = 0; i < 3; i++) {
+			run(seed);
+		}
+		Schedule.tracing = true;
+		explore(seed);
+		if (this.failure != null) {
+			this.failure.printStackTrace(System.out);
+		}
+	}
+
+	private void run(long seed) {
+		running = "verification/lock-interleavings/run.sh replay " + this.scenario.name() + " " + seed;
+		this.current = new Schedule(seed);
+		this.failure = null;
+		this.parameters = "reported by Fray";
+		Throwable reportedByFray = quietRunner(configuration()).run();
+		if (this.failure == null) {
+			this.failure = reportedByFray;
+		}
+	}
+
+	private Configuration configuration() {
+		LambdaExecutor executor = new LambdaExecutor(() -> {
+			World world = new World(this.current);
+			this.failure = world.run(this.scenario);
+			this.parameters = world.toString();
+			this.fingerprint += world.fingerprint;
+			return Unit.INSTANCE;
+		});
+		return new Configuration(new ExecutionInfo(executor, false, false, -1),
+				Path.of(System.getProperty("fray.workDir")), /* iterations */ 1,
+				/* timeout */ Integer.MAX_VALUE, this.current, new ControlledRandomProvider(),
+				/* fullSchedule */ false, /* exploreMode */ false,
+				/* noExitWhenBugFound */ true, /* isReplay */ false, /* noFray */ false,
+				/* dummyRun */ false, NetworkDelegateType.NONE, SystemTimeDelegateType.MOCK, TICK,
+				/* ignoreTimedBlock */ false, /* sleepAsYield */ false,
+				/* resetClassLoader */ false, /* redirectStdout */ false,
+				/* abortAfterMainExit */ false, /* stackTraceHash */ false, null);
+	}
+
+	/** The runner would clear the terminal with each progress report. */
+	private static TestRunner quietRunner(Configuration configuration) {
+		PrintStream out = System.out;
+		System.setOut(new PrintStream(OutputStream.nullOutputStream()));
+		try {
+			return new TestRunner(configuration);
+		}
+		finally {
+			System.setOut(out);
+		}
+	}
+
+}
