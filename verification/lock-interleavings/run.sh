@@ -29,7 +29,7 @@ start_worker() {
   classpath=$(<"$TARGET/classpath")
   # Only one thread runs at a time, and a context switch is much faster within one processor.
   ((${#processors[@]} == 0)) || pin=(taskset -c "${processors[worker % ${#processors[@]}]}")
-  exec ${pin[@]+"${pin[@]}"} "$TARGET/fray/fray-java/bin/java" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+  exec ${pin[@]+"${pin[@]}"} "$TARGET/fray/fray-java/bin/java" -Xmx1g -XX:+UseSerialGC \
     --patch-module "java.base=$TARGET/fray/fray-java/virtual-time" \
     "-javaagent:$(tr : '\n' <<<"$classpath" | grep /fray-instrumentation-agent-)" "-agentpath:$(echo "$TARGET"/fray/fray-jvmti/*jvmti.*)" \
     "-Dfray.workDir=$work/fray-$worker" "-Dscenarios=${SCENARIOS:-.*}" "-Dworker=$worker" "-Dworkers=$workers" "-Dresult=$work/result-$worker" \

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  */
 public final class InsertProbes implements CodeTransform {
 
-	private static final String PROBED = "io/distributedlock/(engine/.*|LockOwner.*|LockContext.*)";
+	private static final String PROBED = "io/distributedlock/(engine/.*|LockOwner.*|OpenLeases.*|LockContext.*)";
 
 	private static final ClassDesc PROBES = ClassDesc.of("io.distributedlock.interleavings.Probes");
 
@@ -59,8 +59,20 @@ public final class InsertProbes implements CodeTransform {
 			Path target = Path.of(arguments[1], entry.getKey() + ".class");
 			Files.createDirectories(target.getParent());
 			// An object is not shared while it is constructed.
-			Files.write(target, files.transformClass(entry.getValue(), ClassTransform.transformingMethodBodies(
-					(method) -> !method.methodName().stringValue().startsWith("<"), new InsertProbes(entry.getKey()))));
+			ClassTransform probes = ClassTransform.transformingMethodBodies(
+					(method) -> !method.methodName().stringValue().startsWith("<"), new InsertProbes(entry.getKey()));
+			Files.write(target, files.transformClass(entry.getValue(),
+					probes.andThen(ClassTransform.transformingMethodBodies(InsertProbes::seedAttemptIds))));
+		}
+	}
+
+	private static void seedAttemptIds(CodeBuilder code, CodeElement element) {
+		if (element instanceof InvokeInstruction call && call.name().equalsString("random")
+				&& call.owner().asInternalName().equals("io/distributedlock/spi/AttemptId")) {
+			code.invokestatic(PROBES, "attemptId", call.typeSymbol());
+		}
+		else {
+			code.with(element);
 		}
 	}
 

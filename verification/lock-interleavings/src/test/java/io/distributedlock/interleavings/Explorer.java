@@ -1,7 +1,5 @@
 package io.distributedlock.interleavings;
 
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
@@ -61,8 +59,8 @@ final class Explorer {
 		if (this.failure != null) {
 			this.failures++;
 			if (this.kinds.add(this.failure.toString().replaceAll("\\d+", "N"))) {
-				System.out.printf("FAILED %s (%s, %s): %s%n  Replay: %s%n", this.scenario.name(), this.current.strategy,
-						this.parameters, this.failure, running);
+				Interleavings.OUT.printf("FAILED %s (%s, %s): %s%n  Replay: %s%n", this.scenario.name(),
+						this.current.strategy, this.parameters, this.failure, running);
 			}
 		}
 	}
@@ -76,7 +74,7 @@ final class Explorer {
 		Schedule.tracing = true;
 		explore(seed);
 		if (this.failure != null) {
-			this.failure.printStackTrace(System.out);
+			this.failure.printStackTrace(Interleavings.OUT);
 		}
 	}
 
@@ -85,7 +83,7 @@ final class Explorer {
 		this.current = new Schedule(seed);
 		this.failure = null;
 		this.parameters = "reported by Fray";
-		Throwable reportedByFray = quietRunner(configuration()).run();
+		Throwable reportedByFray = new TestRunner(configuration()).run();
 		if (this.failure == null) {
 			this.failure = reportedByFray;
 		}
@@ -108,18 +106,6 @@ final class Explorer {
 				/* ignoreTimedBlock */ false, /* sleepAsYield */ false,
 				/* resetClassLoader */ false, /* redirectStdout */ false,
 				/* abortAfterMainExit */ false, /* stackTraceHash */ false, null);
-	}
-
-	/** The runner would clear the terminal with each progress report. */
-	private static TestRunner quietRunner(Configuration configuration) {
-		PrintStream out = System.out;
-		System.setOut(new PrintStream(OutputStream.nullOutputStream()));
-		try {
-			return new TestRunner(configuration);
-		}
-		finally {
-			System.setOut(out);
-		}
 	}
 
 }

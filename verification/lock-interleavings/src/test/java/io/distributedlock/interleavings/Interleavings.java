@@ -1,6 +1,8 @@
 package io.distributedlock.interleavings;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -16,6 +18,8 @@ import java.util.stream.Stream;
  * One worker of {@code run.sh}, which documents the arguments.
  */
 public final class Interleavings {
+
+	static final PrintStream OUT = System.out;
 
 	private static final int SECONDS_WITHOUT_PROGRESS = 120;
 
@@ -34,6 +38,8 @@ public final class Interleavings {
 		if (explorers.isEmpty()) {
 			throw new IllegalArgumentException("No scenario matches '" + selection + "'");
 		}
+		// Fray reports its progress after each schedule.
+		System.setOut(new PrintStream(OutputStream.nullOutputStream()));
 		Thread watch = new Thread(Interleavings::haltWithoutProgress, "progress");
 		watch.setDaemon(true);
 		watch.start();
@@ -47,7 +53,7 @@ public final class Interleavings {
 					.map((explorer) -> explorer.scenario.name() + " " + explorer.schedules + " " + explorer.failures)
 					.toList());
 		if (System.getenv("VERBOSE") != null) {
-			explorers.forEach((explorer) -> System.out.printf("%-22s %7d schedules %5d failed %7d ms, fingerprint %x%n",
+			explorers.forEach((explorer) -> OUT.printf("%-22s %7d schedules %5d failed %7d ms, fingerprint %x%n",
 					explorer.scenario.name(), explorer.schedules, explorer.failures, explorer.nanos / 1_000_000,
 					explorer.fingerprint));
 		}
@@ -87,7 +93,7 @@ public final class Interleavings {
 			seconds = Objects.equals(running, last) ? seconds + 1 : 0;
 			last = running;
 		}
-		System.out.printf("FAILED: a schedule does not end%n  Replay: %s%n", last);
+		OUT.printf("FAILED: a schedule does not end%n  Replay: %s%n", last);
 		java.lang.Runtime.getRuntime().halt(1);
 	}
 

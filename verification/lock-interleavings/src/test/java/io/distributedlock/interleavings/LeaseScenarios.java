@@ -160,11 +160,13 @@ final class LeaseScenarios extends Scenarios {
 	private static void minHold(World world) {
 		LockEngine a = world.engine();
 		LockEngine b = world.sameOrAnother(a);
-		LockRequest request = world.choose(X, X, FAIR, BACKGROUND).withMinHold(Duration.ofMillis(100));
+		LockRequest kind = world.choose(X, X, FAIR, BACKGROUND);
+		LockRequest request = kind.withMinHold(Duration.ofMillis(100));
 		long began = System.nanoTime();
 		int[] holders = new int[1];
-		// Only a local queue that has started the period knows when it ends.
-		world.mayTake(Duration.ofMillis((a != b) ? 1500 : 540));
+		// A store does not announce the end of a period. Fair callers and other instances
+		// may need a re-check.
+		world.mayTake(Duration.ofMillis((a != b || kind == FAIR) ? 1500 : 390));
 		for (LockEngine engine : List.of(a, a, b)) {
 			int millis = world.choose(0, 0, 99, 100);
 			world.thread("caller", () -> {

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
+import io.distributedlock.spi.AttemptId;
+
 /**
  * Stalls threads at the lines of the engine that the seed selects, which is where the
  * second half of a check-then-act race may be. {@code InsertProbes} adds the calls of
@@ -26,6 +28,8 @@ public final class Probes {
 
 	/** Null unless the current schedule stalls threads at probes. */
 	private static Probes active;
+
+	private static SplittableRandom attemptIds;
 
 	private final Schedule schedule;
 
@@ -64,6 +68,7 @@ public final class Probes {
 	}
 
 	void activate() {
+		attemptIds = this.random.split();
 		active = (this.schedule.strategy != Schedule.Strategy.SITES) ? null : this;
 	}
 
@@ -84,6 +89,13 @@ public final class Probes {
 
 	boolean isStalling() {
 		return this.stalling;
+	}
+
+	/**
+	 * Replaces {@link AttemptId#random()}, because ids determine the order of hash maps.
+	 */
+	public static AttemptId attemptId() {
+		return new AttemptId(attemptIds.nextLong(), attemptIds.nextLong());
 	}
 
 	public static void reach(String site) {

@@ -3,6 +3,7 @@ package io.distributedlock.interleavings;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,10 +121,13 @@ final class Schedule extends Scheduler {
 			priorities.getThreadPriorityQueue().remove(this.last);
 			priorities.getThreadPriorityQueue().add(this.last);
 		}
-		ThreadContext next = choose(enabled, all);
+		// Fray's order depends on the ids of the threads, and thus on earlier schedules.
+		List<ThreadContext> ordered = new ArrayList<>(enabled);
+		ordered.sort(Comparator.comparingInt(ThreadContext::getIndex));
+		ThreadContext next = choose(ordered, all);
 		this.uninterrupted = (next != this.last) ? 0 : this.uninterrupted + 1;
 		if (tracing && this.last != null && next != this.last) {
-			System.out.printf("%5d %s -> %s   [%s]%n", this.steps, this.last.getThread().getName(),
+			Interleavings.OUT.printf("%5d %s -> %s   [%s]%n", this.steps, this.last.getThread().getName(),
 					next.getThread().getName(), position(this.last.getThread()));
 		}
 		this.fingerprint = 31 * this.fingerprint + next.getIndex() + 1;

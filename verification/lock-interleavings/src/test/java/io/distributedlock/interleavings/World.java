@@ -19,7 +19,6 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.store.CommandBudget;
-import io.distributedlock.spi.AttemptId;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
@@ -102,7 +101,6 @@ final class World {
 	/** Returns the first failure, or null if there is none. */
 	Throwable run(Scenario scenario) {
 		ErrorLog.world = this;
-		refillAttemptIds();
 		this.probes.activate();
 		try {
 			this.began = System.nanoTime();
@@ -122,14 +120,6 @@ final class World {
 		this.engines.forEach(LockEngine::close);
 		this.networks.forEach(ScheduledThreadPoolExecutor::shutdown);
 		return first;
-	}
-
-	/** A refill in the middle of a schedule would depend on earlier schedules. */
-	private static void refillAttemptIds() {
-		Runtime.onSkipPrimitive("refill");
-		AttemptId.discardUnusedBits();
-		AttemptId.random();
-		Runtime.onSkipPrimitiveDone("refill");
 	}
 
 	/** Runs an action without a context switch. */
@@ -306,7 +296,7 @@ final class World {
 			this.failure = thrown;
 		}
 		else if (Schedule.tracing) {
-			System.out.println("A further failure: " + thrown);
+			Interleavings.OUT.println("A further failure: " + thrown);
 		}
 	}
 
