@@ -61,8 +61,9 @@ public final class InsertProbes implements CodeTransform {
 			// An object is not shared while it is constructed.
 			ClassTransform probes = ClassTransform.transformingMethodBodies(
 					(method) -> !method.methodName().stringValue().startsWith("<"), new InsertProbes(entry.getKey()));
-			Files.write(target, files.transformClass(entry.getValue(),
-					probes.andThen(ClassTransform.transformingMethodBodies(InsertProbes::seedAttemptIds))));
+			ClassModel probed = files.parse(files.transformClass(entry.getValue(), probes));
+			Files.write(target,
+					files.transformClass(probed, ClassTransform.transformingMethodBodies(InsertProbes::seedAttemptIds)));
 		}
 	}
 

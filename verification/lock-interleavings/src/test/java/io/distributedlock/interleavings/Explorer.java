@@ -40,6 +40,8 @@ final class Explorer {
 
 	private final Set<String> kinds = new TreeSet<>();
 
+	private int warmUps;
+
 	private Schedule current;
 
 	private Throwable failure;
@@ -52,8 +54,9 @@ final class Explorer {
 
 	/** Runs the schedule of a seed. */
 	void explore(long seed) {
+		warmUp();
 		long start = System.nanoTime();
-		run(seed);
+		run(new Schedule(seed));
 		this.schedules++;
 		this.nanos += System.nanoTime() - start;
 		if (this.failure != null) {
@@ -68,8 +71,9 @@ final class Explorer {
 	/** Runs the schedule of a seed, and prints its context switches and its failure. */
 	void replay(long seed) {
 		// The first runs in a JVM fill static caches, which takes additional steps.
+		warmUp();
 		for (int i = 0; i < 3; i++) {
-			run(seed);
+			run(new Schedule(seed));
 		}
 		Schedule.tracing = true;
 		explore(seed);
@@ -78,9 +82,16 @@ final class Explorer {
 		}
 	}
 
-	private void run(long seed) {
-		running = "verification/lock-interleavings/run.sh replay " + this.scenario.name() + " " + seed;
-		this.current = new Schedule(seed);
+	/** Loads and initializes classes while few threads are suspended inside the JDK. */
+	private void warmUp() {
+		while (this.warmUps < 2) {
+			run(new Schedule(this.warmUps++, Schedule.Strategy.WARM_UP));
+		}
+	}
+
+	private void run(Schedule schedule) {
+		running = "verification/lock-interleavings/run.sh replay " + this.scenario.name() + " " + schedule.seed;
+		this.current = schedule;
 		this.failure = null;
 		this.parameters = "reported by Fray";
 		Throwable reportedByFray = new TestRunner(configuration()).run();

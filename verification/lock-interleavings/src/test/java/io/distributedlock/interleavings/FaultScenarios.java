@@ -90,9 +90,10 @@ final class FaultScenarios extends Scenarios {
 		LockEngine a = world.engine();
 		LockEngine b = world.engine();
 		int millis = world.choose(0, 100);
-		world.mayTake(Duration.ofMillis(2000));
+		int second = world.choose(100, 600);
+		world.mayTake(Duration.ofMillis(2500));
 		world.thread("first", () -> hold(world, a, FAIR, millis));
-		world.thread("second", () -> hold(world, a, FAIR, 100));
+		world.thread("second", () -> hold(world, a, FAIR, second));
 		world.sometime("other", () -> world.cycle(b, FAIR));
 	}
 

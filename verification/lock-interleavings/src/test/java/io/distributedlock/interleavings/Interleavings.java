@@ -14,6 +14,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
+import io.distributedlock.spi.AttemptId;
+
 /**
  * One worker of {@code run.sh}, which documents the arguments.
  */
@@ -26,7 +28,7 @@ public final class Interleavings {
 	private Interleavings() {
 	}
 
-	public static void main(String[] arguments) throws IOException {
+	public static void main(String[] arguments) throws IOException, ClassNotFoundException {
 		String selection = arguments[0].equals("replay") ? arguments[1] : System.getProperty("scenarios");
 		List<Explorer> explorers = Stream
 			.of(ContentionScenarios.ALL, CancellationScenarios.ALL, LeaseScenarios.ALL, OwnerScenarios.ALL,
@@ -40,6 +42,7 @@ public final class Interleavings {
 		}
 		// Fray reports its progress after each schedule.
 		System.setOut(new PrintStream(OutputStream.nullOutputStream()));
+		initializeJdkClasses();
 		Thread watch = new Thread(Interleavings::haltWithoutProgress, "progress");
 		watch.setDaemon(true);
 		watch.start();
@@ -58,6 +61,18 @@ public final class Interleavings {
 					explorer.fingerprint));
 		}
 		System.exit(explorers.stream().anyMatch((explorer) -> explorer.failures > 0) ? 1 : 0);
+	}
+
+	/**
+	 * Fray can suspend a thread inside the initializer of a JDK class. Another thread
+	 * that needs the class would then block outside of Fray's control.
+	 */
+	private static void initializeJdkClasses() throws ClassNotFoundException {
+		for (String name : List.of("ThreadLocalRandom", "CompletableFuture", "ForkJoinPool", "ForkJoinTask",
+				"FutureTask", "ScheduledThreadPoolExecutor", "atomic.LongAdder")) {
+			Class.forName("java.util.concurrent." + name);
+		}
+		AttemptId.random();
 	}
 
 	private static void check(List<Explorer> explorers, long schedules) {
@@ -94,6 +109,10 @@ public final class Interleavings {
 			last = running;
 		}
 		OUT.printf("FAILED: a schedule does not end%n  Replay: %s%n", last);
+		Thread.getAllStackTraces().forEach((thread, frames) -> {
+			OUT.println(thread.getName());
+			Stream.of(frames).forEach((frame) -> OUT.println("\tat " + frame));
+		});
 		java.lang.Runtime.getRuntime().halt(1);
 	}
 

@@ -62,16 +62,24 @@ final class Schedule extends Scheduler {
 	private int uninterrupted;
 
 	Schedule(long seed) {
+		this(seed, STRATEGIES.get((int) (seed % STRATEGIES.size())));
+	}
+
+	Schedule(long seed, Strategy strategy) {
 		super(new ControlledRandom(new ArrayList<>(), new ArrayList<>(),
 				new Random(new SplittableRandom(seed).nextLong())));
 		this.seed = seed;
-		this.strategy = STRATEGIES.get((int) (seed % STRATEGIES.size()));
+		this.strategy = strategy;
 		this.random = new SplittableRandom(~seed);
-		this.burst = 4 << this.random.nextInt(6);
+		this.burst = switch (strategy) {
+			case SITES -> 200;
+			case WARM_UP -> 10_000;
+			default -> 4 << this.random.nextInt(6);
+		};
 		this.delegate = switch (this.strategy) {
 			case POS -> new POSScheduler(getRand());
 			case PCT -> new PCTScheduler(getRand(), 2 + this.random.nextInt(8), 150 << this.random.nextInt(4));
-			case STALLS, SITES -> null;
+			case STALLS, SITES, WARM_UP -> null;
 		};
 	}
 
@@ -156,8 +164,7 @@ final class Schedule extends Scheduler {
 			return this.delegate.scheduleNextOperation(eligible, all);
 		}
 		if (eligible.contains(this.last)) {
-			int burst = (this.strategy != Strategy.SITES) ? this.burst : 200;
-			if (eligible.size() == 1 || this.random.nextInt(burst) != 0) {
+			if (eligible.size() == 1 || this.random.nextInt(this.burst) != 0) {
 				return this.last;
 			}
 			eligible.remove(this.last);
@@ -202,7 +209,10 @@ final class Schedule extends Scheduler {
 		STALLS,
 
 		/** A thread is stalled at the lines of the engine that {@link Probes} selects. */
-		SITES
+		SITES,
+
+		/** A thread usually runs until it blocks. */
+		WARM_UP
 
 	}
 
