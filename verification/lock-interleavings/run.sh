@@ -10,7 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../../.ci/lib/step.sh"
 
 readonly MODULE=verification/lock-interleavings
 readonly TARGET=$MODULE/target
-readonly DEFAULT_SCHEDULES=200
+readonly DEFAULT_SCHEDULES=240
 pids=()
 
 stop_servers() { ((${#pids[@]} == 0)) || kill "${pids[@]}" 2>/dev/null; }

@@ -132,6 +132,10 @@ final class Schedule extends Scheduler {
 		// Fray's order depends on the ids of the threads, and thus on earlier schedules.
 		List<ThreadContext> ordered = new ArrayList<>(enabled);
 		ordered.sort(Comparator.comparingInt(ThreadContext::getIndex));
+		if (this.uninterrupted > MAX_RUN && this.strategy == Strategy.POS && ordered.size() > 1) {
+			// POS can also starve the thread that a spinning thread waits for.
+			ordered.remove(this.last);
+		}
 		ThreadContext next = choose(ordered, all);
 		this.uninterrupted = (next != this.last) ? 0 : this.uninterrupted + 1;
 		if (tracing && this.last != null && next != this.last) {
