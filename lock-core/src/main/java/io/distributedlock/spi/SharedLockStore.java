@@ -76,7 +76,7 @@ public interface SharedLockStore extends QueueingLockStore {
 	 * A command that is sent again finds the share and gives it its ttl once more. So
 	 * when there was no answer, the same command both keeps what there is and finds out
 	 * what it is. A command without an answer may be executed at any later time: once the
-	 * exclusive grant has ended it changes nothing, or sets the ttl of its share.
+	 * exclusive grant has ended it changes nothing, or renews its share.
 	 * <p>
 	 * A store that does not override this method says that it cannot. Such a lock stays
 	 * exclusive until all leases of its holder are closed.

@@ -138,8 +138,12 @@ public final class LockRecord {
 
 	private AcquireReply heldAlready(Duration ttl) {
 		// The client counts from its latest send, so the ttl begins once more.
-		this.deadline = this.now + ttl.toNanos();
+		prolong(ttl);
 		return granted(this.block);
+	}
+
+	private void prolong(Duration ttl) {
+		this.deadline = this.now + Math.max(ttl.toNanos(), this.deadline - this.now);
 	}
 
 	private static AcquireReply granted(Block block) {
@@ -218,7 +222,7 @@ public final class LockRecord {
 		if (!holds(attempt)) {
 			return RenewReply.NOT_OWNER;
 		}
-		this.deadline = this.now + ttl.toNanos();
+		prolong(ttl);
 		return RenewReply.RENEWED;
 	}
 
@@ -232,7 +236,7 @@ public final class LockRecord {
 		}
 		Block further = this.rules.tokens().next(tokens);
 		this.lastToken = further.last();
-		this.deadline = this.now + ttl.toNanos();
+		prolong(ttl);
 		return new ExtendReply.Extended(further.first(), further.size());
 	}
 
@@ -319,17 +323,17 @@ public final class LockRecord {
 
 	public DowngradeReply downgrade(Client client, DowngradeCommand command) {
 		AttemptId reader = command.reader();
-		long deadline = this.now + command.ttl().toNanos();
 		if (this.shares.holds(reader)) {
-			this.shares.prolong(reader, deadline);
+			this.shares.prolong(reader, this.now + command.ttl().toNanos());
 			return new DowngradeReply.Downgraded(this.shares.token(reader));
 		}
 		if (!holds(command.attempt())) {
 			return new DowngradeReply.NotOwner();
 		}
 		long token = this.lastToken;
+		prolong(command.ttl());
+		this.shares.put(reader, Share.READERS, client, State.HELD, token, this.deadline);
 		free();
-		this.shares.put(reader, Share.READERS, client, State.HELD, token, deadline);
 		serve((served) -> false);
 		return new DowngradeReply.Downgraded(token);
 	}

@@ -73,7 +73,7 @@ final class Shares {
 
 	void prolong(AttemptId attempt, long deadline) {
 		Part part = this.parts.get(attempt);
-		if (part != null) {
+		if (part != null && deadline - part.deadline > 0) {
 			part.deadline = deadline;
 		}
 	}

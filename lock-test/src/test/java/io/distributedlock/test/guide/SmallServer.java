@@ -114,8 +114,9 @@ final class SmallServer {
 	 */
 	private record Entry(@Nullable AttemptId attempt, String instance, long firstToken, int tokens, long until) {
 
+		/** Never moves the expiry back, because the command may have been delayed. */
 		Entry until(long later) {
-			return new Entry(this.attempt, this.instance, this.firstToken, this.tokens, later);
+			return new Entry(this.attempt, this.instance, this.firstToken, this.tokens, Math.max(this.until, later));
 		}
 
 	}

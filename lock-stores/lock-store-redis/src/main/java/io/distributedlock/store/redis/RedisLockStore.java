@@ -206,7 +206,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			return CompletableFuture.completedFuture(List.of());
 		}
 		return sendAll(commands.stream()
-			.map((command) -> new RenewOperation(this.context, command, true, deadline(command.timeout())))
+			.map((command) -> new RenewOperation(this.context, command, deadline(command.timeout())))
 			.toList());
 	}
 

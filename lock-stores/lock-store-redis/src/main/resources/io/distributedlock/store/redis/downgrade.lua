@@ -14,10 +14,12 @@ local function downgrade()
   if failure then return failure end
   -- A write that Redis permits at maxmemory comes first; after it, the others are.
   if mine and sub(mine, 1, 1) == 'h' then
+    ttl = math.max(ttl, call('ZSCORE', holders, attempt) - now_millis() - 1)
     call('PEXPIRE', record_key, ttl)
     return hold(sub(mine, 2, 17))
   end
   if not record or not is_held_by(record, writer) then return 'N' end
+  ttl = math.max(ttl, call('PTTL', record_key))
   call('PEXPIRE', record_key, ttl)
   begin_sharing(record_key, holders, owners, '*', instance, ttl)
   local answer = hold(sub(record, 41, 56))

@@ -21,7 +21,7 @@ local function exchange()
     if failure then return failure end
     -- Asked again, since the answer was lost?
     if record and is_held_by(record, successor) then
-      call('PEXPIRE', record_key, ttl)
+      call('PEXPIRE', record_key, math.max(tonumber(ttl), call('PTTL', record_key)))
       local first, last = tonumber(sub(record, 25, 40)), tonumber(sub(record, 41, 56))
       return format('S%.0f,%d', first, math.min(tokens, last - first + 1))
     end

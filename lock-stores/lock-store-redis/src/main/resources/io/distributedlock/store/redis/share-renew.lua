@@ -11,7 +11,7 @@ local function renew(k, attempt, ttl)
   local ends, mine = call('ZSCORE', KEYS[k + 1], attempt), call('HGET', KEYS[k + 2], attempt)
   if not ends or tonumber(ends) <= now_millis() or not mine or sub(mine, 1, 1) ~= 'h' then return 'N' end
   call('PEXPIRE', KEYS[k], ttl)
-  call('ZADD', KEYS[k + 1], format('%.0f', now_millis() + 1 + ttl), attempt)
+  call('ZADD', KEYS[k + 1], format('%.0f', math.max(tonumber(ends), now_millis() + 1 + ttl)), attempt)
   keep_record(KEYS[k], KEYS[k + 1], KEYS[k + 2])
   return 'Y'
 end

@@ -1,5 +1,6 @@
 package io.distributedlock.store.etcd.attempts;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -172,12 +173,17 @@ public final class TrackedAttempt extends TimerWheel.Entry implements Request.Ow
 		if (this.over) {
 			return false;
 		}
+		LockRecord known = record();
+		this.end = (known != null) ? later(end) : end;
+		if (known != null && revision < this.revision && record.time().compareTo(known.time()) <= 0) {
+			// The reply to a later write has overtaken this reply.
+			return true;
+		}
 		attach(session);
 		this.state = State.HELD;
 		this.record = record;
 		this.revision = revision;
 		this.others = others;
-		this.end = end;
 		if (this.unanswered.isEmpty()) {
 			this.unsure = false;
 		}
@@ -195,8 +201,17 @@ public final class TrackedAttempt extends TimerWheel.Entry implements Request.Ow
 			this.revision = revision;
 			this.others = null;
 		}
-		this.end = end;
+		this.end = later(end);
 		return true;
+	}
+
+	private long later(long end) {
+		return (end - this.end > 0) ? end : this.end;
+	}
+
+	/** Returns the time for which the etcd lease of a renewal must last. */
+	public synchronized Duration leaseTime(Duration ttl) {
+		return (this.record != null) ? LockRecord.longer(this.record.time(), ttl) : ttl;
 	}
 
 	/**

@@ -207,7 +207,8 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 	 * The attempt has the lock already: an answer was lost. Its full ttl begins anew.
 	 */
 	private void adopt(LockView view, LockRecord found) {
-		withSession(this.command.ttl(), (session) -> {
+		LockRecord renewed = found.renewed(this.command.ttl());
+		withSession(renewed.time(), (session) -> {
 			long end = System.nanoTime() + this.command.ttl().toNanos();
 			if (session.lease() == view.lease()) {
 				granted(session, found, view.revision(), null, end);
@@ -215,7 +216,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 			}
 			Request request = request((answer) -> {
 				if (answer.succeeded()) {
-					granted(session, found, answer.revision(), answer.queue(), end);
+					granted(session, renewed, answer.revision(), answer.queue(), end);
 				}
 				else {
 					this.context.sessions().sawMarker(session, answer.lastRead());
@@ -223,7 +224,7 @@ public final class AcquireOperation extends Operation<AcquireReply> {
 				}
 			}).ifLives(session)
 				.ifUnchanged(record(), view.revision())
-				.put(record(), found.renewed(this.command.ttl()).encode(), session.lease())
+				.put(record(), renewed.encode(), session.lease())
 				.thenReadQueue(queue())
 				.elseRead(record())
 				.elseRead(session.marker());

@@ -203,7 +203,7 @@ final class Draft {
 		ShareRecord held = ((before != null) ? before : part(attempt, this.context.instance(), share, ttl, 0))
 			.held(ttl);
 		this.shares.put(attempt, held);
-		this.needs.add(ttl);
+		this.needs.add(held.time());
 		return held;
 	}
 

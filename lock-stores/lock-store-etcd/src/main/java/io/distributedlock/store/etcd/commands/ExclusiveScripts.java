@@ -116,7 +116,7 @@ public final class ExclusiveScripts {
 	private static @Nullable LockRecord hold(Draft draft, AttemptId attempt, Duration ttl, int tokens, boolean free) {
 		LockRecord record = draft.alone;
 		if (record != null && record.isHeldBy(attempt)) {
-			LockRecord renewed = record.time().equals(ttl) ? record : record.renewed(ttl);
+			LockRecord renewed = (record.time().compareTo(ttl) >= 0) ? record : record.renewed(ttl);
 			draft.own(renewed);
 			return renewed;
 		}

@@ -79,9 +79,9 @@ public final class ExtendOperation extends Operation<ExtendReply> {
 	}
 
 	private void write(TrackedAttempt known, LockRecord record, long revision) {
-		withSession(this.ttl, (session) -> {
+		LockRecord next = (this.tokens > 0) ? record.extended(this.ttl, this.tokens) : record.renewed(this.ttl);
+		withSession(next.time(), (session) -> {
 			long end = System.nanoTime() + this.ttl.toNanos();
-			LockRecord next = (this.tokens > 0) ? record.extended(this.ttl, this.tokens) : record.renewed(this.ttl);
 			Request request = request((answer) -> {
 				if (!answer.succeeded()) {
 					this.context.sessions().sawMarker(session, answer.lastRead());

@@ -28,8 +28,7 @@ import io.distributedlock.store.etcd.records.LockView;
  * Renews grants. A grant is renewed when two answers have come: that its lease lives for
  * the whole ttl from now, and that its record is still there. The first is one keep-alive
  * for all grants of a ttl, the second a read for up to {@value #READS} of them. Neither
- * writes to etcd's log. Only a grant whose ttl changes is written again, on another
- * lease.
+ * writes to etcd's log. Only a grant whose ttl grows is written again, on another lease.
  */
 public final class RenewBatch {
 
@@ -54,18 +53,19 @@ public final class RenewBatch {
 			if (tracked == null || session == null || !tracked.isHeld(now)) {
 				reply.complete(RenewReply.NOT_OWNER);
 			}
-			else if (session.seconds() != Sessions.seconds(command.ttl()) || session.isLost()) {
+			else if (session.seconds() != Sessions.seconds(tracked.leaseTime(command.ttl())) || session.isLost()
+					|| tracked.isUnsure()) {
 				move(command, reply);
 			}
 			else {
-				byTtl.computeIfAbsent(command.ttl(), (ttl) -> new ArrayList<>())
+				byTtl.computeIfAbsent(tracked.leaseTime(command.ttl()), (ttl) -> new ArrayList<>())
 					.add(new Item(command, tracked, session, reply));
 			}
 		}
 		byTtl.forEach((ttl, items) -> {
 			for (int from = 0; from < items.size(); from += READS) {
 				List<Item> part = items.subList(from, Math.min(from + READS, items.size()));
-				new Part(this.context, part.get(0).command.key(), part).start();
+				new Part(this.context, ttl, part.get(0).command.key(), part).start();
 			}
 		});
 		return CompletableFuture.allOf(this.replies.toArray(CompletableFuture<?>[]::new))
@@ -94,9 +94,12 @@ public final class RenewBatch {
 
 		private final List<Item> items;
 
-		Part(Context context, LockKey any, List<Item> items) {
+		private final Duration leaseTime;
+
+		Part(Context context, Duration leaseTime, LockKey any, List<Item> items) {
 			super(context, any, longest(items));
 			this.items = items;
+			this.leaseTime = leaseTime;
 		}
 
 		private static Duration longest(List<Item> items) {
@@ -105,13 +108,12 @@ public final class RenewBatch {
 
 		@Override
 		void step() {
-			Duration ttl = this.items.get(0).command.ttl();
-			withSession(ttl, (session) -> {
-				long end = System.nanoTime() + ttl.toNanos();
+			withSession(this.leaseTime, (session) -> {
+				long sentAt = System.nanoTime();
 				read((answer) -> {
 					for (int i = 0; i < this.items.size(); i++) {
 						Item item = this.items.get(i);
-						item.reply.complete(renewed(item, answer.getGetResponses().get(i), session, end));
+						item.reply.complete(renewed(item, answer.getGetResponses().get(i), session, sentAt));
 					}
 					complete(true);
 				}, this.items.stream()
@@ -120,7 +122,8 @@ public final class RenewBatch {
 			});
 		}
 
-		private RenewReply renewed(Item item, GetResponse read, Session session, long end) {
+		private RenewReply renewed(Item item, GetResponse read, Session session, long sentAt) {
+			long end = sentAt + item.command.ttl().toNanos();
 			try {
 				LockView view = LockView.of(read, null);
 				if (!view.isHeldBy(item.command.attempt())) {

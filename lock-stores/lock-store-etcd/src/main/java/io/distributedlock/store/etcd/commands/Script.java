@@ -354,11 +354,11 @@ public final class Script<R> extends Operation<R> {
 		 * Notes that an attempt has a share.
 		 * @return its token
 		 */
-		long shared(int attempt, ShareRecord share) {
+		long shared(int attempt, ShareRecord share, Duration ttl) {
 			TrackedAttempt tracked = this.tracked.get(attempt);
 			LockRecord record = LockRecord.shared(this.context.instance(), share.time());
 			note(tracked, tracked.held(this.writer.session(share.time()), record, this.seen.lock().revision(), null,
-					this.sentAt + share.time().toNanos()));
+					this.sentAt + ttl.toNanos()));
 			return share.token(this.revision);
 		}
 

@@ -25,7 +25,7 @@ import io.distributedlock.store.etcd.records.ShareRecord;
 
 /**
  * Renews shares, like {@link RenewBatch}: by a keep-alive for all of a ttl, and a read of
- * up to {@value #READS} of them with their records. A share whose ttl changes, or whose
+ * up to {@value #READS} of them with their records. A share whose ttl grows, or whose
  * record is on the lease of another JVM, is renewed by a {@link Script} that writes the
  * record again; see {@link DraftWriter}.
  */
@@ -52,12 +52,13 @@ public final class ShareRenewBatch {
 				reply.complete(RenewReply.NOT_OWNER);
 			}
 			else {
-				byTtl.computeIfAbsent(command.ttl(), (ttl) -> new ArrayList<>()).add(new Item(command, tracked, reply));
+				byTtl.computeIfAbsent(tracked.leaseTime(command.ttl()), (ttl) -> new ArrayList<>())
+					.add(new Item(command, tracked, reply));
 			}
 		}
 		byTtl.forEach((ttl, items) -> {
 			for (int from = 0; from < items.size(); from += READS) {
-				new Part(this.context, items.subList(from, Math.min(from + READS, items.size()))).start();
+				new Part(this.context, ttl, items.subList(from, Math.min(from + READS, items.size()))).start();
 			}
 		});
 		return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
@@ -74,23 +75,25 @@ public final class ShareRenewBatch {
 
 		private final List<Item> items;
 
-		Part(Context context, List<Item> items) {
+		private final Duration leaseTime;
+
+		Part(Context context, Duration leaseTime, List<Item> items) {
 			super(context, items.get(0).command.key(),
 					items.stream().map((item) -> item.command.timeout()).max(Duration::compareTo).orElseThrow());
 			this.items = items;
+			this.leaseTime = leaseTime;
 		}
 
 		@Override
 		void step() {
-			Duration ttl = this.items.get(0).command.ttl();
 			KeyLayout layout = this.context.layout();
-			withSession(ttl, (session) -> {
-				long end = System.nanoTime() + ttl.toNanos();
+			withSession(this.leaseTime, (session) -> {
+				long sentAt = System.nanoTime();
 				read((answer) -> {
 					List<GetResponse> found = answer.getGetResponses();
 					for (int i = 0; i < this.items.size(); i++) {
 						renewed(this.items.get(i), found.get(2 * i).getKvs(), found.get(2 * i + 1).getKvs(), session,
-								end);
+								sentAt);
 					}
 					complete(true);
 				}, this.items.stream()
@@ -102,7 +105,8 @@ public final class ShareRenewBatch {
 			});
 		}
 
-		private void renewed(Item item, List<KeyValue> record, List<KeyValue> share, Session session, long end) {
+		private void renewed(Item item, List<KeyValue> record, List<KeyValue> share, Session session, long sentAt) {
+			long end = sentAt + item.command.ttl().toNanos();
 			boolean simple = !record.isEmpty() && !share.isEmpty() && record.get(0).getLease() == session.lease()
 					&& share.get(0).getLease() == session.lease() && item.tracked.session() == session
 					&& share.get(0).getModRevision() >= record.get(0).getCreateRevision() && isShared(record.get(0))

@@ -42,7 +42,13 @@ public final class ShareScripts {
 		Context context = draft.context;
 		Share share = command.share();
 		boolean queues = command.queue() && context.mailbox().isOpen();
-		boolean granted = draft.shares.containsKey(attempt);
+		ShareRecord existing = draft.shares.get(attempt);
+		if (existing != null && existing.isKept()) {
+			// A late request must not take over the period that its own release has
+			// begun.
+			return new Refusal(draft.refusal(false));
+		}
+		boolean granted = existing != null;
 		if (draft.isReservedFor(attempt)) {
 			// By a JVM from before there were shares.
 			draft.free();
@@ -59,7 +65,7 @@ public final class ShareScripts {
 		}
 		if (granted) {
 			ShareRecord held = draft.holdShare(attempt, share, command.ttl());
-			return (done) -> new Granted(done.shared(0, held), 1);
+			return (done) -> new Granted(done.shared(0, held, command.ttl()), 1);
 		}
 		AcquireReply.Refused refusal = draft.refusal(false);
 		if (!queues) {
@@ -81,7 +87,7 @@ public final class ShareScripts {
 						return Decision.quiet(new ExtendReply.Yield());
 					}
 					ShareRecord held = draft.holdShare(attempt, share.share(), command.ttl());
-					return (done) -> new ExtendReply.Extended(done.shared(0, held), 1);
+					return (done) -> new ExtendReply.Extended(done.shared(0, held, command.ttl()), 1);
 				});
 	}
 
@@ -98,7 +104,7 @@ public final class ShareScripts {
 					}
 					ShareRecord held = draft.holdShare(attempt, share.share(), command.ttl());
 					return (done) -> {
-						done.shared(0, held);
+						done.shared(0, held, command.ttl());
 						return RenewReply.RENEWED;
 					};
 				});

@@ -83,16 +83,25 @@ public record LockRecord(State state, @Nullable AttemptId attempt, String instan
 	 * Renews the record with another ttl. The queue is read in the same transaction.
 	 */
 	public LockRecord renewed(Duration ttl) {
-		return new LockRecord(this.state, this.attempt, this.instance, ttl, false, this.firstRevision, this.firstTokens,
-				this.lastRevision, this.lastTokens);
+		return new LockRecord(this.state, this.attempt, this.instance, longer(this.time, ttl), false,
+				this.firstRevision, this.firstTokens, this.lastRevision, this.lastTokens);
 	}
 
 	/**
 	 * Gives the record a further block of tokens, of the revision of the write to come.
 	 */
 	public LockRecord extended(Duration ttl, int tokens) {
-		return new LockRecord(this.state, this.attempt, this.instance, ttl, false, this.firstRevision, this.firstTokens,
-				0, tokens);
+		return new LockRecord(this.state, this.attempt, this.instance, longer(this.time, ttl), false,
+				this.firstRevision, this.firstTokens, 0, tokens);
+	}
+
+	/**
+	 * Returns the time with which a held lock is written again. It never decreases,
+	 * because a delayed write could otherwise move the lock to an etcd lease that expires
+	 * too early.
+	 */
+	public static Duration longer(Duration stored, Duration requested) {
+		return (stored.compareTo(requested) > 0) ? stored : requested;
 	}
 
 	/**

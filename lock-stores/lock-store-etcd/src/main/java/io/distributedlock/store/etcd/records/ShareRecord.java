@@ -70,8 +70,9 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 	 */
 	public ShareRecord held(Duration ttl) {
 		boolean before = this.state == LockRecord.State.HELD;
-		return new ShareRecord(this.key, this.attempt, this.instance, LockRecord.State.HELD, this.share, ttl,
-				before ? this.granted : 0, this.revision, OWN, LockRecord.NO_MARGIN);
+		return new ShareRecord(this.key, this.attempt, this.instance, LockRecord.State.HELD, this.share,
+				before ? LockRecord.longer(this.time, ttl) : ttl, before ? this.granted : 0, this.revision, OWN,
+				LockRecord.NO_MARGIN);
 	}
 
 	/**

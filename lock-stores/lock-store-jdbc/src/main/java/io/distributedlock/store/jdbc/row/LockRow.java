@@ -190,7 +190,7 @@ public final class LockRow {
 		this.attempt = attempt;
 		this.instance = this.rules.instance();
 		this.firstToken = takeTokens(tokens);
-		live(ttl);
+		this.expiresAt = until(ttl);
 		return new AcquireReply.Granted(this.firstToken, tokens);
 	}
 
@@ -218,8 +218,9 @@ public final class LockRow {
 		return this.now + (time.toNanos() + 999) / 1000;
 	}
 
+	/** Makes the current state last for at least the given time. */
 	void live(Duration time) {
-		this.expiresAt = until(time);
+		this.expiresAt = Math.max(this.expiresAt, until(time));
 		this.changed = true;
 	}
 

@@ -40,7 +40,7 @@ public final class SharedCommands {
 		}
 		// The client counts from its latest send, so the ttl begins once more.
 		long token = mine.isHeld() ? mine.token() : token(mine);
-		this.shares.put(mine.become(State.HELD, token, this.row.until(ttl)));
+		this.shares.put(mine.become(State.HELD, token, expiry(mine, ttl)));
 		return new AcquireReply.Granted(token, 1);
 	}
 
@@ -57,6 +57,10 @@ public final class SharedCommands {
 		return this.shares.get(attempt);
 	}
 
+	private long expiry(Claim claim, Duration ttl) {
+		return Math.max(claim.isHeld() ? claim.expiresAt() : 0, this.row.until(ttl));
+	}
+
 	private long token(Claim claim) {
 		return (claim.kind() == Kind.PERMITS) ? this.row.takeTokens(1) : this.row.readersToken();
 	}
@@ -66,7 +70,7 @@ public final class SharedCommands {
 		if (mine == null) {
 			return RenewReply.NOT_OWNER;
 		}
-		this.shares.put(mine.again(attempt, this.row.until(ttl)));
+		this.shares.put(mine.again(attempt, expiry(mine, ttl)));
 		return RenewReply.RENEWED;
 	}
 
@@ -78,7 +82,7 @@ public final class SharedCommands {
 		if (this.row.isWaitedFor()) {
 			return new ExtendReply.Yield();
 		}
-		this.shares.put(mine.again(attempt, this.row.until(ttl)));
+		this.shares.put(mine.again(attempt, expiry(mine, ttl)));
 		return new ExtendReply.Extended(mine.token(), 1);
 	}
 
@@ -106,13 +110,14 @@ public final class SharedCommands {
 			return new DowngradeReply.NotOwner();
 		}
 		if (mine != null) {
-			this.shares.put(mine.again(reader, this.row.until(ttl)));
+			this.shares.put(mine.again(reader, expiry(mine, ttl)));
 			return new DowngradeReply.Downgraded(mine.token());
 		}
+		long expiry = Math.max(this.row.expiresAt(), this.row.until(ttl));
 		this.row.open();
 		long token = this.row.readersToken();
 		Claim share = Claim.place(Kind.READERS, this.row.rules().instance(), reader, 0, this.row.now(), this.row.now());
-		this.shares.put(share.become(State.HELD, token, this.row.until(ttl)));
+		this.shares.put(share.become(State.HELD, token, expiry));
 		this.row.serve(LockRow.NOBODY);
 		return new DowngradeReply.Downgraded(token);
 	}

@@ -83,7 +83,7 @@ public final class PostgresLockStatements {
 	}
 
 	private static Map<Kind, String> statements(String table, boolean many) {
-		String expiry = "expires_at = " + NOW + " + i.ttl";
+		String expiry = "expires_at = GREATEST(l.expires_at, " + NOW + " + i.ttl)";
 		Map<Kind, String> statements = new EnumMap<>(Kind.class);
 		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many));
 		statements.put(Kind.RELEASE, SOON + update(table, many, " AND l.waited = 0",

@@ -14,21 +14,11 @@ import io.distributedlock.store.redis.protocol.LockScript;
  */
 public final class RenewOperation extends StoreOperation<RenewReply> {
 
-	/** What is left on the server may not become shorter. */
-	private static final String LENGTHEN = "+";
-
 	private final RenewCommand command;
 
-	private final boolean mayShorten;
-
-	/**
-	 * Makes a renewal.
-	 * @param mayShorten whether the grant's time is set to the ttl even if more is left
-	 */
-	public RenewOperation(StoreContext context, RenewCommand command, boolean mayShorten, long deadline) {
+	public RenewOperation(StoreContext context, RenewCommand command, long deadline) {
 		super(context, LockScript.RENEW, command.key(), deadline);
 		this.command = command;
-		this.mayShorten = mayShorten;
 	}
 
 	@Override
@@ -39,8 +29,7 @@ public final class RenewOperation extends StoreOperation<RenewReply> {
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		keys.add(context().layout().record(id()));
-		arguments.add(Ascii
-			.bytes(this.command.attempt() + (this.mayShorten ? "" : LENGTHEN) + this.command.ttl().toMillis()));
+		arguments.add(Ascii.bytes(this.command.attempt().toString() + this.command.ttl().toMillis()));
 	}
 
 	@Override

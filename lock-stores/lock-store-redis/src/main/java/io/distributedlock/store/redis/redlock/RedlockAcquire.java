@@ -115,8 +115,9 @@ final class RedlockAcquire {
 						failures(), true));
 				return;
 			}
-			RedlockAcquire.this.context.attempts().keep(RedlockAcquire.this.command.attempt(), ttl());
-			then(() -> RedlockAcquire.this.result.complete(new AcquireReply.Granted(first, tokens)));
+			AcquireReply.Granted reply = new AcquireReply.Granted(first, tokens);
+			RedlockAcquire.this.context.attempts().granted(RedlockAcquire.this.command.attempt(), reply, ttl());
+			then(() -> RedlockAcquire.this.result.complete(reply));
 		}
 
 		@Override

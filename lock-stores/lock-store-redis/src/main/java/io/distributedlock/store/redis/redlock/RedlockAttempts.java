@@ -5,7 +5,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
+import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AttemptId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Under which id an attempt is known to the servers.
@@ -52,6 +54,17 @@ final class RedlockAttempts {
 				alias.until = until;
 			}
 		}
+	}
+
+	/** Records the reply with which an attempt has acquired its lock. */
+	void granted(AttemptId attempt, Granted reply, Duration ttl) {
+		this.aliases.computeIfAbsent(attempt, (id) -> new Alias(id, System.nanoTime() + GRACE)).granted = reply;
+		keep(attempt, ttl);
+	}
+
+	@Nullable Granted granted(AttemptId attempt) {
+		Alias alias = this.aliases.get(attempt);
+		return (alias != null) ? alias.granted : null;
 	}
 
 	/**
@@ -113,6 +126,8 @@ final class RedlockAttempts {
 		private final AttemptId id;
 
 		private volatile long until;
+
+		private volatile @Nullable Granted granted;
 
 		Alias(AttemptId id, long until) {
 			this.id = id;

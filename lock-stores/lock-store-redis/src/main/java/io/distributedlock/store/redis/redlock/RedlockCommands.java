@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -29,6 +32,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 
 /**
@@ -48,6 +52,8 @@ public final class RedlockCommands implements AutoCloseable {
 	private final RedlockVotes votes;
 
 	private final ScheduledExecutorService connector = executor("connect");
+
+	private final Set<AttemptId> acquiring = ConcurrentHashMap.newKeySet();
 
 	private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -98,9 +104,39 @@ public final class RedlockCommands implements AutoCloseable {
 		return new RedlockCommands(nodes, connections);
 	}
 
+	/**
+	 * Acquires a lock. A failed vote removes the records of its attempt, so an attempt
+	 * has one vote at a time, and only renews a lock that it has acquired already.
+	 */
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command) {
+		if (!this.acquiring.add(command.attempt())) {
+			return CompletableFuture.failedFuture(StoreFailures.outcomeUnknownRetryable(
+					"The same request is still in progress. The error is temporary; retry.", null));
+		}
 		this.votes.noteTtl(command.ttl());
-		return new RedlockAcquire(this.context, command).start();
+		AcquireReply granted = this.context.attempts().granted(command.attempt());
+		CompletableFuture<AcquireReply> result = new CompletableFuture<>();
+		((granted != null) ? acquireAgain(command, granted) : new RedlockAcquire(this.context, command).start())
+			.handle((reply, thrown) -> {
+				this.acquiring.remove(command.attempt());
+				return (thrown != null) ? result.completeExceptionally(RedlockNodes.failure(thrown))
+						: result.complete(reply);
+			});
+		return result;
+	}
+
+	private CompletionStage<AcquireReply> acquireAgain(AcquireCommand command, AcquireReply granted) {
+		RenewCommand renewal = new RenewCommand(command.key(), command.attempt(), command.ttl(), command.timeout());
+		return renew(List.of(renewal)).thenCompose((replies) -> {
+			if (replies.get(0) instanceof RenewReply.Failed failed) {
+				throw failed.cause();
+			}
+			if (replies.get(0) instanceof RenewReply.Renewed) {
+				return CompletableFuture.completedFuture(granted);
+			}
+			this.context.attempts().replace(command.attempt());
+			return new RedlockAcquire(this.context, command).start();
+		});
 	}
 
 	public CompletionStage<ExtendReply> extend(ExtendCommand command) {

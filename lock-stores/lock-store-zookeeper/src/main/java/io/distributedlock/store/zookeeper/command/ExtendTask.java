@@ -58,7 +58,8 @@ public final class ExtendTask extends KeyTask<ExtendReply> {
 	private Op data(Grant grant) {
 		HeldRecord record = new HeldRecord(grant.attempt(), this.context.options().instanceId(), grant.session().name(),
 				this.command.ttl(), grant.first(), grant.size(), 0);
-		return Op.setData(this.context.layout().held(id()), record.extended(this.command.ttl(), this.tokens), -1);
+		return Op.setData(this.context.layout().held(id()),
+				record.extended(grant.ttlToWrite(this.command.ttl()), this.tokens), -1);
 	}
 
 	private CompletableFuture<ExtendReply> look(Grant grant) {

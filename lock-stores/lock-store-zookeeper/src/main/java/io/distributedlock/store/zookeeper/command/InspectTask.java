@@ -10,6 +10,8 @@ import io.distributedlock.LockInspector.QueuedInstance;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.StoredShare;
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.zookeeper.key.Grant;
 import io.distributedlock.store.zookeeper.key.KeyTask;
 import io.distributedlock.store.zookeeper.key.StoreContext;
 import io.distributedlock.store.zookeeper.node.HeldRecord;
@@ -20,7 +22,7 @@ import io.distributedlock.store.zookeeper.session.SessionKeeper;
 
 /**
  * Tells what ZooKeeper knows of a key. How much of a ttl is left only its holder knows;
- * what is told is what it is at most.
+ * other instances report the stored ttl.
  */
 public final class InspectTask extends KeyTask<Optional<StoredLock>> {
 
@@ -40,14 +42,19 @@ public final class InspectTask extends KeyTask<Optional<StoredLock>> {
 		}));
 	}
 
-	private static StoredShare show(ShareRecord share) {
+	private Duration remaining(AttemptId attempt, Duration stored) {
+		Grant own = local().grant(attempt);
+		return (own != null) ? own.rest() : stored;
+	}
+
+	private StoredShare show(ShareRecord share) {
 		StoredLock.State state = switch (share.state()) {
 			case HELD -> StoredLock.State.HELD;
 			case RESERVED -> StoredLock.State.RESERVED;
 			case COOLING -> StoredLock.State.COOLING;
 		};
 		String whom = (state != StoredLock.State.COOLING) ? share.instance() : null;
-		return new StoredShare(whom, state, share.token(), share.time());
+		return new StoredShare(whom, state, share.token(), remaining(share.attempt(), share.time()));
 	}
 
 	private Optional<StoredLock> describe(KeyView view, WaitRecord living) {
@@ -61,12 +68,12 @@ public final class InspectTask extends KeyTask<Optional<StoredLock>> {
 		String store = this.context.settings().name();
 		if (held != null) {
 			return Optional.of(new StoredLock(this.key, store, StoredLock.State.HELD, held.instance(), held.first(),
-					held.last(), held.ttl(), queue));
+					held.last(), remaining(held.attempt(), held.ttl()), queue));
 		}
 		ShareRecord last = living.lastShare();
 		if (last != null) {
 			return Optional.of(new StoredLock(this.key, store, StoredLock.State.SHARED, null, 0, 0, last.time(), queue,
-					living.shares().stream().map(InspectTask::show).toList()));
+					living.shares().stream().map(this::show).toList()));
 		}
 		if (waiting.withShares(List.of()).isEmpty()) {
 			return Optional.empty();

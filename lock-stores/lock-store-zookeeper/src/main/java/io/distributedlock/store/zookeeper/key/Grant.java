@@ -49,8 +49,6 @@ public final class Grant {
 	/** Whether a command that ends or moves the grant was sent and had no answer. */
 	private volatile boolean unsure;
 
-	private long armedAt;
-
 	/** When the ttl is over, by {@link System#nanoTime()}. */
 	private volatile long deadline;
 
@@ -74,7 +72,6 @@ public final class Grant {
 		this.size = size;
 		this.fence = fence;
 		this.quiet = quiet;
-		this.armedAt = sent;
 		this.deadline = sent + ttl.toNanos();
 		this.shared = shared;
 		this.home = session;
@@ -212,8 +209,14 @@ public final class Grant {
 	}
 
 	/** Returns how much of the ttl is left, at least a millisecond. */
-	Duration rest() {
-		return Duration.ofMillis(Math.max(1, (this.deadline - System.nanoTime()) / 1_000_000));
+	public Duration rest() {
+		return Duration.ofMillis(Math.max(1, (this.deadline - System.nanoTime() + 999_999) / 1_000_000));
+	}
+
+	/** Returns the ttl to write, which is never less than the remaining time. */
+	public Duration ttlToWrite(Duration requested) {
+		Duration rest = rest();
+		return (rest.compareTo(requested) > 0) ? rest : requested;
 	}
 
 	public boolean isAlive() {
@@ -231,10 +234,9 @@ public final class Grant {
 		return !this.ended && System.nanoTime() - this.deadline < 0;
 	}
 
-	/** Counts the ttl from a sending; of several, the latest one counts. */
+	/** Moves the deadline to the end of the ttl, unless it is later already. */
 	public synchronized void arm(long sent, Duration ttl) {
-		if (sent - this.armedAt >= 0) {
-			this.armedAt = sent;
+		if (sent + ttl.toNanos() - this.deadline > 0) {
 			this.deadline = sent + ttl.toNanos();
 		}
 	}

@@ -46,6 +46,9 @@ public abstract class KeyTask<R> {
 	/** Whether what is read now is no older than this task. */
 	private volatile boolean current;
 
+	/** The attempts that held the key before this task, and keep it if the task fails. */
+	private volatile List<AttemptId> holders = List.of();
+
 	protected KeyTask(StoreContext context, LockKey key, Duration timeout) {
 		this.context = context;
 		this.key = key;
@@ -112,6 +115,10 @@ public abstract class KeyTask<R> {
 		}
 		CompletableFuture<R> work;
 		try {
+			TakeBack what = takeBack();
+			if (what != null) {
+				this.holders = what.attempts().stream().filter((attempt) -> local().grant(attempt) != null).toList();
+			}
 			work = work();
 		}
 		catch (RuntimeException ex) {
@@ -301,11 +308,21 @@ public abstract class KeyTask<R> {
 		return new TakeBack(attempts, keeper, (session) -> {
 			CompletableFuture<Boolean> all = done(true);
 			for (AttemptId attempt : attempts) {
-				all = all.thenCompose(
-						(done) -> new AttemptRemoval(this.context, this.key, local(), attempt, keeper, session).run());
+				all = all.thenCompose((done) -> remove(attempt, keeper, session));
 			}
 			return all;
 		});
+	}
+
+	private CompletableFuture<Boolean> remove(AttemptId attempt, SessionKeeper keeper, Session session) {
+		Grant grant = local().grant(attempt);
+		if (grant == null || !grant.isAlive() || !this.holders.contains(attempt)) {
+			return new AttemptRemoval(this.context, this.key, local(), attempt, keeper, session).run();
+		}
+		// The failed task may have moved the lock to its own session.
+		MoveTask move = MoveTask.toNextSession(this.context, grant, keeper);
+		move.submitted(local());
+		return (session != grant.session()) ? move.settle(grant, session) : done(true);
 	}
 
 	/**

@@ -113,7 +113,7 @@ public final class MoveTask extends KeyTask<List<RenewReply>> {
 		for (RenewCommand command : this.commands) {
 			Grant grant = local().grant(command.attempt());
 			if (grant != null && grant.isAlive() && (this.renews || grant.hasChangedSession())) {
-				alive.put(grant, this.renews ? command.ttl() : grant.rest());
+				alive.put(grant, this.renews ? grant.ttlToWrite(command.ttl()) : grant.rest());
 			}
 		}
 		return alive;
