@@ -245,8 +245,8 @@ final class CallerGate extends KeyGate {
 		stopHolding(seat, effects);
 		long until = ended.minHoldEnd();
 		boolean keep = until > now();
-		// Whoever of this JVM is next gets its own ttl at least.
-		long nextTtl = (isInStrictOrder() && !keep) ? this.waiting.longestTtl() : 0;
+		Waiter next = firstWaiter();
+		long nextTtl = (isInStrictOrder() && !keep && next != null) ? next.profile.storeTtl() : 0;
 		this.closing++;
 		effects.then(() -> {
 			long sentAt = now();
@@ -406,13 +406,13 @@ final class CallerGate extends KeyGate {
 			this.closing--;
 			Grant ended = closed.hold.grant;
 			StoreException silence = (reply != null) ? null : calls().failure(thrown);
-			settle(closed, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
 			if (silence != null && keptUntil != 0) {
 				effects.then(() -> keepLater(ended, keptUntil));
 			}
 			else if (silence != null) {
 				effects.then(() -> abandonLater(ended.attempt(), now(), Clock.plus(sentAt, ended.ttl)));
 			}
+			settle(closed, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
 			if (reply instanceof ReleaseReply.Passed passed) {
 				passed(passed, nextTtl, sentAt, effects);
 			}
@@ -443,7 +443,7 @@ final class CallerGate extends KeyGate {
 			this.schedule.due(next);
 			return;
 		}
-		granted(next, ttl, Clock.plus(sentAt, own - Profile.drift(own)), passed.token(), effects);
+		granted(next, own, Clock.plus(sentAt, own - Profile.drift(own)), passed.token(), effects);
 		if (this.holding.get(passed.attempt()) == next) {
 			effects.then(() -> context().listeners()
 				.notify((listener) -> listener.onLocalHandoff(this.key, calls().name())));

@@ -544,10 +544,10 @@ public final class Gate extends LineGate {
 			@Nullable ReleaseReply reply, @Nullable Throwable thrown) {
 		transition((effects) -> {
 			boolean lost = reply instanceof ReleaseReply.NotOwner;
-			settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
 			if (reply == null) {
 				effects.then(() -> keepLater(closed.hold.grant, until));
 			}
+			settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
 			if (this.flight != token) {
 				return;
 			}
@@ -835,6 +835,10 @@ public final class Gate extends LineGate {
 		Waiter next = this.line.head();
 		while (next != null && current.hasToken()) {
 			Profile profile = next.profile;
+			if (!current.local && current.longestTtl > profile.storeTtl()) {
+				// After a crash, this lock record would outlast the caller's ttl.
+				break;
+			}
 			boolean armed = rules().suits(current, profile, now) || (fresh && current.ttl == profile.storeTtl());
 			if (!armed && current.local) {
 				armed = current.prolongLocally(profile.storeTtl(), now);

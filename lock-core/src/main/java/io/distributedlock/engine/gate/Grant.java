@@ -74,6 +74,9 @@ class Grant extends TimerWheel.Entry {
 	/** What the store was last told; a hold with another ttl has to tell it first. */
 	volatile long ttl;
 
+	/** The longest ttl that was sent. A store does not shorten it on request. */
+	volatile long longestTtl;
+
 	// Guarded by the gate's mutex from here on.
 
 	private boolean watched;
@@ -101,6 +104,7 @@ class Grant extends TimerWheel.Entry {
 		this.attemptHigh = attempt.high();
 		this.attemptLow = attempt.low();
 		this.ttl = ttl;
+		this.longestTtl = ttl;
 		this.deadline = deadline;
 		this.local = firstToken == LocalFallback.LOCAL.firstToken();
 		addTokens(firstToken, tokens);
@@ -132,10 +136,11 @@ class Grant extends TimerWheel.Entry {
 	}
 
 	/**
-	 * The command is about to be sent. It may shorten the store's ttl, so from now on
+	 * The command is about to be sent. A custom store may shorten the ttl, so from now on
 	 * nobody may rely on more than what it leaves.
 	 */
 	void sendingTtlCommand(long ttl, long sentAt) {
+		this.longestTtl = Math.max(this.longestTtl, ttl);
 		long newDeadline = Clock.plus(sentAt, ttl - Profile.drift(ttl));
 		while (true) {
 			long current = this.deadline;

@@ -112,7 +112,8 @@ public final class StoreCleanup {
 	private void abandon(Lane lane, LockKey key, boolean shared, AttemptId attempt, @Nullable AttemptId share,
 			long until, long retry) {
 		CompletableFuture<Boolean> release = this.releases.get(attempt);
-		if (release != null && !release.isDone()) {
+		// keepLater may have replaced the release since it was read.
+		if (release != null && (!release.isDone() || this.releases.get(attempt) != release)) {
 			release.whenComplete((held, thrown) -> abandon(key, shared, attempt, share, until, retry));
 			return;
 		}
@@ -132,24 +133,33 @@ public final class StoreCleanup {
 
 	/**
 	 * Repeats a release that keeps the key taken until a moment. After that moment the
-	 * key is freed, as long as the store may still have the grant.
+	 * key is freed, as long as the store may still have the grant. The attempt is not
+	 * abandoned meanwhile, which would end the period. Must be called before the failed
+	 * release is {@linkplain #releasing answered}.
 	 * @param end when the store has forgotten the grant
 	 */
 	public void keepLater(LockKey key, boolean shared, AttemptId attempt, long until, long end) {
-		keepLater(key, shared, attempt, until, end, FIRST_RETRY);
+		CompletableFuture<Boolean> kept = new CompletableFuture<>();
+		releasing(attempt, kept);
+		keepLater(key, shared, attempt, until, end, FIRST_RETRY, kept);
 	}
 
-	private void keepLater(LockKey key, boolean shared, AttemptId attempt, long until, long end, long retry) {
+	private void keepLater(LockKey key, boolean shared, AttemptId attempt, long until, long end, long retry,
+			CompletableFuture<Boolean> kept) {
 		this.timers.schedule(() -> {
 			long left = until - this.clock.now();
 			if (left <= 0) {
+				kept.complete(false);
 				abandonLater(key, shared, attempt, this.clock.now(), end);
 				return;
 			}
 			ReleaseCommand command = new ReleaseCommand(key, attempt, Duration.ofNanos(left), this.commandTimeout);
 			this.store.release(shared, command).whenComplete((done, thrown) -> {
 				if (thrown != null && this.clock.now() < end) {
-					keepLater(key, shared, attempt, until, end, Math.min(2 * retry, LAST_RETRY));
+					keepLater(key, shared, attempt, until, end, Math.min(2 * retry, LAST_RETRY), kept);
+				}
+				else {
+					kept.complete(thrown == null);
 				}
 			});
 		}, Clock.jitter(retry));
