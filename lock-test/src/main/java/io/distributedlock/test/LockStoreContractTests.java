@@ -35,6 +35,8 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.OddKeys;
+import io.distributedlock.test.contract.SequenceSearch;
+import io.distributedlock.test.contract.StoreClock;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 
@@ -276,6 +278,15 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 		long sent = nanoTime();
 		assertThat(client("jvm-1").acquireAgain(this.key, attempt, ttl, 5)).isEqualTo(granted);
 		acquireWhenFree(client("jvm-2"), this.key, ttl, sent);
+	}
+
+	@ContractTest
+	void lateOrRepeatedCommandsBreakNoPromise() {
+		StoreClient first = client("jvm-1");
+		StoreClient second = client("jvm-2");
+		new SequenceSearch(Map.of(first.instance(), first.store(), second.instance(), second.store()),
+				new StoreClock(this::nanoTime, this::pass))
+			.run();
 	}
 
 	@ContractTest

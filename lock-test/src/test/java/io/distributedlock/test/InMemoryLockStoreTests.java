@@ -7,15 +7,20 @@ import org.junit.jupiter.api.Tag;
  * The contract on the clocks of the system.
  */
 @Tag("all")
-class InMemoryLockStoreTests extends LockStoreContractTests
-		implements SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class InMemoryLockStoreTests extends LockStoreContractTests implements SignalContractTests, MessageContractTests,
+		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	private final InMemoryLockServer server = InMemoryLockServer.create();
 
 	@Override
 	protected boolean reportsKeptKeys() {
 		return true;
+	}
+
+	@Override
+	public int concurrentRounds() {
+		return 100;
 	}
 
 	@Override

@@ -15,7 +15,8 @@ public final class BurstsRunAlone implements ResourceLocksProvider {
 
 	@Override
 	public Set<Lock> provideForMethod(List<Class<?>> enclosingTypes, Class<?> testClass, Method testMethod) {
-		boolean burst = testMethod.getName().endsWith("ReportedAsNotExecutedHasNoEffect");
+		boolean burst = testMethod.getName().endsWith("ReportedAsNotExecutedHasNoEffect")
+				|| testMethod.getName().endsWith("OnAnUnreliableNetwork");
 		return Set.of(new Lock(testClass.getName(), burst ? ResourceAccessMode.READ_WRITE : ResourceAccessMode.READ));
 	}
 

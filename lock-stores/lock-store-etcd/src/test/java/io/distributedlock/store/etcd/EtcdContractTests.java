@@ -2,6 +2,7 @@ package io.distributedlock.store.etcd;
 
 import java.time.Duration;
 
+import io.distributedlock.test.UnreliableNetworkContractTests;
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -28,9 +29,9 @@ import io.distributedlock.testsupport.BurstsRunAlone;
  */
 @Tag("all")
 @ResourceLock(providers = BurstsRunAlone.class)
-class EtcdContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class EtcdContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
+		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests, PermitContractTests,
+		FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	static EtcdServer etcd;
 

@@ -13,6 +13,7 @@ import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import io.distributedlock.test.UnreliableNetworkContractTests;
 import io.distributedlock.testsupport.BurstsRunAlone;
 
 /**
@@ -21,7 +22,7 @@ import io.distributedlock.testsupport.BurstsRunAlone;
 @ResourceLock(providers = BurstsRunAlone.class)
 abstract class ZooKeeperContractTests extends LockStoreContractTests
 		implements SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		PermitContractTests, FairContractTests, MultiContractTests {
+		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	abstract String connectString();
 

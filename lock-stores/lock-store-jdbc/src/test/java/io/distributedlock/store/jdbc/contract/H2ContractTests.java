@@ -19,14 +19,16 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import io.distributedlock.test.UnreliableNetworkContractTests;
 
 /**
  * The contract of all stores, on H2 in this JVM.
  */
 @Tag("all")
-class H2ContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class H2ContractTests extends LockStoreContractTests
+		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
+		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	private static HikariDataSource pool;
 

@@ -10,12 +10,14 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.LockStoreContractTests;
+import io.distributedlock.test.UnreliableNetworkContractTests;
 
 /**
  * The contract of all stores, on five servers.
  */
 @Tag("all")
-class RedlockContractTests extends LockStoreContractTests implements InspectContractTests {
+class RedlockContractTests extends LockStoreContractTests
+		implements InspectContractTests, UnreliableNetworkContractTests {
 
 	static RedlockFixture redlock;
 

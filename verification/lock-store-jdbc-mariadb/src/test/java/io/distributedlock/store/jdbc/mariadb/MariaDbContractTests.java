@@ -16,6 +16,7 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.QueueContractTests;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import io.distributedlock.test.UnreliableNetworkContractTests;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("all")
 class MariaDbContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
 		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	private static HikariDataSource pool;
 

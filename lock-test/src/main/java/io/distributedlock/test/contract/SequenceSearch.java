@@ -1,0 +1,140 @@
+package io.distributedlock.test.contract;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.test.contract.Step.Caller;
+import io.distributedlock.test.contract.Step.Delivery;
+import io.distributedlock.test.contract.Step.Replay;
+import io.distributedlock.test.contract.Step.Request;
+import io.distributedlock.test.contract.Step.Send;
+import io.distributedlock.test.contract.Step.Use;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Generates {@linkplain CommandSequence command sequences}, and shrinks the first one
+ * that fails.
+ */
+public final class SequenceSearch {
+
+	private static final int QUICK_SEQUENCES = 40;
+
+	private static final int STEPS = 30;
+
+	/** The last one is longer than the sessions of most ZooKeeper servers. */
+	private static final List<Duration> TIMES = List.of(Duration.ofSeconds(30), Duration.ofSeconds(30),
+			Duration.ofSeconds(60), Duration.ofMinutes(10));
+
+	// An element that occurs several times is chosen more often.
+
+	private static final List<Request> REQUESTS = List.of(Request.WAIT, Request.WAIT, Request.WAIT, Request.WAIT,
+			Request.TRY, Request.ABANDON);
+
+	private static final List<Use> USES = Stream
+		.concat(Stream.of(Use.values()),
+				Stream.of(Use.RENEW, Use.RENEW, Use.RENEW, Use.RENEW, Use.PASS_ON, Use.PASS_ON))
+		.toList();
+
+	private static final List<Delivery> DELIVERIES = Stream
+		.concat(Stream.of(Delivery.values()), Collections.nCopies(7, Delivery.ANSWERED).stream())
+		.toList();
+
+	private final Map<String, LockStore> stores;
+
+	private final StoreClock clock;
+
+	/**
+	 * Creates a search.
+	 * @param stores the stores by the names of their instances
+	 * @param clock the clock of the server
+	 */
+	public SequenceSearch(Map<String, LockStore> stores, StoreClock clock) {
+		this.stores = new TreeMap<>(stores);
+		this.clock = clock;
+	}
+
+	/** Runs the search, and throws an {@link AssertionError} if a sequence fails. */
+	public void run() {
+		SearchLength length = new SearchLength(QUICK_SEQUENCES);
+		LockStore store = this.stores.values().iterator().next();
+		long commands = 0;
+		for (OptionalLong seed = length.nextSeed(); seed.isPresent(); seed = length.nextSeed()) {
+			List<Step> steps = generate(new SplittableRandom(seed.getAsLong()), store);
+			Result result = execute(steps);
+			if (result.failure() != null) {
+				Result shortest = shrink(steps, result);
+				throw new AssertionError(
+						"The sequence with -Dlock.test.seed=" + seed.getAsLong() + " failed:\n  "
+								+ String.join("\n  ", shortest.commands()) + "\n" + shortest.failure(),
+						shortest.failure());
+			}
+			commands += result.commands().size();
+		}
+		length.report("Command sequences on " + store.name() + ": " + commands + " steps");
+	}
+
+	/** Uses few callers, mostly of one kind, so that their commands affect each other. */
+	private List<Step> generate(SplittableRandom random, LockStore store) {
+		List<CallerKind> kinds = CallerKind.of(store).stream().filter((kind) -> kind != CallerKind.ONLY_ONE).toList();
+		CallerKind usual = (random.nextInt(3) != 0) ? SearchLength.pick(random, kinds) : CallerKind.PLAIN;
+		List<Caller> callers = new ArrayList<>();
+		for (int i = random.nextInt(1, 4); i > 0; i--) {
+			callers.add(new Caller(i, SearchLength.pick(random, List.copyOf(this.stores.keySet())),
+					(random.nextInt(4) != 0) ? usual : SearchLength.pick(random, kinds)));
+		}
+		List<Step> steps = new ArrayList<>();
+		int sent = 0;
+		while (steps.size() < STEPS) {
+			if (sent > 0 && random.nextInt(5) < 2) {
+				steps.add(new Replay(sent - random.nextInt(Math.min(sent, (random.nextInt(4) != 0) ? 4 : STEPS))));
+			}
+			else {
+				steps.add(new Send(++sent, SearchLength.pick(random, callers), SearchLength.pick(random, REQUESTS),
+						SearchLength.pick(random, USES), SearchLength.pick(random, TIMES),
+						SearchLength.pick(random, DELIVERIES)));
+			}
+		}
+		return steps;
+	}
+
+	/** Deletes runs of steps for as long as the sequence still fails. */
+	private Result shrink(List<Step> failed, Result failure) {
+		List<Step> steps = failed;
+		Result shortest = failure;
+		for (int size : new int[] { 8, 4, 2, 1, 3, 2, 1 }) {
+			for (int from = steps.size() - size; from >= 0; from = Math.min(from - 1, steps.size() - size)) {
+				List<Step> fewer = new ArrayList<>(steps);
+				fewer.subList(from, from + size).clear();
+				Result result = execute(fewer);
+				if (result.failure() != null) {
+					steps = fewer;
+					shortest = result;
+				}
+			}
+		}
+		return shortest;
+	}
+
+	private Result execute(List<Step> steps) {
+		CommandSequence sequence = new CommandSequence(this.stores, this.clock);
+		try (sequence) {
+			steps.forEach(sequence::apply);
+			return new Result(sequence.log(), null);
+		}
+		catch (AssertionError ex) {
+			return new Result(sequence.log(), ex);
+		}
+	}
+
+	private record Result(List<String> commands, @Nullable AssertionError failure) {
+	}
+
+}
