@@ -300,7 +300,9 @@ final class CommandSequence implements AutoCloseable {
 	}
 
 	private void verify() {
-		this.promises.forEach((attempt, promise) -> attempt.verify(promise, this.clock));
+		for (LockStore observer : this.stores.values()) {
+			this.promises.forEach((attempt, promise) -> attempt.verify(promise, observer, this.clock));
+		}
 		List<CallerKind> kinds = this.promises.keySet()
 			.stream()
 			.map((attempt) -> this.downgrades.getOrDefault(attempt, attempt).kind())

@@ -26,6 +26,10 @@ final class Faults {
 	/** The timeout for engines. Some commands are executed after it. */
 	static final Duration COMMAND_TIMEOUT = Duration.ofMillis(300);
 
+	/** Lost replies and outages are more frequent, because they start the cleanup. */
+	private static final List<Kind> FAULTS = List.of(Kind.SLOW_COMMAND, Kind.SLOW_REPLY, Kind.LOST_COMMAND, Kind.LATE,
+			Kind.REPEATED, Kind.LOST_REPLY, Kind.LOST_REPLY, Kind.OUTAGE, Kind.OUTAGE);
+
 	private final Random random;
 
 	private final List<Kind> kinds;
@@ -44,7 +48,7 @@ final class Faults {
 
 	Faults(SplittableRandom random, ScheduledExecutorService timer) {
 		this.random = new Random(random.nextLong());
-		this.kinds = Stream.generate(() -> SearchLength.pick(random, List.of(Kind.values()))).limit(5).toList();
+		this.kinds = Stream.generate(() -> SearchLength.pick(random, FAULTS)).limit(5).toList();
 		this.percent = SearchLength.pick(random, List.of(10, 30, 50));
 		this.timer = timer;
 	}

@@ -22,9 +22,9 @@ record Promise(String instance, long token, Subject subject, long until) {
 	private static final long TOLERANCE = Duration.ofMillis(50).toNanos();
 
 	/**
-	 * Returns how long the store keeps the subject, or empty if it does not have it. The
-	 * lock must have been inspected through the acquiring instance, because on etcd and
-	 * ZooKeeper only that instance knows the remaining time.
+	 * Returns how long the store keeps the subject, or empty if it does not have it. On
+	 * etcd and ZooKeeper, only the acquiring instance knows that time. Other instances
+	 * report the stored ttl.
 	 */
 	Optional<Duration> remainingIn(StoredLock lock) {
 		if (lock.state() != State.SHARED) {

@@ -98,14 +98,14 @@ record SequenceAttempt(String name, String instance, LockStore store, LockKey ke
 			.thenApply((done) -> "Abandoned");
 	}
 
-	/** Fails unless the store keeps a promise to this attempt. */
-	void verify(Promise promise, StoreClock clock) {
-		if (this.store instanceof InspectableLockStore inspectable) {
+	/** Fails unless an instance finds that the store keeps a promise to this attempt. */
+	void verify(Promise promise, LockStore observer, StoreClock clock) {
+		if (observer instanceof InspectableLockStore inspectable) {
 			Optional<StoredLock> lock = Commands.reply(inspectable.inspect(this.key, Commands.TIMEOUT));
 			promise.verify(lock.flatMap(promise::remainingIn).orElse(Duration.ZERO), clock.nanoTime(), lock);
 			return;
 		}
-		AcquireReply reply = Commands.reply(CallerKind.PLAIN.passBy(this.store, this.key, AttemptId.random()));
+		AcquireReply reply = Commands.reply(CallerKind.PLAIN.passBy(observer, this.key, AttemptId.random()));
 		promise.verify((reply instanceof AcquireReply.Refused refused) ? refused.freeIn() : Duration.ZERO,
 				clock.nanoTime(), reply);
 	}

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -25,26 +26,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SequenceSearch {
 
-	private static final int QUICK_SEQUENCES = 40;
+	private static final int QUICK_SEQUENCES = 60;
 
-	private static final int STEPS = 30;
+	private static final int MOST_TURNS = 4;
 
 	/** The last one is longer than the sessions of most ZooKeeper servers. */
-	private static final List<Duration> TIMES = List.of(Duration.ofSeconds(30), Duration.ofSeconds(30),
-			Duration.ofSeconds(60), Duration.ofMinutes(10));
+	private static final List<Duration> TIMES = List.of(Duration.ofSeconds(30), Duration.ofSeconds(60),
+			Duration.ofMinutes(10));
 
 	// An element that occurs several times is chosen more often.
 
 	private static final List<Request> REQUESTS = List.of(Request.WAIT, Request.WAIT, Request.WAIT, Request.WAIT,
-			Request.TRY, Request.ABANDON);
+			Request.WAIT, Request.TRY, Request.TRY, Request.ABANDON);
 
-	private static final List<Use> USES = Stream
-		.concat(Stream.of(Use.values()),
-				Stream.of(Use.RENEW, Use.RENEW, Use.RENEW, Use.RENEW, Use.PASS_ON, Use.PASS_ON))
-		.toList();
+	private static final List<Use> USES = List.of(Use.RENEW, Use.RENEW, Use.EXTEND, Use.RECHECK_WITHOUT_TIME,
+			Use.RELEASE, Use.PASS_ON, Use.PASS_ON, Use.PASS_ON, Use.DOWNGRADE, Use.DOWNGRADE, Use.FORCE_RELEASE);
+
+	private static final List<Use> RENEWALS = List.of(Use.RENEW, Use.RENEW, Use.EXTEND);
+
+	/** A kept key blocks most commands, so it comes last. */
+	private static final List<Use> LAST_USES = List.of(Use.KEEP, Use.KEEP, Use.RENEW);
 
 	private static final List<Delivery> DELIVERIES = Stream
-		.concat(Stream.of(Delivery.values()), Collections.nCopies(7, Delivery.ANSWERED).stream())
+		.concat(Stream.of(Delivery.values()), Collections.nCopies(11, Delivery.ANSWERED).stream())
 		.toList();
 
 	private final Map<String, LockStore> stores;
@@ -67,7 +71,8 @@ public final class SequenceSearch {
 		LockStore store = this.stores.values().iterator().next();
 		long commands = 0;
 		for (OptionalLong seed = length.nextSeed(); seed.isPresent(); seed = length.nextSeed()) {
-			List<Step> steps = generate(new SplittableRandom(seed.getAsLong()), store);
+			SplittableRandom random = new SplittableRandom(seed.getAsLong());
+			List<Step> steps = generate(random, callers(random, store));
 			Result result = execute(steps);
 			if (result.failure() != null) {
 				Result shortest = shrink(steps, result);
@@ -82,7 +87,7 @@ public final class SequenceSearch {
 	}
 
 	/** Uses few callers, mostly of one kind, so that their commands affect each other. */
-	private List<Step> generate(SplittableRandom random, LockStore store) {
+	private List<Caller> callers(SplittableRandom random, LockStore store) {
 		List<CallerKind> kinds = CallerKind.of(store).stream().filter((kind) -> kind != CallerKind.ONLY_ONE).toList();
 		CallerKind usual = (random.nextInt(3) != 0) ? SearchLength.pick(random, kinds) : CallerKind.PLAIN;
 		List<Caller> callers = new ArrayList<>();
@@ -90,17 +95,28 @@ public final class SequenceSearch {
 			callers.add(new Caller(i, SearchLength.pick(random, List.copyOf(this.stores.keySet())),
 					(random.nextInt(4) != 0) ? usual : SearchLength.pick(random, kinds)));
 		}
+		return callers;
+	}
+
+	/** In each turn, one caller sends a few commands, which then arrive again. */
+	private static List<Step> generate(SplittableRandom random, List<Caller> callers) {
 		List<Step> steps = new ArrayList<>();
-		int sent = 0;
-		while (steps.size() < STEPS) {
-			if (sent > 0 && random.nextInt(5) < 2) {
-				steps.add(new Replay(sent - random.nextInt(Math.min(sent, (random.nextInt(4) != 0) ? 4 : STEPS))));
+		List<Integer> sent = new ArrayList<>();
+		for (int turn = 1, turns = random.nextInt(1, MOST_TURNS + 1); turn <= turns; turn++) {
+			Caller caller = SearchLength.pick(random, callers);
+			for (int i = 0; i < TIMES.size(); i++) {
+				// Times mostly rise during a turn, so that a late command can do harm.
+				Duration time = TIMES.get(Math.max(0, i - random.nextInt(2)));
+				boolean last = i == TIMES.size() - 1;
+				List<Use> uses = !last ? USES : (turn < turns) ? RENEWALS : LAST_USES;
+				sent.add(steps.size());
+				steps.add(new Send(steps.size(), caller, SearchLength.pick(random, REQUESTS),
+						SearchLength.pick(random, uses), time, SearchLength.pick(random, DELIVERIES)));
 			}
-			else {
-				steps.add(new Send(++sent, SearchLength.pick(random, callers), SearchLength.pick(random, REQUESTS),
-						SearchLength.pick(random, USES), SearchLength.pick(random, TIMES),
-						SearchLength.pick(random, DELIVERIES)));
-			}
+			List<Integer> late = new ArrayList<>(sent.subList(sent.size() - TIMES.size(), sent.size()));
+			late.add(SearchLength.pick(random, sent));
+			Collections.shuffle(late, new Random(random.nextLong()));
+			late.forEach((id) -> steps.add(new Replay(id)));
 		}
 		return steps;
 	}
