@@ -27,6 +27,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /**
@@ -88,6 +89,24 @@ class FormerPrimaryTests {
 				.hasSizeBetween(1, POOL_SIZE)
 				.allMatch(RenewReply.Failed.class::isInstance);
 			assertThat(Databases.lockedKeys(this.promoted.dataSource())).containsExactly(KEY.id());
+		}
+	}
+
+	@Test
+	void commandsFailOnAStandbyEvenIfTheyWouldNotWrite() {
+		try (StoreFixture client = new StoreFixture(StoreFixture.builder(this.address).listen(false).build())) {
+			AttemptId holder = AttemptId.random();
+			client.acquire(KEY, holder);
+			eventually().ignoreExceptions().until(() -> !Databases.lockedKeys(this.promoted.dataSource()).isEmpty());
+			this.address.setPortNumbers(new int[] { this.promoted.port() });
+			for (LockKey key : List.of(KEY, LockKey.of("free"))) {
+				assertThatExceptionOfType(StoreException.class)
+					.isThrownBy(() -> StoreFixture.get(client.store.inspect(key, holder, StoreFixture.TIMEOUT)))
+					.withMessageContaining("read-only");
+				assertThatExceptionOfType(StoreException.class)
+					.isThrownBy(() -> client.release(key, AttemptId.random()));
+				assertThat(client.renew(key, AttemptId.random())).isInstanceOf(RenewReply.Failed.class);
+			}
 		}
 	}
 

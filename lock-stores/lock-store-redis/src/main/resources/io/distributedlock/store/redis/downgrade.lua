@@ -28,4 +28,4 @@ local function downgrade()
   return answer
 end
 
-return downgrade()
+return unless_replica(queue, downgrade())

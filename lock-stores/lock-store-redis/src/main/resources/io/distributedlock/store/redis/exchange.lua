@@ -55,4 +55,4 @@ local function exchange()
   return 'Q' .. queued
 end
 
-return exchange()
+return unless_replica(queue, exchange())

@@ -40,4 +40,4 @@ local function extend()
   return format('X%.0f,%d', first, count)
 end
 
-return extend()
+return unless_replica(queue, extend())

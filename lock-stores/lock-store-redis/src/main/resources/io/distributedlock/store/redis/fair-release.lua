@@ -27,4 +27,4 @@ local function release()
   return reserve(record_key, queue, entries, reservation, channels, id_offset, other, attempt, letter) or 'R'
 end
 
-return release()
+return unless_replica(queue, release())

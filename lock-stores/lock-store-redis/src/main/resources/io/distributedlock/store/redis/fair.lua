@@ -107,4 +107,4 @@ local function fair()
   return table.concat(lines, '\n')
 end
 
-return fair()
+return unless_replica(queue, fair())

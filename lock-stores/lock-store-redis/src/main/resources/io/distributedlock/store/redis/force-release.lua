@@ -42,4 +42,4 @@ local function force_release()
   return outcome
 end
 
-return force_release()
+return unless_replica(KEYS[2], force_release())

@@ -10,7 +10,7 @@ if record then
 end
 local waiters = pcall('ZRANGE', KEYS[2], 0, tonumber(ARGV[1]) - 1, 'WITHSCORES')
 if waiters.err then return { 'E' .. waiters.err } end
-local answer = { '', record or '', tostring(call('PTTL', KEYS[1])), format('%.0f', now()) }
+local answer = { unless_replica(KEYS[2], ''), record or '', tostring(call('PTTL', KEYS[1])), format('%.0f', now()) }
 local shares = record and sub(record, 2, 2) == 's' and call('ZRANGE', KEYS[4], 0, -1, 'WITHSCORES') or {}
 answer[5] = tostring(#shares / 2)
 for i = 1, #shares, 2 do

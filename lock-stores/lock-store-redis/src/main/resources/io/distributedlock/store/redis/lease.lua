@@ -113,4 +113,6 @@ end
 for i = acquires + 1, #answers do
   if answers[i] ~= 'F' then answers[i] = release(stride * (i - 1) + 2, ARGV[i + 3]) end
 end
+local stale = replica_error((queue_and_entries(2)))
+for i = 1, #answers do answers[i] = stale or answers[i] end
 return now_text .. '\n' .. table.concat(answers, '\n')

@@ -20,3 +20,12 @@ local function is_held_by(record, attempt)
   local head = sub(record, 1, 2)
   return (head == '1h' or head == '1w') and sub(record, 3, 24) == attempt
 end
+
+-- Returns an error on a replica, whose data may be stale. A replica rejects even this write, which changes nothing.
+-- Call it last, because Redis permits all further writes at maxmemory after the first one.
+local function replica_error(key)
+  local reply = pcall('ZREM', key, '')
+  return type(reply) == 'table' and string.find(reply.err, 'READONLY') and 'E' .. reply.err
+end
+
+local function unless_replica(key, answer) return replica_error(key) or answer end

@@ -1,7 +1,7 @@
 for i = 1, #KEYS do
   if not answers[i] then
     local record = pcall('GET', KEYS[i])
-    answers[i] = record and unusable(record) or 'N'
+    answers[i] = replica_error(KEYS[i]) or record and unusable(record) or 'N'
   end
 end
 return table.concat(answers, '\n')

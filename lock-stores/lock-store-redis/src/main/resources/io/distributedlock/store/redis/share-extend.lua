@@ -13,4 +13,4 @@ local function extend()
   return format('X%.0f,1', tonumber(sub(mine, 2, 17)))
 end
 
-return extend()
+return unless_replica(queue, extend())

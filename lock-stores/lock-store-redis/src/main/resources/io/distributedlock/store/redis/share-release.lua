@@ -36,4 +36,4 @@ local function give_back()
   return after_leaving(shared_by)
 end
 
-return give_back()
+return unless_replica(queue, give_back())

@@ -19,5 +19,6 @@ end
 local answers = {}
 for i = 1, #ARGV do
   answers[i] = renew(3 * i - 1, sub(ARGV[i], 1, 22), tonumber(sub(ARGV[i], 23)))
+  if answers[i] == 'N' then answers[i] = unless_replica(KEYS[3 * i], 'N') end
 end
 return table.concat(answers, '\n')

@@ -75,4 +75,4 @@ local function share()
     record and sub(record, 57) or '')
 end
 
-return share()
+return unless_replica(queue, share())

@@ -74,7 +74,7 @@ public final class InspectOperation extends StoreOperation<Optional<StoredLock>>
 	@Override
 	protected void answered(Answer said, long sentAt, long receivedAt) {
 		List<byte[]> answer = said.all();
-		if (answer.size() <= FIRST_SHARE - 1) {
+		if (answer.size() < FIRST_SHARE || answer.get(0).length > 0) {
 			fail(context().failure(said));
 			return;
 		}
