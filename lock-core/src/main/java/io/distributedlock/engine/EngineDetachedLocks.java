@@ -99,6 +99,7 @@ final class EngineDetachedLocks implements DetachedLocks {
 			if (reply instanceof AcquireReply.Refused refused) {
 				throw Refusals.busy(lock.key(), refused);
 			}
+			((DetachedLockStore) lock.calls().store()).detach(command.attempt());
 			Duration remaining = remaining(token.ttl(), sentAt);
 			if (remaining.isZero()) {
 				throw StoreFailures.outcomeUnknownRetryable("The store '" + lock.gates().name()

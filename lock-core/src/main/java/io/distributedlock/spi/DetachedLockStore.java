@@ -23,4 +23,12 @@ public interface DetachedLockStore extends LockStore {
 	 */
 	CompletionStage<Optional<StoredLock>> inspect(LockKey key, AttemptId holder, Duration timeout);
 
+	/**
+	 * Discards what this client keeps in memory for an acquired lock, because another
+	 * client may release it. The lock remains held.
+	 * @param holder the attempt that has acquired a detached lock
+	 */
+	default void detach(AttemptId holder) {
+	}
+
 }

@@ -181,6 +181,11 @@ abstract class JdbcCommands
 	}
 
 	@Override
+	public void detach(AttemptId holder) {
+		signals().ended(holder);
+	}
+
+	@Override
 	public CompletionStage<Boolean> forceRelease(LockKey key, long token, Duration timeout) {
 		return send(new Operations.ForceRelease(key, token, deadline(timeout)));
 	}
