@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 import io.distributedlock.DetachedLock;
@@ -93,6 +94,18 @@ class DetachedLocksTests extends ManualClockFixture {
 		try (Lease lease = waiting.get()) {
 			assertThat(lease.fencingToken()).isGreaterThan(lock.fencingToken());
 		}
+	}
+
+	@Test
+	void acquisitionWaitsForABackgroundReleaseOfTheSameInstance() throws Exception {
+		this.store.next(CommandKind.RELEASE, Fault.holdBack());
+		this.local.acquire(LockRequest.of(DOCUMENT.key(), LockSettings.NONE.withBackgroundRelease(true))).close();
+		FutureTask<DetachedLock> acquisition = new FutureTask<>(() -> this.a.acquire(DOCUMENT));
+		Thread caller = new Thread(acquisition);
+		caller.start();
+		eventually().until(() -> acquisition.isDone() || caller.getState() == Thread.State.WAITING);
+		heldRequest(0).deliver();
+		assertThat(this.b.check(DOCUMENT, acquisition.get().token())).isPresent();
 	}
 
 	@Test

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.RateLimit;
 
@@ -93,6 +94,11 @@ public final class BackgroundReleases {
 		else {
 			effects.run();
 		}
+	}
+
+	/** Blocks until the current releases of a key have a reply or have failed. */
+	public void awaitReleases(LockKey key) {
+		Waits.get(this.inFlight.getOrDefault(key, CompletableFuture.completedFuture(null)));
 	}
 
 	/**
