@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.DetachedLock;
 import io.distributedlock.DetachedLocks;
@@ -97,10 +99,19 @@ final class EngineDetachedLocks implements DetachedLocks {
 		long sentAt = now();
 		try {
 			AcquireReply reply = lock.await(lock.calls().acquire(command));
+			long pendingCopy = lock.calls().pendingCopyUntil(lock.key()) - now();
 			if (reply instanceof AcquireReply.Refused refused) {
+				if (pendingCopy > 0) {
+					cleanUp(lock, command.attempt(), ttl);
+				}
 				throw Refusals.busy(lock.key(), refused);
 			}
 			((DetachedLockStore) lock.calls().store()).detach(command.attempt());
+			if (pendingCopy > 0) {
+				// The copy would revive the lock if any instance released it before then.
+				long delay = Math.min(pendingCopy, ttl.toNanos() / 2);
+				Waits.get(new CompletableFuture<Boolean>().completeOnTimeout(true, delay, TimeUnit.NANOSECONDS));
+			}
 			Duration remaining = remaining(token.ttl(), sentAt);
 			if (remaining.isZero()) {
 				throw StoreFailures.outcomeUnknownRetryable("The store '" + lock.gates().name()

@@ -32,6 +32,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.ResendingStore;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,12 @@ public final class StoreCalls {
 	/** Tells whether the store has a queue; without one callers have to poll. */
 	public boolean hasQueue() {
 		return this.store instanceof QueueingLockStore;
+	}
+
+	/** Returns until when a copy of an answered acquisition can be executed, or 0. */
+	public long pendingCopyUntil(LockKey key) {
+		long nanos = (this.store instanceof ResendingStore resending) ? resending.pendingCopyNanos(key) : 0;
+		return (nanos > 0) ? this.answers.now() + nanos : 0;
 	}
 
 	private QueueingLockStore queue() {

@@ -38,6 +38,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.internal.ResendingStore;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
@@ -90,7 +91,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * stays open.
  */
 public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
-		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore {
+		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore, ResendingStore {
 
 	private static final int LONGEST_MESSAGE = 65_536;
 
@@ -401,6 +402,11 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	private <R> CompletionStage<R> send(Operation<R> operation) {
 		this.dispatcher.submit(operation);
 		return operation;
+	}
+
+	@Override
+	public long pendingCopyNanos(LockKey key) {
+		return this.dispatcher.pendingCopyNanos(key.id());
 	}
 
 	@Override

@@ -65,6 +65,9 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final Queue<Retry> retries = new ConcurrentLinkedQueue<>();
 
+	/** The latest deadline of a resent acquisition, by lock id. */
+	private final Map<String, Long> resent = new ConcurrentHashMap<>();
+
 	private final Heartbeat heartbeat;
 
 	private final DeadlineWatch watch;
@@ -321,7 +324,12 @@ public final class Dispatcher implements AutoCloseable {
 		else if (mayBeStale(kind, error) && call.script().toleratesDuplicates() && call.isOpen()
 				&& call.resends++ < MOST_RESENDS) {
 			StoreException failure = this.transport.failed(error);
-			call.operations().forEach((operation) -> operation.resentAfter(failure));
+			for (Operation<?> operation : call.operations()) {
+				operation.resentAfter(failure);
+				if (operation.mayGrant()) {
+					this.resent.merge(operation.id(), operation.deadline(), (a, b) -> (a - b > 0) ? a : b);
+				}
+			}
 			transmit(call);
 		}
 		else if (kind.isAnswer() && call.operations().size() > 1) {
@@ -348,6 +356,11 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	private boolean mayBeStale(RedisErrors kind, Throwable error) {
 		return kind == RedisErrors.CONNECTION && !this.transport.pipelines() && !(error instanceof StoreException);
+	}
+
+	public long pendingCopyNanos(String id) {
+		Long deadline = this.resent.get(id);
+		return (deadline != null) ? Math.max(0, deadline - System.nanoTime()) : 0;
 	}
 
 	private void failAll(Call call, StoreException failure) {
@@ -378,6 +391,7 @@ public final class Dispatcher implements AutoCloseable {
 				retry.action().run();
 			}
 		}
+		this.resent.values().removeIf((deadline) -> deadline - now <= 0);
 		long pause = this.heartbeat.beat(now);
 		return (this.underWay.isEmpty() && this.retries.isEmpty()) ? pause : 0;
 	}
