@@ -298,6 +298,7 @@ final class CallerGate extends KeyGate {
 			asked.unanswered(calls().failure(thrown), executableUntil);
 		}
 		if (this.holding.get(asked.id) != seat) {
+			asked.haunted(calls().pendingCopyUntil(this.key));
 			long at = Math.max(asked.ghostUntil(), now());
 			effects.then(() -> abandonLater(asked.id, at, Clock.plus(at, ttl)));
 		}

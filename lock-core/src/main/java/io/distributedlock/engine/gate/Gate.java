@@ -483,6 +483,7 @@ public final class Gate extends LineGate {
 		Attempt granted = this.attempt;
 		if (granted != null) {
 			granted.outage = null;
+			granted.haunted(calls().pendingCopyUntil(this.key));
 			if (!granted.isHaunted(now)) {
 				this.attempt = null;
 			}
@@ -807,7 +808,7 @@ public final class Gate extends LineGate {
 		Attempt ended = attempt();
 		cancelTimer();
 		if (!ended.mayHaveTraces) {
-			this.attempt = null;
+			endAttempt(effects, ended.ttl);
 			next(effects);
 			return;
 		}

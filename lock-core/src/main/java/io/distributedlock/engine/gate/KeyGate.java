@@ -528,6 +528,7 @@ public abstract class KeyGate {
 	 * @param ttl how long the store keeps what it then gave, if it does not answer
 	 */
 	protected void sweepGhosts(Attempt ended, long ttl, Effects effects) {
+		ended.haunted(calls().pendingCopyUntil(this.key));
 		if (ended.isHaunted(now())) {
 			long ghosts = ended.ghostUntil();
 			effects.then(() -> abandonLater(ended.id, ghosts, Clock.plus(ghosts, ttl)));

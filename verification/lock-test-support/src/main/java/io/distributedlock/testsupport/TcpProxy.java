@@ -10,7 +10,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
@@ -50,6 +53,8 @@ public final class TcpProxy implements AutoCloseable {
 	private volatile boolean discardingReplies;
 
 	private volatile @Nullable String discardTrigger;
+
+	private final Map<String, CompletableFuture<byte[]>> interceptions = new ConcurrentHashMap<>();
 
 	private volatile boolean disconnected;
 
@@ -168,6 +173,16 @@ public final class TcpProxy implements AutoCloseable {
 	 */
 	public void discardRepliesFrom(String text) {
 		this.discardTrigger = text;
+	}
+
+	/**
+	 * Closes the connection of the next request that contains the text, instead of
+	 * forwarding the request.
+	 * @param text a part of the request
+	 * @return the request, which the test can deliver later
+	 */
+	public CompletableFuture<byte[]> intercept(String text) {
+		return this.interceptions.computeIfAbsent(text, (any) -> new CompletableFuture<>());
 	}
 
 	/**
@@ -299,6 +314,13 @@ public final class TcpProxy implements AutoCloseable {
 				if (this.number == TcpProxy.this.connectionToDrop && forwarded == TcpProxy.this.requestsBeforeDrop) {
 					TcpProxy.this.dropped = true;
 					return;
+				}
+				for (Map.Entry<String, CompletableFuture<byte[]>> wanted : TcpProxy.this.interceptions.entrySet()) {
+					if (new String(buffer, 0, count, StandardCharsets.ISO_8859_1).contains(wanted.getKey())
+							&& wanted.getValue().complete(Arrays.copyOf(buffer, count))) {
+						TcpProxy.this.interceptions.remove(wanted.getKey());
+						return;
+					}
 				}
 				forwarded++;
 				String trigger = TcpProxy.this.discardTrigger;
