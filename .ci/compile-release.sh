@@ -6,7 +6,7 @@
 set -eu -o pipefail
 
 # Oldest first.
-readonly RELEASES=(04e1e32 780daa8 8a1b021a)
+readonly RELEASES=(04e1e32 780daa8 8a1b021a 71c1e418)
 readonly MODULES=lock-test,lock-spring-boot-autoconfigure
 readonly BOOT_3_MODULE=lock-spring-boot-3/lock-spring-boot-3-autoconfigure
 

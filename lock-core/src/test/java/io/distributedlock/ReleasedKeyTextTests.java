@@ -33,9 +33,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The ids that release 8a1b021a writes to the store for value objects. Do not change an
- * expected id. Instances that compute different ids do not exclude each other during a
- * rolling upgrade.
+ * The ids that releases since 8a1b021a write to the store for value objects. Do not
+ * change an expected id. Instances that compute different ids do not exclude each other
+ * during a rolling upgrade.
  */
 class ReleasedKeyTextTests {
 

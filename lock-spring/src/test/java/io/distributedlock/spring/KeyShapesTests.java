@@ -107,10 +107,11 @@ class KeyShapesTests {
 		}
 	}
 
-	@Test
+	@ParameterizedTest
+	@ValueSource(strings = { "03-8a1b021a", "04-71c1e418" })
 	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
-	void release8a1b021aGivesTheRecordedIdsAndNoOthers() throws Exception {
-		try (ReleasedKeys release = ReleasedKeys.of8a1b021a()) {
+	void laterReleaseGivesTheRecordedIdsAndNoOthers(String checkout) throws Exception {
+		try (ReleasedKeys release = ReleasedKeys.since8a1b021a(checkout)) {
 			for (Row row : rows()) {
 				String id = release.id(row.method(), row.parts());
 				if (!row.outcome().equals("warned")) {

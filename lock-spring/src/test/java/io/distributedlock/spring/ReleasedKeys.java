@@ -24,8 +24,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * Computes lock ids with the classes of a release. Each release has a subclass, because
- * the parsers are internal and differ between releases.
+ * Computes lock ids with the classes of a release. The parsers are internal, so each
+ * version of their signatures needs a subclass.
  */
 abstract class ReleasedKeys extends URLClassLoader {
 
@@ -39,8 +39,8 @@ abstract class ReleasedKeys extends URLClassLoader {
 		return new ExpressionKeys("02-780daa8");
 	}
 
-	static ReleasedKeys of8a1b021a() throws IOException, ReflectiveOperationException {
-		return new AnnotationKeys("03-8a1b021a");
+	static ReleasedKeys since8a1b021a(String checkout) throws IOException, ReflectiveOperationException {
+		return new AnnotationKeys(checkout);
 	}
 
 	private static URL[] classPath(String release, String module) throws IOException {

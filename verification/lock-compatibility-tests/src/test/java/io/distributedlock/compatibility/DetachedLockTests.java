@@ -4,15 +4,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
+import java.util.Optional;
 
 import io.distributedlock.DetachedLock;
+import io.distributedlock.DetachedLocks;
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.ChildJvm;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,60 +23,121 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /**
- * An instance of the latest release waits for a detached lock of this version.
+ * A release without detached locks waits for a detached lock of this version. A release
+ * with detached locks exchanges tokens with this version.
  */
 @Timeout(300)
 class DetachedLockTests {
 
 	@Test
-	void releasedVersionWaitsInRedis() throws Exception {
+	void releasesShareDetachedLocksInRedis() throws Exception {
 		try (RedisServerProcess server = RedisServerProcess.start()) {
-			assertWaits(Store.REDIS, String.valueOf(server.port()));
+			assertShared(Store.REDIS, String.valueOf(server.port()));
 		}
 	}
 
 	@Test
-	void releasedVersionWaitsInPostgresql() throws Exception {
+	void releasesShareDetachedLocksInPostgresql() throws Exception {
 		try (PostgresServer server = PostgresServer.start()) {
-			Path schema = latestRelease().released("lock-stores/lock-store-jdbc")
+			Path schema = Release.all()
+				.get(0)
+				.released("lock-stores/lock-store-jdbc")
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
-			assertWaits(Store.POSTGRESQL, server.url());
+			assertShared(Store.POSTGRESQL, server.url());
 		}
 	}
 
-	private static void assertWaits(Store store, String address) throws Exception {
+	private static void assertShared(Store store, String address) throws Exception {
+		try (LockEngine engine = open(store, address)) {
+			Optional<Release> without = latestRelease(false);
+			if (without.isPresent()) {
+				assertWaits(engine, instance(without.get(), WaitingInstance.class, store.name(), address));
+			}
+			Optional<Release> with = latestRelease(true);
+			if (with.isPresent()) {
+				assertExchangesTokens(engine.detachedLocks(),
+						instance(with.get(), TokenInstance.class, store.name(), address));
+			}
+		}
+	}
+
+	private static void assertWaits(LockEngine engine, ProcessBuilder instance) throws Exception {
 		LockRequest request = Kind.PLAIN.request(0).withTtl(Duration.ofHours(1));
-		try (LockEngine engine = LockEngine.builder()
-			.store(store.connect(address))
-			.commandTimeout(Duration.ofSeconds(10))
-			.build()) {
-			DetachedLock lock = engine.detachedLocks().acquire(request);
-			Process old = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-					"-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", latestRelease().classPathBefore(),
-					WaitingInstance.class.getName(), store.name(), address)
-				.redirectError(ProcessBuilder.Redirect.INHERIT)
-				.start();
-			try {
-				await().atMost(Duration.ofMinutes(2))
-					.until(() -> !engine.find(request.key(), null).orElseThrow().queue().isEmpty());
-				assertThat(engine.detachedLocks().renew(request, lock.token())).isPresent();
-				assertThat(old.inputReader().ready()).as("acquired before the release").isFalse();
-				assertThat(engine.detachedLocks().release(request, lock.token())).isTrue();
-				assertThat(Long.parseLong(old.inputReader().readLine())).isGreaterThan(lock.fencingToken());
-				assertThat(engine.detachedLocks().release(request, lock.token())).isFalse();
-				assertThatExceptionOfType(LockNotAcquiredException.class)
-					.isThrownBy(() -> engine.detachedLocks().acquire(request));
-			}
-			finally {
-				old.destroyForcibly().waitFor();
-			}
+		DetachedLock lock = engine.detachedLocks().acquire(request);
+		Process old = instance.start();
+		try {
+			await().atMost(Duration.ofMinutes(2))
+				.until(() -> !engine.find(request.key(), null).orElseThrow().queue().isEmpty());
+			assertThat(engine.detachedLocks().renew(request, lock.token())).isPresent();
+			assertThat(old.inputReader().ready()).as("acquired before the release").isFalse();
+			assertThat(engine.detachedLocks().release(request, lock.token())).isTrue();
+			assertThat(Long.parseLong(old.inputReader().readLine())).isGreaterThan(lock.fencingToken());
+			assertThat(engine.detachedLocks().release(request, lock.token())).isFalse();
+			assertThatExceptionOfType(LockNotAcquiredException.class)
+				.isThrownBy(() -> engine.detachedLocks().acquire(request));
+		}
+		finally {
+			old.destroyForcibly().waitFor();
 		}
 	}
 
-	private static Release latestRelease() {
-		List<Release> releases = Release.all();
-		return releases.get(releases.size() - 1);
+	private static void assertExchangesTokens(DetachedLocks locks, ProcessBuilder instance) throws Exception {
+		LockRequest request = TokenInstance.REQUEST;
+		DetachedLock lock = locks.acquire(request);
+		instance.environment().put("LOCK_TOKEN", lock.token());
+		Process old = instance.start();
+		try {
+			String token = old.inputReader().readLine();
+			assertThat(locks.check(request, lock.token())).isEmpty();
+			assertThat(locks.check(request, token).orElseThrow().fencingToken()).isGreaterThan(lock.fencingToken());
+			assertThat(locks.renew(request, token)).isPresent();
+			assertThat(locks.release(request, token)).isTrue();
+		}
+		finally {
+			old.destroyForcibly().waitFor();
+		}
+	}
+
+	private static LockEngine open(Store store, String address) {
+		return LockEngine.builder().store(store.connect(address)).commandTimeout(Duration.ofSeconds(10)).build();
+	}
+
+	private static ProcessBuilder instance(Release release, Class<?> main, String... args) {
+		return ChildJvm.of(release.classPathBefore(), main, args).redirectError(ProcessBuilder.Redirect.INHERIT);
+	}
+
+	private static Optional<Release> latestRelease(boolean withDetachedLocks) {
+		return Release.all()
+			.stream()
+			.filter((release) -> withDetachedLocks == Files
+				.exists(release.released("lock-core").resolve("io/distributedlock/DetachedLocks.class")))
+			.reduce((earlier, later) -> later);
+	}
+
+	/**
+	 * Checks, renews and releases the lock of a token. It then acquires the lock, and
+	 * prints the new token.
+	 */
+	static final class TokenInstance {
+
+		static final LockRequest REQUEST = Kind.PLAIN.request(1).withTtl(Duration.ofHours(1));
+
+		private TokenInstance() {
+		}
+
+		public static void main(String[] args) {
+			String token = System.getenv("LOCK_TOKEN");
+			try (LockEngine engine = open(Store.valueOf(args[0]), args[1])) {
+				DetachedLocks locks = engine.detachedLocks();
+				assertThat(locks.check(REQUEST, token)).isPresent();
+				assertThat(locks.renew(REQUEST, token)).isPresent();
+				assertThat(locks.release(REQUEST, token)).isTrue();
+				System.out.println(locks.acquire(REQUEST).token());
+			}
+			System.exit(0);
+		}
+
 	}
 
 	/**

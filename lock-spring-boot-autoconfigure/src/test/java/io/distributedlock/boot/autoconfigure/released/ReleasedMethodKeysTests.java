@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.distributedlock.boot.autoconfigure.audit.AuditedApplications;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.key.LockKeyConverter;
@@ -27,24 +28,27 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.http.HttpEntity;
+import org.springframework.http.HttpHeaders;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockMultipartFile;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.Authentication;
+import org.springframework.security.core.annotation.AuthenticationPrincipal;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.ui.ExtendedModelMap;
 import org.springframework.ui.Model;
 import org.springframework.validation.BeanPropertyBindingResult;
 import org.springframework.validation.BindingResult;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.multipart.MultipartFile;
 
 /**
- * The ids that release 8a1b021a writes to the store for annotated methods. Do not change
- * an expected id. Instances that compute different ids do not exclude each other during a
- * rolling upgrade.
+ * The ids that releases since 8a1b021a write to the store for annotated methods. Do not
+ * change an expected id. Instances that compute different ids do not exclude each other
+ * during a rolling upgrade.
  * <p>
  * The hash of {@link DistributedLock#USER_AND_ARGUMENTS} includes the names of packages,
  * classes, methods and fields. Do not move or rename this class or its nested types.
@@ -136,6 +140,23 @@ class ReleasedMethodKeysTests {
 				"Shop.checkIn:82201d4eda86e629daf36935e5084c01fca2f5e0d9e9d5aa9ea552bc053b9a25"));
 	}
 
+	@Test
+	void serverValuesAndCustomPrincipalsHaveTheIdsOfRelease71c1e418() {
+		logIn("ann");
+		run(this.runner, (shop) -> {
+			assertId(shop.follow(authentication("ann").getPrincipal(), 42),
+					"Shop.follow:709792b776f961519e8fb7b20e3e35e4fd6e0c2f2668316bc72796982a5e773b");
+			assertId(shop.track(new HttpHeaders(), Map.of("trace", "1"), 42),
+					"Shop.track:a514aa14b8327e731ec6e53733f2512899a71547d5ba27856fa190980a4b2bf1");
+			assertId(shop.review(new Review("good", 1)),
+					"Shop.review:4bbde390357d44bbaa90de9f1744e8314e6e95ea0278eac5fbe1764765437956");
+			SecurityContextHolder.getContext()
+				.setAuthentication(
+						UsernamePasswordAuthenticationToken.authenticated(new Member(7, "eu"), null, List.of()));
+			assertId(shop.checkIn(), "Shop.checkIn:fec7bb981456114592e0464147196067be303c3612682cdc97b537ba2f304a9f");
+		});
+	}
+
 	private void assertId(String actual, String released) {
 		this.softly.assertThat(actual).isEqualTo(released);
 	}
@@ -162,6 +183,12 @@ class ReleasedMethodKeysTests {
 	}
 
 	record Order(UUID cart, List<Line> lines, Delivery delivery, BigDecimal total, LocalDate day) {
+	}
+
+	record Review(String text, @JsonIgnore long receivedAt) {
+	}
+
+	record Member(long id, String tenantId) {
 	}
 
 	static class Coupon {
@@ -263,6 +290,21 @@ class ReleasedMethodKeysTests {
 
 		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS)
 		public String cancel(Principal user, long orderId) {
+			return heldLocks();
+		}
+
+		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS)
+		public String follow(@AuthenticationPrincipal Object user, long shopId) {
+			return heldLocks();
+		}
+
+		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS)
+		public String track(HttpHeaders headers, @RequestHeader Map<String, String> headerMap, long orderId) {
+			return heldLocks();
+		}
+
+		@DistributedLock(keyGenerator = DistributedLock.USER_AND_ARGUMENTS)
+		public String review(Review review) {
 			return heldLocks();
 		}
 
