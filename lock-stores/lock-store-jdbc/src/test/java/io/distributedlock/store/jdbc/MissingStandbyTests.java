@@ -97,6 +97,19 @@ class MissingStandbyTests {
 	}
 
 	@Test
+	void waitingCommitOfAnotherSessionStopsOnlyLocksThatNeedTheStandby() {
+		awaitRejection();
+		// The store raises "off" to "on".
+		for (String level : List.of("off", "remote_write", "remote_apply")) {
+			reconnectWithSynchronousCommit(level);
+			assertRejected(LONG);
+		}
+		reconnectWithSynchronousCommit("local");
+		assertThat(acquireNewKey(LONG)).isInstanceOf(AcquireReply.Granted.class);
+		assertThat(this.server.query("SELECT pid" + WAITING)).isNotEmpty();
+	}
+
+	@Test
 	void cancelledWaitIsNeitherAnAcquisitionNorARenewal() {
 		JdbcLockStore store = this.fixture.store;
 		AttemptId attempt = AttemptId.random();
@@ -111,6 +124,14 @@ class MissingStandbyTests {
 			cancelWait();
 			assertThat(StoreFixture.get(renewal)).singleElement().isInstanceOf(RenewReply.Failed.class);
 		}
+	}
+
+	private void reconnectWithSynchronousCommit(String level) {
+		Databases.execute(this.server.dataSource(),
+				"SET synchronous_commit = local; ALTER USER app SET synchronous_commit = " + level);
+		// The pool may still be opening a connection with the previous setting.
+		await().atMost(LONG).until(() -> this.pool.getHikariPoolMXBean().getIdleConnections() == 2);
+		this.pool.getHikariPoolMXBean().softEvictConnections();
 	}
 
 	private void cancelWait() {

@@ -128,7 +128,9 @@ public final class PostgresDialect implements SqlDialect {
 	public String longestCommitWait() {
 		// A role that the pool has set cannot see the sessions of the login user. CASE
 		// resets the role first, for this statement only.
-		return "SELECT CASE WHEN set_config('role', 'none', true) IS NOT NULL THEN"
+		// With synchronous_commit = local, the store's commits need no standby.
+		return "SELECT CASE WHEN current_setting('synchronous_commit') = 'local' THEN 0"
+				+ " WHEN set_config('role', 'none', true) IS NOT NULL THEN"
 				+ " (SELECT (EXTRACT(EPOCH FROM clock_timestamp() - min(query_start)) * 1000)::BIGINT"
 				+ " FROM pg_stat_activity WHERE wait_event = 'SyncRep') END";
 	}
