@@ -2,12 +2,12 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.time.Duration;
 
-import javax.net.ssl.SSLParameters;
-
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.RedisAddress;
 import io.distributedlock.boot.autoconfigure.server.RedisClients;
+import io.distributedlock.store.redis.client.JedisClient;
+import io.distributedlock.store.redis.client.LettuceClient;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.DisposableBean;
@@ -15,10 +15,6 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
  * Owns the connection factory for {@code distributed-lock.redis.url}. The factory is not
@@ -64,8 +60,11 @@ final class DedicatedRedis implements DisposableBean {
 			server.setUsername(address.username());
 			server.setPassword(address.password());
 			factory = RedisClients.useLettuce("Redis", classLoader)
-					? Lettuce.factory(server, address.tls(), this.timeout, bundle)
-					: Jedis.factory(server, address.tls(), this.timeout, bundle);
+					? LettuceClient.createFactory(server, address.tls(), this.timeout,
+							RedisClients.LettuceOptions.create(this.timeout, bundle))
+					: JedisClient.createFactory(server, address.tls(), this.timeout,
+							RedisClients.connectTimeout(this.timeout), RedisClients.sslParameters(bundle),
+							RedisClients.socketFactory(bundle));
 			this.factory = factory;
 		}
 		return factory;
@@ -107,54 +106,6 @@ final class DedicatedRedis implements DisposableBean {
 		if (this.factory instanceof DisposableBean disposable) {
 			disposable.destroy();
 		}
-	}
-
-	/**
-	 * A separate class, so that it is loaded only if Lettuce is used.
-	 */
-	private static final class Lettuce {
-
-		static RedisConnectionFactory factory(RedisStandaloneConfiguration server, boolean tls, Duration timeout,
-				@Nullable SslBundle bundle) {
-			LettuceClientConfiguration.LettuceClientConfigurationBuilder client = LettuceClientConfiguration.builder()
-				.commandTimeout(timeout)
-				.clientOptions(RedisClients.LettuceOptions.create(timeout, bundle));
-			if (tls) {
-				client.useSsl();
-			}
-			LettuceConnectionFactory factory = new LettuceConnectionFactory(server, client.build());
-			factory.afterPropertiesSet();
-			return factory;
-		}
-
-	}
-
-	/**
-	 * A separate class, so that it is loaded only if Jedis is used.
-	 */
-	private static final class Jedis {
-
-		static RedisConnectionFactory factory(RedisStandaloneConfiguration server, boolean tls, Duration timeout,
-				@Nullable SslBundle bundle) {
-			JedisClientConfiguration.JedisClientConfigurationBuilder client = JedisClientConfiguration.builder()
-				.connectTimeout(RedisClients.connectTimeout(timeout))
-				.readTimeout(timeout);
-			if (tls) {
-				SSLParameters parameters = new SSLParameters();
-				// Without this, the host name in the certificate is not verified.
-				parameters.setEndpointIdentificationAlgorithm("HTTPS");
-				if (bundle != null) {
-					parameters.setCipherSuites(bundle.getOptions().getCiphers());
-					parameters.setProtocols(bundle.getOptions().getEnabledProtocols());
-					client.useSsl().sslSocketFactory(bundle.createSslContext().getSocketFactory());
-				}
-				client.useSsl().sslParameters(parameters);
-			}
-			JedisConnectionFactory factory = new JedisConnectionFactory(server, client.build());
-			factory.afterPropertiesSet();
-			return factory;
-		}
-
 	}
 
 }

@@ -8,6 +8,7 @@ import io.distributedlock.boot.autoconfigure.LockStoreHelp;
 import io.distributedlock.store.redis.RedlockLockStore;
 
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -50,8 +51,9 @@ public final class RedlockStoreAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean
 	@ConditionalOnBean(RedlockConnectionDetails.class)
-	RedlockConnections redlockConnections(RedlockConnectionDetails details, DistributedLockProperties properties) {
-		return new RedlockConnections(details, properties.commandTimeout());
+	RedlockConnections redlockConnections(RedlockConnectionDetails details, DistributedLockProperties properties,
+			ConfigurableListableBeanFactory beanFactory) {
+		return new RedlockConnections(details, properties.commandTimeout(), beanFactory.getBeanClassLoader());
 	}
 
 	@Bean

@@ -2,6 +2,9 @@ package io.distributedlock.boot.autoconfigure.server;
 
 import java.time.Duration;
 
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocketFactory;
+
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.SocketOptions;
@@ -61,6 +64,16 @@ public final class RedisClients {
 					+ "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
 		}
 		return bundles.getBundle(name);
+	}
+
+	public static SSLParameters sslParameters(@Nullable SslBundle bundle) {
+		return (bundle != null)
+				? new SSLParameters(bundle.getOptions().getCiphers(), bundle.getOptions().getEnabledProtocols())
+				: new SSLParameters();
+	}
+
+	public static @Nullable SSLSocketFactory socketFactory(@Nullable SslBundle bundle) {
+		return (bundle != null) ? bundle.createSslContext().getSocketFactory() : null;
 	}
 
 	/**

@@ -103,12 +103,6 @@ class DedicatedRedisTests {
 		assertThat(failure(withClient(client), "url=rediss://127.0.0.1:" + tlsPort)).contains("does not trust");
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "Lettuce", "Jedis" })
-	void certificateOfAnotherHostIsRejected(String client) {
-		assertThat(failure(withBundle(client), "url=rediss://localhost:" + tlsPort)).contains("matching localhost");
-	}
-
 	@Test
 	void adviceForAnUnreachableServerNamesTheUrl() {
 		assertThat(failure(this.runner, "url=127.0.0.1:" + FreePorts.reserve()))

@@ -131,7 +131,8 @@ class RedlockStoreAutoConfigurationTests {
 	void anSslBundleSwitchesTlsOnForJedis() throws Exception {
 		RedlockConnectionDetails details = new Details(tlsPorts, SslBundle
 			.of(new PemSslStoreBundle(null, PemSslStoreDetails.forCertificate("file:" + certificate.file()))));
-		RedlockConnections connections = new RedlockConnections(details, Duration.ofSeconds(1), false);
+		RedlockConnections connections = new RedlockConnections(details, Duration.ofSeconds(1),
+				new FilteredClassLoader("io.lettuce"));
 		try (RedlockLockStore store = RedlockLockStore.builder(connections.factories()).build()) {
 			assertThat(connections.factories()).hasOnlyElementsOfType(JedisConnectionFactory.class);
 			assertThat(store.check()).isEmpty();

@@ -10,6 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocketFactory;
+
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
 import org.jspecify.annotations.Nullable;
@@ -146,6 +149,27 @@ public final class JedisClient implements BlockingClient {
 
 	public static boolean isCluster(RedisConnectionFactory application) {
 		return ((JedisConnectionFactory) application).getClusterConfiguration() != null;
+	}
+
+	/**
+	 * Creates a started factory for a dedicated server. The caller must destroy it.
+	 */
+	public static RedisConnectionFactory createFactory(RedisStandaloneConfiguration server, boolean tls,
+			Duration timeout, Duration connectTimeout, SSLParameters parameters, @Nullable SSLSocketFactory sockets) {
+		JedisClientConfiguration.JedisClientConfigurationBuilder client = JedisClientConfiguration.builder()
+			.connectTimeout(connectTimeout)
+			.readTimeout(timeout);
+		if (tls) {
+			// Older versions of Jedis do not verify the host name by default.
+			parameters.setEndpointIdentificationAlgorithm("HTTPS");
+			client.useSsl().sslParameters(parameters);
+			if (sockets != null) {
+				client.useSsl().sslSocketFactory(sockets);
+			}
+		}
+		JedisConnectionFactory factory = new JedisConnectionFactory(server, client.build());
+		factory.afterPropertiesSet();
+		return factory;
 	}
 
 	/**

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
@@ -195,6 +196,22 @@ public final class LettuceClient implements AutoCloseable {
 		RedisClient client = RedisClient.create(resources);
 		client.setOptions(options);
 		return client;
+	}
+
+	/**
+	 * Creates a started factory for a dedicated server. The caller must destroy it.
+	 */
+	public static RedisConnectionFactory createFactory(RedisStandaloneConfiguration server, boolean tls,
+			Duration timeout, ClientOptions options) {
+		LettuceClientConfiguration.LettuceClientConfigurationBuilder client = LettuceClientConfiguration.builder()
+			.commandTimeout(timeout)
+			.clientOptions(options);
+		if (tls) {
+			client.useSsl();
+		}
+		LettuceConnectionFactory factory = new LettuceConnectionFactory(server, client.build());
+		factory.afterPropertiesSet();
+		return factory;
 	}
 
 	/**
