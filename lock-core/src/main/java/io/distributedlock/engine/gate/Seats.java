@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 import io.distributedlock.LockOwner;
 import io.distributedlock.spi.AttemptId;
@@ -23,9 +24,13 @@ final class Seats {
 
 	private final Map<LockOwner, Set<Seat>> byOwner = new HashMap<>(2);
 
+	/** The number of seats for each ttl. */
+	private final TreeMap<Long, Integer> ttls = new TreeMap<>();
+
 	void add(Seat seat) {
 		this.byAttempt.put(seat.attempt.id, seat);
 		this.byOwner.computeIfAbsent(seat.waiter.owner, (owner) -> new LinkedHashSet<>(2)).add(seat);
+		this.ttls.merge(seat.waiter.profile.storeTtl(), 1, Integer::sum);
 	}
 
 	void remove(Seat seat) {
@@ -34,6 +39,7 @@ final class Seats {
 				seats.remove(seat);
 				return seats.isEmpty() ? null : seats;
 			});
+			this.ttls.computeIfPresent(seat.waiter.profile.storeTtl(), (ttl, count) -> (count > 1) ? count - 1 : null);
 		}
 	}
 
@@ -53,6 +59,11 @@ final class Seats {
 
 	@Nullable Seat first() {
 		return isEmpty() ? null : all().iterator().next();
+	}
+
+	/** Returns the longest ttl that a seat requests, or zero if there is no seat. */
+	long longestTtl() {
+		return isEmpty() ? 0 : this.ttls.lastKey();
 	}
 
 	int size() {
