@@ -245,8 +245,8 @@ final class CallerGate extends KeyGate {
 		stopHolding(seat, effects);
 		long until = ended.minHoldEnd();
 		boolean keep = until > now();
-		Waiter next = firstWaiter();
-		long nextTtl = (isInStrictOrder() && !keep && next != null) ? next.profile.storeTtl() : 0;
+		// The next caller can lengthen this ttl, but could not shorten it.
+		long nextTtl = (isInStrictOrder() && !keep) ? this.waiting.shortestTtl() : 0;
 		this.closing++;
 		effects.then(() -> {
 			long sentAt = now();
@@ -411,7 +411,7 @@ final class CallerGate extends KeyGate {
 				effects.then(() -> keepLater(ended, keptUntil));
 			}
 			else if (silence != null) {
-				effects.then(() -> abandonLater(ended.attempt(), now(), Clock.plus(sentAt, ended.ttl)));
+				effects.then(() -> abandonLater(ended.attempt(), now(), Clock.plus(sentAt, ended.longestTtl)));
 			}
 			settle(closed, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
 			if (reply instanceof ReleaseReply.Passed passed) {
@@ -440,7 +440,7 @@ final class CallerGate extends KeyGate {
 		next.attempt.ttl = Math.max(next.attempt.ttl, ttl);
 		long own = next.waiter.profile.storeTtl();
 		if (own > ttl) {
-			// It came when the release was on its way, and asks for its own ttl now.
+			// The caller requests its longer ttl before it starts.
 			this.schedule.due(next);
 			return;
 		}

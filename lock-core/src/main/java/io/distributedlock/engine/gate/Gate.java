@@ -471,6 +471,10 @@ public final class Gate extends LineGate {
 		}
 		Grant fresh = new Grant(this, asked, ttl, deadline, firstToken, tokens, now);
 		fresh.slice = rules().slice((this.attempt != null) ? now - this.attempt.roundStart : 0, now - sentAt);
+		if (this.attempt != null && this.attempt.ghostUntil() != 0) {
+			// A request without a reply may have set the ttl of an earlier caller.
+			fresh.longestTtl = Math.max(ttl, this.attempt.ttl);
+		}
 		this.grant = fresh;
 		this.backlogged = false;
 		becameGrant(now);
@@ -508,7 +512,7 @@ public final class Gate extends LineGate {
 		}
 		if (reply == null) {
 			// Repeated until the store would have forgotten the grant anyway.
-			long until = Clock.plus(sentAt, ended.ttl);
+			long until = Clock.plus(sentAt, ended.longestTtl);
 			if (share != null) {
 				effects.then(() -> this.gates.cleanup().abandonEitherLater(this.key, ended.attempt(), share, until));
 			}
@@ -1007,7 +1011,7 @@ public final class Gate extends LineGate {
 		lost.expire();
 		AttemptId share = endDowngrade(reason == LossReason.EXPIRED, effects);
 		if (share != null && reason == LossReason.EXPIRED) {
-			long until = Clock.plus(now(), lost.ttl);
+			long until = Clock.plus(now(), lost.longestTtl);
 			effects.then(() -> this.gates.cleanup().abandonEitherLater(this.key, lost.attempt(), share, until));
 		}
 		Hold held = lost.hold;

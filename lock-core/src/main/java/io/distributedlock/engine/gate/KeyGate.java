@@ -519,7 +519,8 @@ public abstract class KeyGate {
 
 	/** Has a release repeated that keeps the key taken until a moment. */
 	protected void keepLater(Grant ended, long until) {
-		this.gates.cleanup().keepLater(this.key, isShared(), ended.attempt(), until, Clock.plus(now(), ended.ttl));
+		this.gates.cleanup()
+			.keepLater(this.key, isShared(), ended.attempt(), until, Clock.plus(now(), ended.longestTtl));
 	}
 
 	/**
@@ -658,7 +659,7 @@ public abstract class KeyGate {
 	protected void forget(Grant lost, LossReason reason, Effects effects) {
 		if (reason != LossReason.NOT_OWNER && reason != LossReason.FORCE_RELEASED && !lost.local) {
 			long now = now();
-			effects.then(() -> abandonLater(lost.attempt(), now, Clock.plus(now, lost.ttl)));
+			effects.then(() -> abandonLater(lost.attempt(), now, Clock.plus(now, lost.longestTtl)));
 		}
 	}
 

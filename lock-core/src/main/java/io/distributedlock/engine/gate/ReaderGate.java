@@ -322,7 +322,7 @@ final class ReaderGate extends LineGate {
 				settle(last, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
 			}
 			if (silence != null) {
-				effects.then(() -> abandonLater(shared.attempt(), now(), Clock.plus(sentAt, shared.ttl)));
+				effects.then(() -> abandonLater(shared.attempt(), now(), Clock.plus(sentAt, shared.longestTtl)));
 			}
 			if (reply instanceof ReleaseReply.Released released && released.reserved()) {
 				handedOver(last, effects);

@@ -61,9 +61,9 @@ final class Seats {
 		return isEmpty() ? null : all().iterator().next();
 	}
 
-	/** Returns the longest ttl that a seat requests, or zero if there is no seat. */
-	long longestTtl() {
-		return isEmpty() ? 0 : this.ttls.lastKey();
+	/** Returns the shortest ttl that a seat requests, or zero if there is no seat. */
+	long shortestTtl() {
+		return isEmpty() ? 0 : this.ttls.firstKey();
 	}
 
 	int size() {

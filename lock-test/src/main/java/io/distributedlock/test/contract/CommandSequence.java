@@ -192,7 +192,9 @@ final class CommandSequence implements AutoCloseable {
 		SequenceAttempt reader = this.downgrades.computeIfAbsent(writer,
 				(first) -> newAttempt(step.caller(), CallerKind.READER));
 		Promise before = promiseTo(writer);
-		this.promises.put(writer, new Promise(before.instance(), before.token(), Subject.READ_LOCK, before.until()));
+		// The read lock is a new lock, and does not inherit the remaining time.
+		long until = this.sentAt + Math.min(before.until() - this.sentAt, step.time().toNanos());
+		this.promises.put(writer, new Promise(before.instance(), before.token(), Subject.READ_LOCK, until));
 		DowngradeReply reply = sendAsHolder(step, writer, "downgrade to " + reader,
 				() -> writer.downgrade(reader, step.time()));
 		if (reply != null) {
@@ -212,7 +214,8 @@ final class CommandSequence implements AutoCloseable {
 			send(step, holder, "force release", () -> {
 				// The command names a token, which any number of readers may have.
 				Map.copyOf(this.promises).forEach((other, promise) -> {
-					if (promise.subject() == Subject.READ_LOCK && promise.token() == token) {
+					if (promise.subject() == Subject.READ_LOCK
+							&& (promise.token() == token || this.downgrades.containsKey(other))) {
 						end(other);
 					}
 				});

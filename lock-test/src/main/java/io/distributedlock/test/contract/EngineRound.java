@@ -13,6 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.test.contract.EngineSearch.Instance;
@@ -96,13 +97,26 @@ final class EngineRound {
 	}
 
 	void verify(Instance instance, LockKey key, Promise promise, BooleanSupplier stillValid) {
-		Commands.outcome(instance.store().inspect(key, Commands.TIMEOUT), Commands.TIMEOUT).ifPresent((lock) -> {
+		inspect(instance, key).ifPresent((lock) -> {
 			Optional<Duration> remaining = lock.flatMap(promise::remainingIn);
 			if (stillValid.getAsBoolean() && !mayBeForced(instance, key, promise.subject())) {
 				promise.verify(remaining.orElse(Duration.ZERO), System.nanoTime(), key + " " + lock);
 				this.checks.increment();
 			}
 		});
+	}
+
+	/** Returns the store's reply, or empty if the inspection has failed. */
+	private static Optional<Optional<StoredLock>> inspect(Instance instance, LockKey key) {
+		for (int tries = 1;; tries++) {
+			Optional<Optional<StoredLock>> reply = Commands.outcome(instance.store().inspect(key, Commands.TIMEOUT),
+					Commands.TIMEOUT);
+			// Redlock shows no lock while a command has reached only some of its servers.
+			if (reply.filter(Optional::isEmpty).isEmpty() || tries == 3) {
+				return reply;
+			}
+			LockSupport.parkNanos(Faults.COMMAND_TIMEOUT.toNanos());
+		}
 	}
 
 	/**

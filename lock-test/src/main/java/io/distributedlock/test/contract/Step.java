@@ -42,21 +42,57 @@ sealed interface Step {
 	/** The commands of a caller without the lock. */
 	enum Request {
 
-		WAIT, TRY, ABANDON
+		/** Acquires the lock or joins the queue. */
+		WAIT,
+
+		/** Acquires the lock without joining the queue. */
+		TRY,
+
+		/** Ends the attempt. */
+		ABANDON
 
 	}
 
 	/** The commands of a holder. */
 	enum Use {
 
-		RENEW, EXTEND, RECHECK_WITHOUT_TIME, RELEASE, PASS_ON, KEEP, DOWNGRADE, FORCE_RELEASE
+		/** Sets a ttl. */
+		RENEW,
+
+		/** Sets a ttl and requests more tokens. */
+		EXTEND,
+
+		/** Repeats the acquisition with a timeout that is probably too short. */
+		RECHECK_WITHOUT_TIME,
+
+		/** Frees the lock. */
+		RELEASE,
+
+		/** Releases the lock for the next attempt of the instance. */
+		PASS_ON,
+
+		/** Releases the lock and starts a kept period. */
+		KEEP,
+
+		/** Converts a write lock to a read lock. */
+		DOWNGRADE,
+
+		/** Ends the lock by its token. */
+		FORCE_RELEASE
 
 	}
 
 	/** What happens to a command when it is sent. */
 	enum Delivery {
 
-		ANSWERED, REPLY_LOST, DELAYED
+		/** The caller receives the reply. */
+		ANSWERED,
+
+		/** The store executes the command, but the caller receives no reply. */
+		REPLY_LOST,
+
+		/** The store executes the command only if it is replayed. */
+		DELAYED
 
 	}
 

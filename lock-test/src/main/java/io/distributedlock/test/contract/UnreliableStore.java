@@ -18,6 +18,7 @@ import io.distributedlock.spi.MultiLockStore;
 import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
+import io.distributedlock.spi.internal.ResendingStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ final class UnreliableStore implements InvocationHandler {
 
 	private static final List<Class<?>> CAPABILITIES = List.of(LockStore.class, QueueingLockStore.class,
 			SignallingLockStore.class, InspectableLockStore.class, SharedLockStore.class, FairLockStore.class,
-			MultiLockStore.class, MessagingLockStore.class, DetachedLockStore.class);
+			MultiLockStore.class, MessagingLockStore.class, DetachedLockStore.class, ResendingStore.class);
 
 	private final String instance;
 

@@ -323,17 +323,17 @@ public final class LockRecord {
 
 	public DowngradeReply downgrade(Client client, DowngradeCommand command) {
 		AttemptId reader = command.reader();
+		long deadline = this.now + command.ttl().toNanos();
 		if (this.shares.holds(reader)) {
-			this.shares.prolong(reader, this.now + command.ttl().toNanos());
+			this.shares.prolong(reader, deadline);
 			return new DowngradeReply.Downgraded(this.shares.token(reader));
 		}
 		if (!holds(command.attempt())) {
 			return new DowngradeReply.NotOwner();
 		}
 		long token = this.lastToken;
-		prolong(command.ttl());
-		this.shares.put(reader, Share.READERS, client, State.HELD, token, this.deadline);
 		free();
+		this.shares.put(reader, Share.READERS, client, State.HELD, token, deadline);
 		serve((served) -> false);
 		return new DowngradeReply.Downgraded(token);
 	}

@@ -143,7 +143,7 @@ class GrantRulesTests extends EngineFixture {
 	void aCallerWithAnotherTtlStartsOnlyAfterTheStoreHasArmedTheGrantWithIt() throws Exception {
 		FaultyLockStore store = FaultyLockStore.around(this.server.connect("unhurried"));
 		LockEngine unhurried = engine((builder) -> builder.store(store.store()).handoff(64, Duration.ofMinutes(1)));
-		Lease first = heldByAnother(unhurried, stock());
+		Lease first = heldByAnother(unhurried, stock().withTtl(Duration.ofSeconds(10)));
 		Future<Lease> waiting = waitingThread(unhurried, stock().withTtl(Duration.ofSeconds(20)).withRenew(false));
 		eventually().until(() -> store.count(CommandKind.EXTEND) > 0);
 		store.resetCounts();
@@ -160,7 +160,7 @@ class GrantRulesTests extends EngineFixture {
 	@Tag("E7")
 	@ExcludePauses
 	void aReArmingWithoutAnAnswerEndsTheGrantAndTheCallerGetsANewOne() throws Exception {
-		Lease first = heldByAnother(this.engine, stock());
+		Lease first = heldByAnother(this.engine, stock().withTtl(Duration.ofMillis(1800)));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.dropRequest());
 		first.close();

@@ -19,7 +19,6 @@ local function downgrade()
     return hold(sub(mine, 2, 17))
   end
   if not record or not is_held_by(record, writer) then return 'N' end
-  ttl = math.max(ttl, call('PTTL', record_key))
   call('PEXPIRE', record_key, ttl)
   begin_sharing(record_key, holders, owners, '*', instance, ttl)
   local answer = hold(sub(record, 41, 56))

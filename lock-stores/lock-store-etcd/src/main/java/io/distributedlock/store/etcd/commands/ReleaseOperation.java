@@ -8,6 +8,7 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.QueueingLockStore.Successor;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.client.Request;
 import io.distributedlock.store.etcd.records.LockRecord;
@@ -325,8 +326,9 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 			complete(new ReleaseReply.NotOwner());
 			return;
 		}
-		delegate(new EndOperation(this.context, this.key, own.attempt(), this.command.timeout()),
-				(done) -> complete(new ReleaseReply.NotOwner()));
+		// The successor may have acquired the lock since it was read.
+		throw StoreFailures.outcomeUnknownRetryable(
+				"A repeated release met a later request for the lock. The error is temporary; retry.", null);
 	}
 
 	/**

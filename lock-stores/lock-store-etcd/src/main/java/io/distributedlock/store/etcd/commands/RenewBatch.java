@@ -18,7 +18,6 @@ import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.client.Session;
 import io.distributedlock.store.etcd.client.Sessions;
@@ -53,9 +52,8 @@ public final class RenewBatch {
 			if (tracked == null || session == null || !tracked.isHeld(now)) {
 				reply.complete(RenewReply.NOT_OWNER);
 			}
-			else if (session.seconds() != Sessions.seconds(tracked.leaseTime(command.ttl())) || session.isLost()
-					|| tracked.isUnsure()) {
-				move(command, reply);
+			else if (session.seconds() != Sessions.seconds(tracked.leaseTime(command.ttl())) || session.isLost()) {
+				move(this.context, command, reply);
 			}
 			else {
 				byTtl.computeIfAbsent(tracked.leaseTime(command.ttl()), (ttl) -> new ArrayList<>())
@@ -72,10 +70,10 @@ public final class RenewBatch {
 			.thenApply((done) -> this.replies.stream().map(CompletableFuture::join).toList());
 	}
 
-	private void move(RenewCommand command, CompletableFuture<RenewReply> reply) {
-		new ExtendOperation(this.context, command.key(), command).start().whenComplete((extended, failure) -> {
+	private static void move(Context context, RenewCommand command, CompletableFuture<RenewReply> reply) {
+		new ExtendOperation(context, command.key(), command).start().whenComplete((extended, failure) -> {
 			if (failure != null) {
-				reply.complete(new RenewReply.Failed(this.context.errors().translate(failure)));
+				reply.complete(new RenewReply.Failed(context.errors().translate(failure)));
 			}
 			else {
 				reply.complete((extended instanceof ExtendReply.Extended) ? RenewReply.RENEWED : RenewReply.NOT_OWNER);
@@ -112,8 +110,7 @@ public final class RenewBatch {
 				long sentAt = System.nanoTime();
 				read((answer) -> {
 					for (int i = 0; i < this.items.size(); i++) {
-						Item item = this.items.get(i);
-						item.reply.complete(renewed(item, answer.getGetResponses().get(i), session, sentAt));
+						renewed(this.items.get(i), answer.getGetResponses().get(i), session, sentAt);
 					}
 					complete(true);
 				}, this.items.stream()
@@ -122,22 +119,25 @@ public final class RenewBatch {
 			});
 		}
 
-		private RenewReply renewed(Item item, GetResponse read, Session session, long sentAt) {
+		private void renewed(Item item, GetResponse read, Session session, long sentAt) {
 			long end = sentAt + item.command.ttl().toNanos();
 			try {
 				LockView view = LockView.of(read, null);
 				if (!view.isHeldBy(item.command.attempt())) {
 					item.tracked.finish();
-					return RenewReply.NOT_OWNER;
+					item.reply.complete(RenewReply.NOT_OWNER);
 				}
-				if (view.lease() != session.lease()) {
-					throw StoreFailures.notExecutedRetryable(
-							"The etcd lease of this lock is being replaced. The error is temporary; retry.", null);
+				else if (view.lease() != session.lease()) {
+					// A write without a reply may have moved the lock.
+					move(this.context, item.command, item.reply);
 				}
-				return item.tracked.renewed(view.revision(), end) ? RenewReply.RENEWED : RenewReply.NOT_OWNER;
+				else {
+					item.reply.complete(
+							item.tracked.renewed(view.revision(), end) ? RenewReply.RENEWED : RenewReply.NOT_OWNER);
+				}
 			}
 			catch (StoreException ex) {
-				return new RenewReply.Failed(ex);
+				item.reply.complete(new RenewReply.Failed(ex));
 			}
 		}
 

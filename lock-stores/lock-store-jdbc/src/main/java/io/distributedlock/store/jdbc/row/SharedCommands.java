@@ -113,11 +113,10 @@ public final class SharedCommands {
 			this.shares.put(mine.again(reader, expiry(mine, ttl)));
 			return new DowngradeReply.Downgraded(mine.token());
 		}
-		long expiry = Math.max(this.row.expiresAt(), this.row.until(ttl));
 		this.row.open();
 		long token = this.row.readersToken();
 		Claim share = Claim.place(Kind.READERS, this.row.rules().instance(), reader, 0, this.row.now(), this.row.now());
-		this.shares.put(share.become(State.HELD, token, expiry));
+		this.shares.put(share.become(State.HELD, token, this.row.until(ttl)));
 		this.row.serve(LockRow.NOBODY);
 		return new DowngradeReply.Downgraded(token);
 	}

@@ -26,6 +26,9 @@ final class RedlockAttempts {
 	/** Rounds that some servers have still to answer. */
 	private final Map<AttemptId, RedlockAcquire.Round> open = new ConcurrentHashMap<>();
 
+	/** The ends of kept periods that still depend on the records of their holders. */
+	final Map<AttemptId, Long> unconfirmedPeriods = new ConcurrentHashMap<>();
+
 	private final Set<RedlockRestore> restorations = ConcurrentHashMap.newKeySet();
 
 	/**
@@ -119,6 +122,12 @@ final class RedlockAttempts {
 	void dropOld() {
 		long now = System.nanoTime();
 		this.aliases.values().removeIf((alias) -> now - alias.until > 0);
+		this.unconfirmedPeriods.values().removeIf((end) -> now - end > 0);
+	}
+
+	boolean isKept(AttemptId id) {
+		Long end = this.unconfirmedPeriods.get(id);
+		return end != null && end - System.nanoTime() > 0;
 	}
 
 	private static final class Alias {

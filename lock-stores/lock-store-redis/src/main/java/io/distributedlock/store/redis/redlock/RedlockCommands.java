@@ -126,6 +126,7 @@ public final class RedlockCommands implements AutoCloseable {
 	}
 
 	private CompletionStage<AcquireReply> acquireAgain(AcquireCommand command, AcquireReply granted) {
+		RedlockAcquire vote = new RedlockAcquire(this.context, command);
 		RenewCommand renewal = new RenewCommand(command.key(), command.attempt(), command.ttl(), command.timeout());
 		return renew(List.of(renewal)).thenCompose((replies) -> {
 			if (replies.get(0) instanceof RenewReply.Failed failed) {
@@ -135,7 +136,7 @@ public final class RedlockCommands implements AutoCloseable {
 				return CompletableFuture.completedFuture(granted);
 			}
 			this.context.attempts().replace(command.attempt());
-			return new RedlockAcquire(this.context, command).start();
+			return vote.start();
 		});
 	}
 

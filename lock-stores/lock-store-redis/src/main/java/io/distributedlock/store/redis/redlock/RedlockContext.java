@@ -35,7 +35,9 @@ record RedlockContext(RedlockNodes nodes, Map<RedlockNode, RedlockSweeper> sweep
 	 */
 	void takeBackEverywhere(LockKey key, AttemptId attempt, Duration ttl) {
 		this.attempts.ended(attempt);
-		this.sweepers.values().forEach((sweeper) -> sweeper.takeBack(key, attempt, ttl));
+		if (!this.attempts.isKept(attempt)) {
+			this.sweepers.values().forEach((sweeper) -> sweeper.takeBack(key, attempt, ttl));
+		}
 	}
 
 	/**

@@ -85,11 +85,15 @@ final class RedlockVotes {
 				"The lock could not be released", (votes, pending) -> {
 					long released = votes.stream().filter(ReleaseReply.Released.class::isInstance).count();
 					if (isAgreed(released)) {
+						this.context.attempts().unconfirmedPeriods.remove(id);
 						return new ReleaseReply.Released(false);
 					}
 					return isPrevented(votes.size() - released) ? new ReleaseReply.NotOwner() : null;
 				});
 		long keepUntil = now() + command.keepFor().toNanos();
+		if (!command.keepFor().isZero()) {
+			this.context.attempts().unconfirmedPeriods.put(id, keepUntil);
+		}
 		CompletableFuture<ReleaseReply> reply = tally.ask((node) -> node.release(asked, deadline), (node) -> {
 			if (command.keepFor().isZero()) {
 				this.context.sweeper(node).remember(command.key(), id, longestTtl());
@@ -118,6 +122,10 @@ final class RedlockVotes {
 	 */
 	CompletableFuture<@Nullable Void> abandon(AbandonCommand command) {
 		AttemptId id = this.context.attempts().current(command.attempt());
+		if (this.context.attempts().isKept(id)) {
+			return CompletableFuture.failedFuture(StoreFailures.notExecutedRetryable(
+					"The lock must stay held until its kept period has elapsed. Retry after that period.", null));
+		}
 		this.context.attempts().ended(id);
 		long deadline = deadline(command.timeout());
 		RedlockTally<Boolean, Boolean> tally = new RedlockTally<>(this.nodes, "The attempt could not be abandoned",

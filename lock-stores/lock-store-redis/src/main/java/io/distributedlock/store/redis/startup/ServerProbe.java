@@ -157,8 +157,11 @@ public final class ServerProbe {
 		AttemptId attempt = AttemptId.random();
 		byte[] grant = Ascii.bytes("1h" + attempt + NO_TOKENS + this.instanceId);
 		List<String> written = whereAnswer(ids, (id) -> send(true, dialect, id, grant), List::isEmpty);
-		return whereAnswer(written, (id) -> renew(dialect, id, attempt),
+		List<String> lost = whereAnswer(written, (id) -> renew(dialect, id, attempt),
 				(answer) -> !Ascii.text(answer.get(0)).equals("Y"));
+		// Without a record to leave, the probe deletes the key.
+		whereAnswer(written, (id) -> send(true, dialect, id, null), List::isEmpty);
+		return lost;
 	}
 
 	/**
@@ -178,7 +181,7 @@ public final class ServerProbe {
 	}
 
 	/**
-	 * Lets a grant end in a millisecond.
+	 * Looks for a lock record as a renewal does.
 	 */
 	private CompletableFuture<List<byte[]>> renew(RedisDialect dialect, String id, AttemptId attempt) {
 		return this.transport.run(dialect.text(LockScript.RENEW), true, List.of(dialect.layout().record(id)),

@@ -115,7 +115,7 @@ class JedisConnectionFaultTests {
 	}
 
 	@Test
-	void renewalIsNotResentBecauseItsFirstCopyCanShortenALaterTtl() {
+	void renewalWithoutAReplyHasAnUnknownOutcome() {
 		try (RedisServerProcess redis = RedisServerProcess.start();
 				TcpProxy inner = new TcpProxy(redis.port());
 				TcpProxy proxy = new TcpProxy(inner.port());
@@ -125,8 +125,8 @@ class JedisConnectionFaultTests {
 			StoreFixture.get(store.acquire(new AcquireCommand(key, attempt, Duration.ofHours(1), 1, false, TIMEOUT)));
 			inner.discardReplies();
 			CompletionStage<List<RenewReply>> reply = store
-				.renew(List.of(new RenewCommand(key, attempt, Duration.ofMinutes(1), TIMEOUT)));
-			await().until(() -> Long.parseLong(redis.command("TTL", "lock:l:" + key.id()).substring(1)) <= 60);
+				.renew(List.of(new RenewCommand(key, attempt, Duration.ofHours(2), TIMEOUT)));
+			await().until(() -> Long.parseLong(redis.command("TTL", "lock:l:" + key.id()).substring(1)) > 3600);
 			proxy.redirectTo(redis.port());
 			inner.disconnect();
 			assertThat(StoreFixture.get(reply)).singleElement()

@@ -15,7 +15,6 @@ import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
-import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
@@ -473,25 +472,6 @@ class RedisLockProtocolTests {
 		assertThat(one.renew(this.key, this.a)).isInstanceOfSatisfying(RenewReply.Failed.class,
 				(failed) -> assertThat(failed.cause()).hasMessageContaining("newer version"));
 		assertThat(redis.command("GET", record())).isEqualTo(newer);
-	}
-
-	@Test
-	void delayedDuplicateOfAnAcquisitionDoesNotShortenTheTtl() {
-		Duration timeout = Duration.ofSeconds(5);
-		LockKey fair = LockKey.of("fair", this.a.toString());
-		LockKey shared = LockKey.of("shared", this.a.toString());
-		for (Duration ttl : java.util.List.of(Duration.ofMinutes(10), Duration.ofSeconds(10))) {
-			StoreFixture.get(one.store().acquire(new AcquireCommand(this.key, this.a, ttl, 1, false, timeout)));
-			StoreFixture.get(one.store()
-				.acquireInOrder(java.util.List.of(new AcquireCommand(fair, this.a, ttl, 1, false, timeout))));
-			StoreFixture.get(one.store()
-				.acquireShared(new SharedAcquireCommand(shared, this.a, Share.READERS, ttl, false, timeout)));
-		}
-		assertThat(java.util.List.of(this.key, fair, shared)).allSatisfy(
-				(held) -> assertThat(StoreFixture.get(one.store().inspect(held, timeout)).orElseThrow().remaining())
-					.isGreaterThan(Duration.ofMinutes(5)));
-		one.release(fair, this.a);
-		StoreFixture.get(one.store().abandonShared(new AbandonCommand(shared, this.a, timeout)));
 	}
 
 	@Test

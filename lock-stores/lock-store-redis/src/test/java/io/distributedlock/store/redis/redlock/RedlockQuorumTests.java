@@ -13,12 +13,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendReply;
+import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
@@ -61,6 +63,24 @@ class RedlockQuorumTests {
 	@AfterEach
 	void stop() {
 		this.redlock.close();
+	}
+
+	@Test
+	void cleanupSparesTheRecordsOfAnUnconfirmedKeptPeriod() {
+		RedlockFixture.hold(this.store, KEY, this.a);
+		this.redlock.awaitEverywhere(KEY);
+		// Two servers lack the lock, and two reject the release.
+		for (int i = 0; i < 2; i++) {
+			this.redlock.server(i).command("DEL", "lock:l:" + KEY.id());
+			this.redlock.server(i + 2).command("ACL", "SETUSER", "default", "-eval", "-evalsha");
+		}
+		assertThat(this.store.release(new ReleaseCommand(KEY, this.a, Duration.ofMinutes(5), RedlockFixture.TIMEOUT)))
+			.failsWithin(RedlockFixture.TTL);
+		this.redlock.servers().forEach((server) -> server.command("ACL", "SETUSER", "default", "+@all"));
+		assertThat(RedlockFixture.renew(this.store, KEY, this.a)).isNotEqualTo(RenewReply.RENEWED);
+		assertThat(this.store.abandon(new AbandonCommand(KEY, this.a, RedlockFixture.TIMEOUT)))
+			.failsWithin(RedlockFixture.TTL);
+		assertThat(RedlockFixture.acquire(another(), KEY, this.b)).isInstanceOf(Refused.class);
 	}
 
 	private RedlockLockStore another() {

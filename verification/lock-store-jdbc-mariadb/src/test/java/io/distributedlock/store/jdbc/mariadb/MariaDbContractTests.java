@@ -25,9 +25,10 @@ import org.junit.jupiter.api.Tag;
  * The contract of all stores, on MariaDB.
  */
 @Tag("all")
-class MariaDbContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
+class MariaDbContractTests extends LockStoreContractTests
+		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
+		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	private static HikariDataSource pool;
 

@@ -26,9 +26,10 @@ import org.junit.jupiter.api.Tag;
  * unless {@link MariaDbServer} is given a MySQL server.
  */
 @Tag("all")
-class MySqlDriverContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
+class MySqlDriverContractTests extends LockStoreContractTests
+		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
+		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	private static HikariDataSource pool;
 
