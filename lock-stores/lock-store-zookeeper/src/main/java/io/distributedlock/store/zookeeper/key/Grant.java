@@ -1,6 +1,8 @@
 package io.distributedlock.store.zookeeper.key;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,8 @@ public final class Grant {
 	private final boolean lasting;
 
 	private final Session home;
+
+	private final Duration firstTtl;
 
 	private volatile int fence;
 
@@ -75,6 +79,7 @@ public final class Grant {
 		this.deadline = sent + ttl.toNanos();
 		this.shared = shared;
 		this.home = session;
+		this.firstTtl = ttl;
 		this.lasting = session.isTooShortFor(ttl);
 	}
 
@@ -215,8 +220,8 @@ public final class Grant {
 
 	/** Returns the ttl to write, which is never less than the remaining time. */
 	public Duration ttlToWrite(Duration requested) {
-		Duration rest = rest();
-		return (rest.compareTo(requested) > 0) ? rest : requested;
+		// Other instances show this ttl, and a renewal within the session writes none.
+		return Collections.max(List.of(requested, rest(), this.lasting ? requested : this.firstTtl));
 	}
 
 	public boolean isAlive() {
