@@ -223,7 +223,9 @@ class RedisReplicasTests {
 				.contains("Only 1 of 2", "Locks cannot currently be acquired", "SET the key lock:replicas to 0");
 			replica.restart();
 			RedisGroup.awaitFollowers(primary, 2);
-			assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.RENEWED);
+			// A replica that has just synchronized can need more than the replica
+			// timeout.
+			await().untilAsserted(() -> assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.RENEWED));
 		}
 	}
 
