@@ -97,6 +97,9 @@ final class EngineRound {
 	}
 
 	void verify(Instance instance, LockKey key, Promise promise, BooleanSupplier stillValid) {
+		if (promise.until() - System.nanoTime() <= 0 || mayBeForced(instance, key, promise.subject())) {
+			return;
+		}
 		inspect(instance, key).ifPresent((lock) -> {
 			Optional<Duration> remaining = lock.flatMap(promise::remainingIn);
 			if (stillValid.getAsBoolean() && !mayBeForced(instance, key, promise.subject())) {
