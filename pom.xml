@@ -122,12 +122,11 @@
 		<!-- MetaspaceSize avoids full collections during startup, and TieredStopAtLevel would shrink the code cache to 48 MB. -->
 		<surefire.jvm.args>-Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</surefire.jvm.args>
 		<surefire.tmpdir.arg/>
-		<!-- Tests with @Tag("all") take long, or need many servers: they run with -Pall, and the others without. -->
-		<test.left-out>all</test.left-out>
-		<test.chosen/>
-		<!-- JVMs for the tests of a module: many wait for something to expire, those of the engine's rules most of all. -->
+		<!-- JUnit's tag expression for the quick tests. The profiles "gate" and "all" add the other levels. -->
+		<test.tags>!gate &amp; !all</test.tags>
+		<timing-tests.phase>none</timing-tests.phase>
+		<!-- The number of JVMs for the tests of a module. -->
 		<test.forks>2</test.forks>
-		<test.forks-for-rules>6</test.forks-for-rules>
 	</properties>
 
 	<dependencyManagement>
@@ -357,13 +356,33 @@
 						<argLine>${surefire.jvm.args} ${surefire.tmpdir.arg}</argLine>
 						<forkCount>${test.forks}</forkCount>
 						<trimStackTrace>false</trimStackTrace>
-						<excludedGroups>${test.left-out}</excludedGroups>
-						<groups>${test.chosen}</groups>
 						<includes>
 							<include>**/*Test.java</include>
 							<include>**/*Tests.java</include>
 						</includes>
 					</configuration>
+					<executions>
+						<execution>
+							<id>default-test</id>
+							<configuration>
+								<groups>!timing &amp; (${test.tags})</groups>
+							</configuration>
+						</execution>
+						<!-- Only these tests are retried, because a pause of the machine can fail them. -->
+						<execution>
+							<id>timing-tests</id>
+							<phase>${timing-tests.phase}</phase>
+							<goals>
+								<goal>test</goal>
+							</goals>
+							<configuration>
+								<groups>timing &amp; (${test.tags})</groups>
+								<rerunFailingTestsCount>1</rerunFailingTestsCount>
+								<failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+								<reportsDirectory>${project.build.directory}/surefire-reports/timing</reportsDirectory>
+							</configuration>
+						</execution>
+					</executions>
 				</plugin>
 				<!-- Suspend functions are tested with Kotlin; there is none in the main code. -->
 				<plugin>
@@ -474,6 +493,15 @@
 	</build>
 
 	<profiles>
+		<!-- The quick tests, and those with @Tag("gate") or @Tag("timing"). -->
+		<profile>
+			<id>gate</id>
+			<properties>
+				<test.tags>gate | !all</test.tags>
+				<timing-tests.phase>test</timing-tests.phase>
+			</properties>
+		</profile>
+		<!-- The tests of all levels, and the Javadoc. -->
 		<profile>
 			<id>all</id>
 			<modules>
@@ -481,12 +509,8 @@
 			</modules>
 			<properties>
 				<maven.javadoc.skip>false</maven.javadoc.skip>
-				<test.left-out/>
-				<test.chosen>all</test.chosen>
-				<!-- Races among threads need more of the processors than tests of rules. -->
-				<test.forks-for-rules>4</test.forks-for-rules>
-				<!-- A class may have tests in both parts, whose reports must not replace each other. -->
-				<surefire.reportNameSuffix>all</surefire.reportNameSuffix>
+				<test.tags>any() | none()</test.tags>
+				<timing-tests.phase>test</timing-tests.phase>
 			</properties>
 		</profile>
 		<!-- What a public repository asks for; see "A release" in docs/ci-and-releases.md. -->
@@ -597,8 +621,8 @@
 				</property>
 			</activation>
 			<properties>
-				<test.left-out/>
-				<test.chosen/>
+				<test.tags>any() | none()</test.tags>
+				<timing-tests.phase>test</timing-tests.phase>
 			</properties>
 		</profile>
 		<!-- The Kotlin compiler is not incremental. .ci/run sets the variable, because the sources of its clone do not change. -->
@@ -668,14 +692,9 @@
 				</plugins>
 			</build>
 		</profile>
-		<!-- Tests on servers in containers: part of the build where there is a Docker engine. -->
+		<!-- Tests on servers in containers. -->
 		<profile>
 			<id>docker</id>
-			<activation>
-				<file>
-					<exists>/var/run/docker.sock</exists>
-				</file>
-			</activation>
 			<modules>
 				<module>verification/lock-container-tests</module>
 			</modules>

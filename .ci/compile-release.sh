@@ -2,6 +2,7 @@
 # Compiles each release in a separate checkout, for lock-compatibility-tests.
 #
 #   .ci/compile-release.sh DIR        creates DIR/01-COMMIT, DIR/02-COMMIT and so on, which must not exist yet
+#   .ci/compile-release.sh DIR latest creates only the checkout of the latest release, as DIR
 #   .ci/compile-release.sh --check    only checks that this clone has the commits of all releases
 set -eu -o pipefail
 
@@ -23,6 +24,10 @@ export MAVEN_OPTS
 
 for index in "${!RELEASES[@]}"; do
   checkout=$(printf '%s/%02d-%s' "$directory" $((index + 1)) "${RELEASES[index]}")
+  if [[ ${2:-all} == latest ]]; then
+    ((index == ${#RELEASES[@]} - 1)) || continue
+    checkout=$directory
+  fi
   git clone --quiet --no-hardlinks --no-checkout "$root" "$checkout"
   git -C "$checkout" checkout --quiet --detach "${RELEASES[index]}"
   modules=$MODULES

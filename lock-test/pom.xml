@@ -52,24 +52,22 @@
 		</dependency>
 	</dependencies>
 
-	<build>
-		<plugins>
-			<plugin>
-				<artifactId>maven-surefire-plugin</artifactId>
-				<configuration>
-					<forkCount>${test.forks-for-rules}</forkCount>
-				</configuration>
-			</plugin>
-		</plugins>
-	</build>
-
+	<!-- The race tests use the default JIT compilers, as applications do. -->
 	<profiles>
+		<profile>
+			<id>gate</id>
+			<properties>
+				<surefire.jvm.args>-Xmx1g</surefire.jvm.args>
+				<test.forks>3</test.forks>
+			</properties>
+		</profile>
 		<profile>
 			<id>all</id>
 			<properties>
-				<!-- Races among threads, as fast as in production. -->
 				<surefire.jvm.args>-Xmx1g</surefire.jvm.args>
+				<test.forks>3</test.forks>
 			</properties>
 		</profile>
 	</profiles>
+
 </project>

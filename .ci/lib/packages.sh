@@ -1,7 +1,8 @@
 # Installs Debian packages that tests and models use.
 
-# The models need gcc and spin, the sample's page needs chromium, and the sample's experiments need curl.
-readonly TEST_PACKAGES=(git curl gcc spin etcd-server etcd-client pgbouncer chromium chromium-driver prometheus)
+readonly TEST_PACKAGES=(git curl etcd-server etcd-client pgbouncer)
+# The models need gcc and spin, and the sample's page needs chromium.
+readonly FULL_RUN_PACKAGES=(gcc spin chromium chromium-driver prometheus)
 
 # Installs those of the packages that are missing. Prints a note and returns 1 if that is not possible.
 install_packages() {

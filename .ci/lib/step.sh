@@ -5,7 +5,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 work=$(mktemp -d "${CI_TEST_TMPDIR:-${TMPDIR:-/tmp}}/lock-step.XXXXXX") || exit 1
 
 # The step "tests" checks the format, so the other steps do not.
-readonly MVN=(mvn -B -q -T 2 -Dspring-javaformat.skip)
+readonly MVN=(mvn -B -T 2 -Dspring-javaformat.skip)
 
 # A step that starts a server redefines this function.
 stop_servers() { :; }
@@ -21,13 +21,6 @@ skip() { report "SKIPPED: $1"; exit 3; }
 copy_sources() {
   mkdir "$work/$1" &&
     git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$work/$1"
-}
-
-# Changes to a copy of the sources. In .ci/run, the step "jdk-25" finds the classes that "nullness" has compiled there.
-use_jdk_25_build() {
-  local build=${CI_JDK_25_BUILD:-$work/jdk-25}
-  [[ -d $build ]] || { copy_sources sources && mv "$work/sources" "$build"; } || fail "the sources could not be copied"
-  cd "$build" || exit 1
 }
 
 require_history() {

@@ -1,14 +1,18 @@
 #!/usr/bin/env bash
-# Builds applications from the installed artifacts on several versions of Spring Boot: the getting-started guide, the
-# class path matrix, and a small shop (alone, in one cluster, and processed ahead of time).
+# Builds applications from the installed artifacts: each starter alone, on the oldest and the newest Spring Boot. With "all",
+# it builds the getting-started guide, other class paths, and a small shop (alone, in one cluster, and processed ahead of time).
 #
 # LOCK_BOOT selects other versions (separated by commas), and LOCK_CELLS other cells of the matrix (a regular expression).
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
-# The oldest and the newest of each major version.
-readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.0}
-readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.0) (\w+ alone|redis with .*|redlock with REDISSON)$|(redis|jdbc) alone'}
+if [[ ${1:-} == all ]]; then
+  # The oldest and the newest of each major version.
+  readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.0} TESTS='io/distributedlock/installed/*Tests'
+  readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.0) (redis with .*|redlock with REDISSON)$|^(3.5.16|4.0.0) (redis|jdbc) alone'}
+else
+  readonly VERSIONS=${LOCK_BOOT:-3.2.0,4.2.0} TESTS=ClassPathMatrixTests CELLS=${LOCK_CELLS:-' alone$'}
+fi
 IFS=, read -r -a SPRING_BOOT <<<"$VERSIONS"
 readonly REPOSITORY=-Dmaven.repo.local=$work/repository
 
@@ -17,10 +21,10 @@ test_application() { mvn -B test "$REPOSITORY" "$@" | grep -E '^Sold|ERROR'; }
 # The artifacts are installed into a copy of the local repository, so that other builds do not find them.
 mkdir "$work/repository" "$work/class-paths"
 [[ ! -d ~/.m2/repository ]] || cp -a ~/.m2/repository/. "$work/repository"
-"${MVN[@]}" install -DskipTests "$REPOSITORY" || fail "the artifacts could not be installed"
-run_tests installed "${MVN[@]}" verify -pl verification/lock-compatibility-tests -am \
-  '-Dtest=io/distributedlock/installed/*Tests' -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1 \
+"${MVN[@]}" -q install -DskipTests "$REPOSITORY" || fail "the artifacts could not be installed"
+run_named_tests installed verification/lock-compatibility-tests "$TESTS" -Dtest.forks=1 \
   "-Dlock.test.repository=$work/repository" "-Dlock.test.boot=$VERSIONS" "-Dlock.test.cells=$CELLS"
+[[ ${1:-} == all ]] || exit 0
 cd verification/lock-compatibility-tests/application || exit 1
 
 for version in "${SPRING_BOOT[@]}"; do

@@ -64,7 +64,7 @@ engine_is_local() {
 
 engine_responds || start_engine
 .ci/make-docker-images.sh || fail "the images could neither be pulled nor built"
-options=(-Pdocker -pl verification/lock-container-tests -am '-Dtest=io/distributedlock/containers/*Tests')
+options=(-Pdocker)
 ! engine_is_local || options+=(-Dlock.test.docker=local)
-run_tests containers "${MVN[@]}" package "${options[@]}" -Dsurefire.failIfNoSpecifiedTests=false
-(($(count_tests containers '^skipped') == 0)) || fail "tests were skipped although a Docker engine is running"
+run_named_tests containers verification/lock-container-tests 'io/distributedlock/containers/*Tests' "${options[@]}"
+((skipped == 0)) || fail "tests were skipped although a Docker engine is running"

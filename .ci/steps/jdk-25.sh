@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
-# Runs the quick tests of the auto-configuration and of all modules that it uses on JDK 25, which has virtual threads.
+# Runs the tests of virtual threads on JDK 25. With "all", it runs the quick tests of the library's modules there.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
-use_jdk_25 || skip "JDK 25 is missing; set JAVA25_HOME"
-use_jdk_25_build
-run_tests jdk-25 "${MVN[@]}" verify -pl lock-spring-boot-autoconfigure -am
+# As in an application, the classes are those that the default JDK has compiled.
+java=$(use_jdk_25 >&2 || skip "JDK 25 is missing; set JAVA25_HOME" >&2; echo "$JAVA_HOME/bin/java") || exit
+if [[ ${1:-} == all ]]; then
+  run_tests jdk-25 "${MVN[@]}" verify -pl lock-spring-boot-autoconfigure -am "-Djvm=$java"
+else
+  run_named_tests virtual-threads lock-spring-boot-autoconfigure VirtualThreadTests,TenantTemplatesTests "-Djvm=$java"
+  ((skipped == 0)) || fail "tests were skipped on JDK 25"
+fi

@@ -7,8 +7,7 @@ use_jdk_25 || skip "NullAway needs JDK 25; set JAVA25_HOME"
 list_new_files
 grep /src/main/ "$work/new-files" >"$work/new-sources"
 # NullAway would not see files that are already compiled.
-[[ -z ${CI_JDK_25_BUILD:-} ]] || rm -rf "$CI_JDK_25_BUILD"
-use_jdk_25_build
+copy_sources build && cd "$work/build" || fail "the sources could not be copied"
 
 # The pattern matches every file except the new ones. It can be too long for a command line.
 echo "-Dnullness.exempt=(?!.*/($(paste -sd '|' "$work/new-sources"))\$).*" >>.mvn/maven.config
@@ -17,6 +16,5 @@ for package in api code comp file main model parser processing tree util; do
   MAVEN_OPTS+=" --add-opens jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"
 done
 export MAVEN_OPTS
-"${MVN[@]}" package -fae -DskipTests || fail "NullAway or the compiler of JDK 25"
-sed -i.bak '/^-Dnullness/d' .mvn/maven.config
+"${MVN[@]}" -q package -fae -DskipTests || fail "NullAway or the compiler of JDK 25"
 report "NullAway checked $(wc -l <"$work/new-sources") files"

@@ -64,11 +64,10 @@ stop_servers() {
 test_server() {
   local server=$1 modules=$2 option=$3 class
   shift 3
-  # With the phase "test", a module would inherit the JUnit settings of the modules whose test jars it uses.
-  run_tests "$server" "${MVN[@]}" package -pl "$modules" -am "$option" "-Dtest=$(IFS=,; echo "$*")" \
-    -Dsurefire.failIfNoSpecifiedTests=false
+  run_named_tests "$server" "$modules" "$(IFS=,; echo "$*")" "$option"
   for class in "$@"; do
-    (($(count_tests "$server" "^(passed|flaky).*$class") > 0)) || fail "no test of ${class##*.} passed on $server"
+    grep -a " -- in $class" "$work/$server.log" | grep -vE 'run: ([0-9]+),.*Skipped: \1,' >/dev/null ||
+      fail "no test of ${class##*.} ran on $server"
   done
 }
 

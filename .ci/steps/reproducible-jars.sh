@@ -3,7 +3,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 
 for copy in first second; do
-  copy_sources "$copy" && (cd "$work/$copy" && "${MVN[@]}" -pl lock-core package -DskipTests) ||
+  copy_sources "$copy" && (cd "$work/$copy" && "${MVN[@]}" -q -pl lock-core package -DskipTests) ||
     fail "lock-core could not be built"
 done
 for jar in "$work"/first/lock-core/target/lock-core-*.jar; do

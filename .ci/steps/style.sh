@@ -3,5 +3,5 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 
 list_new_files
-"${MVN[@]}" -N checkstyle:check "-Dcheckstyle.includes=$(paste -sd , "$work/new-files")" || fail "Checkstyle"
+"${MVN[@]}" -q -N checkstyle:check "-Dcheckstyle.includes=$(paste -sd , "$work/new-files")" || fail "Checkstyle"
 report "Checkstyle checked $(wc -l <"$work/new-files") files"

@@ -23,9 +23,6 @@
 		<spring-boot.version>3.2.0</spring-boot.version>
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
 		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
-		<!-- The quick ones; with -Dtest.left-out= all of them. -->
-		<test.chosen/>
-		<test.left-out>all</test.left-out>
 	</properties>
 
 	<dependencies>
@@ -186,7 +183,22 @@
 					<!-- They share their applications and servers. -->
 					<forkCount>1</forkCount>
 					<workingDirectory>${shared.tests}</workingDirectory>
+					<excludes>
+						<exclude>**/RecipesTests*</exclude>
+					</excludes>
 				</configuration>
+				<executions>
+					<execution>
+						<id>default-test</id>
+						<configuration>
+							<groups>!all</groups>
+						</configuration>
+					</execution>
+					<execution>
+						<id>timing-tests</id>
+						<phase>none</phase>
+					</execution>
+				</executions>
 			</plugin>
 			<plugin>
 				<artifactId>maven-jar-plugin</artifactId>

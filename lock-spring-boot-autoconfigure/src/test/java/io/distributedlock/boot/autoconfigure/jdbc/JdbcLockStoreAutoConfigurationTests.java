@@ -28,6 +28,7 @@ import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -246,6 +247,7 @@ class JdbcLockStoreAutoConfigurationTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "never", "embedded", "always" })
+	@Tag("gate")
 	void unreachableDatabaseIsAnErrorAtStartUp(String initializeSchema) {
 		this.bare
 			.withPropertyValues("spring.datasource.url=jdbc:h2:tcp://127.0.0.1:1/none",

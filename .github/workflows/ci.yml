@@ -1,0 +1,38 @@
+name: CI
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    env:
+      # A push or pull request runs the gate. The nightly and the manual run include all steps.
+      LEVEL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The compatibility tests and the linter need the released commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          # The last version is the default.
+          java-version: |
+            25
+            17
+          cache: maven
+      - uses: mamba-org/setup-micromamba@v2
+        if: env.LEVEL == 'all'
+      # The runner's image includes a browser.
+      - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer prometheus spin
+      - run: JAVA25_HOME="$JAVA_HOME_25_X64" .ci/run ${LEVEL:+"$LEVEL"}
