@@ -31,7 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Callers that lose their patience while the work runs, which cannot be stopped: nobody
  * runs beside it.
  */
-@Tag("all")
+@Tag("gate")
 class ImpatientCallerTests extends LockedProxies {
 
 	private static final Logger logger = LoggerFactory.getLogger(ImpatientCallerTests.class);

@@ -16,6 +16,7 @@ import io.distributedlock.spring.NestedCalls.Outcome;
 import io.distributedlock.spring.NestedCalls.Variant;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Hooks;
@@ -26,6 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Nests every kind of locked call in every other. Two unrelated calls must never overlap,
  * and no call may wait for a lock of a call that it is nested in.
  */
+@Tag("gate")
 class NestedCallMatrixTests extends LockedProxies {
 
 	private final ExecutorService threads = Executors.newFixedThreadPool(8);

@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * left behind. Set {@code -Dlock.test.seed} to repeat the faults of a failed run, and
  * {@code -Drace.seconds} and {@code -Drace.threads} for more of it.
  */
-@Tag("all")
+@Tag("gate")
 class EngineRaceTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(EngineRaceTests.class);

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 /**
  * The contract on the clocks of the system.
  */
-@Tag("all")
+@Tag("gate")
 class InMemoryLockStoreTests extends LockStoreContractTests implements SignalContractTests, MessageContractTests,
 		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
 		MultiContractTests, UnreliableNetworkContractTests {

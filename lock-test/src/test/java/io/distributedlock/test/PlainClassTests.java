@@ -8,6 +8,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * A class that needs its lease, made with {@code new}, as the guide shows it.
  */
+@Tag("gate")
 class PlainClassTests {
 
 	private final Accounts accounts = new Accounts();

@@ -11,6 +11,7 @@ import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -21,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
  * Tests for {@link Seeds}.
  */
 @Isolated
+@Tag("gate")
 class SeedsTests {
 
 	private static final String PROPERTY = "lock.test.seed";

@@ -45,7 +45,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * lock, every caller ends in time, and nothing is left behind. {@code -Dlock.test.seed}
  * repeats the faults of a failed run.
  */
-@Tag("all")
+@Tag("gate")
 class SharingRaceTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(SharingRaceTests.class);

@@ -41,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for ahead-of-time processing: what a native image is told, and that the generated
  * code makes the same application.
  */
-@Tag("all")
+@Tag("gate")
 class DistributedLockAotTests {
 
 	@Test

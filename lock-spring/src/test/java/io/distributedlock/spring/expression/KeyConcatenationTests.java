@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 import io.distributedlock.spring.expression.KeyValues.Box;
 import io.distributedlock.spring.expression.KeyValues.Hiding;
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Tests for {@link KeyConcatenation}, which compare it with plain SpEL.
  */
+@Tag("gate")
 class KeyConcatenationTests {
 
 	private static final int CASES = 5000;

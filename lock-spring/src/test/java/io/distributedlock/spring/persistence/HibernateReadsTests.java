@@ -2,6 +2,7 @@ package io.distributedlock.spring.persistence;
 
 import io.distributedlock.LockKey;
 import jakarta.persistence.EntityManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -18,6 +19,7 @@ import static org.mockito.Mockito.mock;
  * Tests for {@link HibernateReads} with a version of Hibernate that lacks a method.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class HibernateReadsTests {
 
 	@Test

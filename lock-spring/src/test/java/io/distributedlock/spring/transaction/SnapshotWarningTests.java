@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -21,6 +22,7 @@ import static org.mockito.Mockito.mock;
  * Tests for {@link TransactionSnapshot} with drivers that do not reveal their state.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class SnapshotWarningTests {
 
 	private final Connection connection = mock();

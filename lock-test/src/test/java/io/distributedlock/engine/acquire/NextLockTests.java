@@ -139,7 +139,7 @@ class NextLockTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("all")
+	@Tag("gate")
 	void whoLeavesWhileItIsPutBackInLineDoesLeave() throws Exception {
 		LeaseHandle lease = (LeaseHandle) this.engine.acquire(stock());
 		LeaseHandle another = (LeaseHandle) this.engine.acquire(stock());

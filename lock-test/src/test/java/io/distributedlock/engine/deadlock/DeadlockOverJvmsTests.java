@@ -39,7 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Cycles over several JVMs (rule S6), lost messages, and cycles that dissolve in time.
  */
-@Tag("all")
+@Tag("gate")
 class DeadlockOverJvmsTests extends DeadlockFixture {
 
 	private final Map<String, FaultyLockStore> stores = new HashMap<>();

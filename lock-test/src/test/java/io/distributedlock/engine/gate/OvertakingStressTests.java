@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * each other, give up, be interrupted, be cancelled, try only once.
  */
 @Tag("E4")
-@Tag("all")
+@Tag("gate")
 class OvertakingStressTests extends EngineFixture {
 
 	private static final Duration RUN = Duration.ofMillis(1500);

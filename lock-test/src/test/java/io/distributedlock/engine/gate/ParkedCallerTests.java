@@ -45,7 +45,7 @@ class ParkedCallerTests extends EngineFixture {
 	private volatile int served;
 
 	@Test
-	@Tag("all")
+	@Tag("gate")
 	@Tag("E4")
 	void aCallerThatIsGrantedTheLockInTheMomentItParksDoesNotSleepThroughIt() throws Exception {
 		Aim aim = new Aim();

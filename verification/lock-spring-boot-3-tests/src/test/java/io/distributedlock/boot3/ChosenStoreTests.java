@@ -2,6 +2,7 @@ package io.distributedlock.boot3;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.boot.test.autoconfigure.AutoConfigureDistributedLock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -19,6 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(SpringExtension.class)
 @ContextConfiguration(initializers = ConfigDataApplicationContextInitializer.class)
 @AutoConfigureDistributedLock
+@Tag("gate")
 class ChosenStoreTests {
 
 	@Autowired

@@ -26,6 +26,7 @@ import static org.awaitility.Awaitility.await;
  * Lettuce 6.5 and earlier resend unanswered commands after a reconnect. The store must
  * prevent that.
  */
+@Tag("gate")
 class LettuceReconnectTests {
 
 	@Test
@@ -36,7 +37,6 @@ class LettuceReconnectTests {
 	}
 
 	@Test
-	@Tag("all")
 	void unansweredScriptFailsAndIsNotSentAgainInACluster() {
 		try (RedisClusterGroup cluster = RedisClusterGroup.start()) {
 			assertNotSentAgain(cluster.connections("lettuce"), cluster.nodes());

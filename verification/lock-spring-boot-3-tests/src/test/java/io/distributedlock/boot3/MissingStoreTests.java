@@ -1,6 +1,7 @@
 package io.distributedlock.boot3;
 
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -9,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What is advised on Spring Boot 3 when a store is not there.
  */
+@Tag("gate")
 class MissingStoreTests {
 
 	@ParameterizedTest

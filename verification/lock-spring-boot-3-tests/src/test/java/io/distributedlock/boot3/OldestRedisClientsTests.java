@@ -31,7 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests TLS for {@code distributed-lock.redis.url} and Redlock with the oldest supported
  * clients.
  */
-@Tag("all")
+@Tag("gate")
 class OldestRedisClientsTests {
 
 	private static final String BUNDLE = "spring.ssl.bundle.pem.locks.";

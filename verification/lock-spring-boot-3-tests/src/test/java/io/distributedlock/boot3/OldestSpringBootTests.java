@@ -42,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 /**
  * Features that rely on different mechanisms before Spring Boot 3.4 or 3.5.
  */
-@Tag("all")
+@Tag("gate")
 class OldestSpringBootTests {
 
 	private final WebApplicationContextRunner runner = new WebApplicationContextRunner()

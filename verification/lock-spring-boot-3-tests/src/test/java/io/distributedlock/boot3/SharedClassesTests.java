@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.SpringBootVersion;
@@ -29,6 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * 3.2.0. A method that is missing there would be an error in the middle of somebody's
  * work.
  */
+@Tag("gate")
 class SharedClassesTests {
 
 	/**

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * package and the further annotation of a cell are chosen with a fixed seed.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class AnnotationPlacementMatrixTests {
 
 	private static final List<Cell> CELLS = cells(new Random(Seeds.fixed(26)));

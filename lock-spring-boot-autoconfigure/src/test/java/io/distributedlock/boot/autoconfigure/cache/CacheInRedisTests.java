@@ -61,7 +61,7 @@ import static org.awaitility.Awaitility.await;
  * A cache in a real Redis that two applications share.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("all")
+@Tag("gate")
 class CacheInRedisTests {
 
 	private static RedisServerProcess redis;

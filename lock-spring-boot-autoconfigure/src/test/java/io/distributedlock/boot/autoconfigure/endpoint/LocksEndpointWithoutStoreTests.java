@@ -10,6 +10,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.FreePorts;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -26,6 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The endpoint of an application that runs without locks, and so without a store.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class LocksEndpointWithoutStoreTests {
 
 	@Test

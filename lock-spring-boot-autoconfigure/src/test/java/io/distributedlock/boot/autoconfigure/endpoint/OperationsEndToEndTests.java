@@ -34,6 +34,7 @@ import io.micrometer.tracing.test.simple.SimpleSpan;
 import io.micrometer.tracing.test.simple.SimpleTracer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -55,6 +56,7 @@ import static org.awaitility.Awaitility.await;
  * Two instances of an application over one store: what an operator sees on the one while
  * work waits on the other.
  */
+@Tag("gate")
 class OperationsEndToEndTests {
 
 	private static final LockRequest STOCK = LockRequest.of("stock", 42).withWaitTime(Duration.ofSeconds(20));

@@ -14,6 +14,7 @@ import io.distributedlock.boot.autoconfigure.redlock.RedlockConnectionDetails;
 import io.distributedlock.store.redis.RedisLockStore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A client bean that can move to another server is reported at startup.
  */
+@Tag("gate")
 class MovableClientTests {
 
 	private static final Servers servers = new Servers();

@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  * Tests for {@link EtcdLockStoreAutoConfiguration}, with a real etcd that asks for a
  * password.
  */
-@Tag("all")
+@Tag("gate")
 class EtcdLockStoreAutoConfigurationTests {
 
 	private static EtcdServer etcd;

@@ -22,6 +22,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -47,6 +48,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * Spring Integration over a real Redis, with two applications as two instances.
  */
+@Tag("gate")
 class IntegrationFlowInRedisTests {
 
 	private static RedisServerProcess redis;

@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Spring Integration elects a leader of two instances by the lock registry, over a real
  * Redis.
  */
-@Tag("all")
+@Tag("gate")
 class LeaderElectionInRedisTests {
 
 	private static RedisServerProcess redis;

@@ -35,7 +35,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for {@code distributed-lock.redis.url} with real servers.
  */
-@Tag("all")
+@Tag("gate")
 class DedicatedRedisTests {
 
 	private static final String PREFIX = "distributed-lock.redis.";

@@ -23,7 +23,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests the health status while Redis executes acquisitions that no replica confirms.
  */
-@Tag("all")
+@Tag("gate")
 class MissingReplicaHealthTests {
 
 	@Test

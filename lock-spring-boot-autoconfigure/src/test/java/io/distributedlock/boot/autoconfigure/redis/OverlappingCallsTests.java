@@ -41,7 +41,7 @@ import static org.awaitility.Awaitility.await;
  * Ten thousand asynchronous calls that want one key at the same time: none overlap, those
  * whose callers go leave nothing behind, and no thread waits.
  */
-@Tag("all")
+@Tag("gate")
 class OverlappingCallsTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(OverlappingCallsTests.class);

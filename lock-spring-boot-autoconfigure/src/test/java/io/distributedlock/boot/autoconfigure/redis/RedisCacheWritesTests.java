@@ -49,7 +49,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link RedisCacheWrites}. Redis delays all writes for a moment, so a write
  * that the caller does not wait for is still missing when the call returns.
  */
-@Tag("all")
+@Tag("gate")
 class RedisCacheWritesTests {
 
 	private static final String ENTRY = "balances::1";

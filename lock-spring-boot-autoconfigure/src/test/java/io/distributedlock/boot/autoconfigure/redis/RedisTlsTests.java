@@ -17,6 +17,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 /**
  * The store over TLS, with the application's SSL bundle, against a real Redis.
  */
+@Tag("gate")
 class RedisTlsTests {
 
 	private static final char[] PASSWORD = "changeit".toCharArray();

@@ -5,6 +5,7 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.redisson.Redisson;
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link RedissonNameMapperCheck}.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class RedissonNameMapperCheckTests {
 
 	private static final String WARNING = "The NameMapper of the Redisson client 'redisson' does not apply";

@@ -43,6 +43,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for {@link RedlockStoreAutoConfiguration}, with three real Redis servers.
  */
+@Tag("gate")
 class RedlockStoreAutoConfigurationTests {
 
 	private static final List<RedisServerProcess> servers = new ArrayList<>();

@@ -30,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests TLS for {@code distributed-lock.redis.url} and Redlock with both clients.
  */
-@Tag("all")
+@Tag("gate")
 class RedisClientsTests {
 
 	private static final String BUNDLE = "spring.ssl.bundle.pem.locks.";

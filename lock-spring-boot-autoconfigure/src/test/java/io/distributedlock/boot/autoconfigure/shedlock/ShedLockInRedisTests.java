@@ -43,7 +43,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * ShedLock over a real Redis, with two applications as two instances.
  */
-@Tag("all")
+@Tag("gate")
 class ShedLockInRedisTests {
 
 	private static RedisServerProcess redis;

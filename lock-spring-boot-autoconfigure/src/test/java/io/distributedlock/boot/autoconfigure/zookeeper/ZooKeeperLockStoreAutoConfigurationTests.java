@@ -18,6 +18,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.aot.hint.MemberCategory;
@@ -34,6 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for {@link ZooKeeperLockStoreAutoConfiguration}, with a real ZooKeeper.
  */
+@Tag("gate")
 class ZooKeeperLockStoreAutoConfigurationTests {
 
 	private static ZooKeeperServerProcess server;

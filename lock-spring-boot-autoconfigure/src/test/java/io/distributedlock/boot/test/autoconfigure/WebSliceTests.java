@@ -5,6 +5,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.beans.factory.annotation.Autowired;
@@ -20,6 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @WebMvcTest(properties = "distributed-lock.store=redis")
 @AutoConfigureDistributedLock
 @Import({ LockedSlices.ShopController.class, LockedSlices.Shop.class })
+@Tag("gate")
 class WebSliceTests {
 
 	@Autowired

@@ -6,6 +6,7 @@ import java.util.List;
 import io.distributedlock.boot.autoconfigure.etcd.EtcdConnectionDetails;
 import io.distributedlock.boot.starter.StarterContractTests;
 import io.distributedlock.store.etcd.server.EtcdServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIf;
 
 import org.springframework.boot.SpringBootConfiguration;
@@ -19,6 +20,7 @@ import org.springframework.context.annotation.Import;
  */
 @SpringBootTest
 @EnabledIf(value = "isInstalled", disabledReason = EtcdServer.INSTALL)
+@Tag("gate")
 class EtcdStarterTests extends StarterContractTests {
 
 	EtcdStarterTests() {

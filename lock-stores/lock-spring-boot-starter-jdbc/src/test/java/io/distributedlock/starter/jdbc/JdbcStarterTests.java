@@ -2,6 +2,7 @@ package io.distributedlock.starter.jdbc;
 
 import io.distributedlock.boot.starter.StarterContractTests;
 
+import org.junit.jupiter.api.Tag;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -11,6 +12,7 @@ import org.springframework.context.annotation.Import;
  * An application with this starter and an H2 database.
  */
 @SpringBootTest
+@Tag("gate")
 class JdbcStarterTests extends StarterContractTests {
 
 	JdbcStarterTests() {

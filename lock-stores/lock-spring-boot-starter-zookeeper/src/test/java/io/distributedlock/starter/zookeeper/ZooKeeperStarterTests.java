@@ -4,6 +4,7 @@ import io.distributedlock.boot.autoconfigure.zookeeper.ZooKeeperConnectionDetail
 import io.distributedlock.boot.starter.StarterContractTests;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 
+import org.junit.jupiter.api.Tag;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -14,6 +15,7 @@ import org.springframework.context.annotation.Import;
  * An application with this starter and nothing else.
  */
 @SpringBootTest
+@Tag("gate")
 class ZooKeeperStarterTests extends StarterContractTests {
 
 	ZooKeeperStarterTests() {

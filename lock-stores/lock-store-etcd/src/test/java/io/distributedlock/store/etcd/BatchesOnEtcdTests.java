@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What many locks at once cost, against as many one by one. The figures go to the log.
  */
-@Tag("all")
+@Tag("gate")
 class BatchesOnEtcdTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(BatchesOnEtcdTests.class);

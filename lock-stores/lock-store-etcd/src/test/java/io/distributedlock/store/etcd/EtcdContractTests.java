@@ -27,7 +27,7 @@ import io.distributedlock.testsupport.BurstsRunAlone;
 /**
  * The contract of all stores, on one node.
  */
-@Tag("all")
+@Tag("gate")
 @ResourceLock(providers = BurstsRunAlone.class)
 class EtcdContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
 		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests, PermitContractTests,

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over one etcd.
  */
-@Tag("all")
+@Tag("gate")
 class KindsOnEtcdTests extends KindsContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KindsOnEtcdTests.class);

@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Where shares are in etcd, and what becomes of them when something else is done to it.
  */
-@Tag("all")
+@Tag("gate")
 class SharesInEtcdTests {
 
 	static EtcdServer etcd;

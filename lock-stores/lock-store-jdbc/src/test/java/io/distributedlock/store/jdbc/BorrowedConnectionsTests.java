@@ -45,7 +45,7 @@ import static org.awaitility.Awaitility.await;
  * the application. There are tables of locks in both schemas, so that whoever looks into
  * the wrong one finds every lock free.
  */
-@Tag("all")
+@Tag("gate")
 class BorrowedConnectionsTests {
 
 	private static final AtomicInteger NUMBER = new AtomicInteger();

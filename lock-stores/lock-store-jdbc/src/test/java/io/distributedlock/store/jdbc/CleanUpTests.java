@@ -8,6 +8,7 @@ import java.util.List;
 
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -27,6 +28,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What is left of locks that nobody uses any more.
  */
+@Tag("gate")
 class CleanUpTests {
 
 	private final JdbcDataSource source = new JdbcDataSource();

@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Tests for databases that imitate a supported one (rule D29). Each is modelled by
  * editing the statements for a real database.
  */
-@Tag("all")
+@Tag("gate")
 class CompatibleDatabasesTests {
 
 	private static final String SKIP_LOCKED = "FOR UPDATE SKIP LOCKED";

@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * writer of the log is suspended, so the crash loses commits that did not wait for the
  * disk.
  */
-@Tag("all")
+@Tag("gate")
 class DatabaseCrashTests {
 
 	private static final Duration HOUR = Duration.ofHours(1);

@@ -40,7 +40,7 @@ import static org.awaitility.Awaitility.await;
  * The engine over a real PostgreSQL: several JVMs at once, and a server that goes away.
  */
 @Isolated("measures times")
-@Tag("all")
+@Tag("gate")
 class EngineOnPostgresTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(EngineOnPostgresTests.class);

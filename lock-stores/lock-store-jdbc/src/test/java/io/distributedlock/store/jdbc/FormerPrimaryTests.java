@@ -34,7 +34,7 @@ import static org.awaitility.Awaitility.await;
  * A standby is promoted while the former primary stays reachable. New connections go to
  * the new primary, as they do after a DNS name has moved. Open connections remain.
  */
-@Tag("all")
+@Tag("gate")
 class FormerPrimaryTests {
 
 	private static final int POOL_SIZE = 4;

@@ -18,7 +18,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The connection of PostgreSQL that listens, over a longer time.
  */
-@Tag("all")
+@Tag("gate")
 class ListeningTests {
 
 	private static PostgresServer server;

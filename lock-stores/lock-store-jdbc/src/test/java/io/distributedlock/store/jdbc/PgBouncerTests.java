@@ -31,7 +31,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * Locks through PgBouncer, whose transaction pooling gives each transaction another
  * session of the server.
  */
-@Tag("all")
+@Tag("gate")
 class PgBouncerTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(PgBouncerTests.class);

@@ -18,6 +18,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Pools that inspect statements, such as Druid with {@code filters=stat,wall}.
  */
+@Tag("gate")
 class SqlFirewallTests {
 
 	private static PostgresServer server;

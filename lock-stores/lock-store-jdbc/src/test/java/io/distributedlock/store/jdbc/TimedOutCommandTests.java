@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Tests for a command that times out while the store waits for a connection.
  */
-@Tag("all")
+@Tag("gate")
 class TimedOutCommandTests {
 
 	private final AtomicReference<CompletableFuture<Void>> poolAvailable = new AtomicReference<>(

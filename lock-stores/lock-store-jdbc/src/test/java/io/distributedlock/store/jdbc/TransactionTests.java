@@ -47,7 +47,7 @@ import static org.awaitility.Awaitility.await;
  * Whose connections and transactions the store uses, and what it does when others hold
  * rows of its tables.
  */
-@Tag("all")
+@Tag("gate")
 class TransactionTests {
 
 	private static PostgresServer server;

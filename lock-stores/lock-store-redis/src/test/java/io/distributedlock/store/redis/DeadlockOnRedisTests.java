@@ -3,6 +3,7 @@ package io.distributedlock.store.redis;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 import io.distributedlock.spi.LockStore;
@@ -15,6 +16,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Deadlocks of JVMs over one Redis, whose probes go over the channels of the signals.
  */
+@Tag("gate")
 class DeadlockOnRedisTests extends DeadlockContractTests {
 
 	static RedisServerProcess redis;

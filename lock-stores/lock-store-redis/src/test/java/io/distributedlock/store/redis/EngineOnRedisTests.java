@@ -42,7 +42,7 @@ import static org.awaitility.Awaitility.await;
  * {@code -Dlock.test.seconds} and {@code -Dlock.test.keys} make them as large as one
  * likes. The figures go to the log.
  */
-@Tag("all")
+@Tag("gate")
 class EngineOnRedisTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(EngineOnRedisTests.class);

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over one Redis.
  */
-@Tag("all")
+@Tag("gate")
 class KindsOnRedisTests extends KindsContractTests {
 
 	static RedisServerProcess redis;

@@ -48,7 +48,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rules R1, R8 and R11: what happens when Redis or the way there fails.
  */
-@Tag("all")
+@Tag("gate")
 class RedisFaultTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

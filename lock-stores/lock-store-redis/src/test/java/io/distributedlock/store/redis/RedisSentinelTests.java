@@ -22,7 +22,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * One primary, one replica, three Sentinels.
  */
-@Tag("all")
+@Tag("gate")
 class RedisSentinelTests {
 
 	private RedisGroup redis;

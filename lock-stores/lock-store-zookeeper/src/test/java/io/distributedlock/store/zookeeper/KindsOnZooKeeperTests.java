@@ -33,7 +33,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Every kind of lock, of three JVMs over one ZooKeeper.
  */
-@Tag("all")
+@Tag("gate")
 class KindsOnZooKeeperTests extends KindsContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KindsOnZooKeeperTests.class);

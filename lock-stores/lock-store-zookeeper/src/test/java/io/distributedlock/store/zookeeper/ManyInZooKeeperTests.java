@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -28,6 +29,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 /**
  * More callers of one key than fit into a node.
  */
+@Tag("gate")
 class ManyInZooKeeperTests {
 
 	private static final Duration TTL = Duration.ofSeconds(60);

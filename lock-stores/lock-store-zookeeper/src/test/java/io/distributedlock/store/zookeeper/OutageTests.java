@@ -65,7 +65,7 @@ import static org.awaitility.Awaitility.await;
  * that are missing, and about sessions that are opened or closed meanwhile: whatever it
  * was, it goes on when the cause is gone, without a restart.
  */
-@Tag("all")
+@Tag("gate")
 @Execution(ExecutionMode.CONCURRENT)
 class OutageTests {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("all")
+@Tag("gate")
 class PartialFailureTests {
 
 	private static final Duration TIME = Duration.ofSeconds(10);

@@ -37,7 +37,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What the end of a session means for the locks in it, and what does not end it.
  */
-@Tag("all")
+@Tag("gate")
 class SessionTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(SessionTests.class);

@@ -3,6 +3,7 @@ package io.distributedlock.store.zookeeper;
 import java.io.IOException;
 import java.time.Duration;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.spi.StoreException;
@@ -15,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * Settings that cannot work.
  */
+@Tag("gate")
 class SettingsTests {
 
 	@Test

@@ -5,7 +5,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
-@Tag("all")
+@Tag("gate")
 class ZooKeeperStandaloneContractTests extends ZooKeeperContractTests {
 
 	private static ZooKeeperServerProcess server;

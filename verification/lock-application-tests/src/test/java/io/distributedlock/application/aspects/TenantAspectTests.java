@@ -10,6 +10,7 @@ import io.distributedlock.spring.DistributedLockAdvisor;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Tests what the manual states about an aspect that sets the tenant.
  */
+@Tag("gate")
 class TenantAspectTests {
 
 	private static final ThreadLocal<String> tenant = new ThreadLocal<>();

@@ -37,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for keys that contain entities, with Lombok and Hibernate.
  */
-@Tag("all")
+@Tag("gate")
 @ExtendWith(OutputCaptureExtension.class)
 class EntityKeyTests {
 

@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Runs the edit lock recipe on two instances.
  */
-@Tag("all")
+@Tag("gate")
 class EditLockTests {
 
 	private static final String PAGE = "docs/detached-locks.md";

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import io.distributedlock.application.examples.Page.Block;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Checks that every example has a test, and that translations match their originals.
  */
+@Tag("gate")
 class PagesTests {
 
 	private static final List<Class<?>> EXAMPLE_TESTS = List.of(ReadmeTests.class, GettingStartedTests.class,

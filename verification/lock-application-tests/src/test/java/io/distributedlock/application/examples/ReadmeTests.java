@@ -2,6 +2,7 @@ package io.distributedlock.application.examples;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.WebApplicationType;
@@ -11,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Runs the example of the README.
  */
+@Tag("gate")
 class ReadmeTests {
 
 	@Test

@@ -46,7 +46,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Runs each recipe with the configuration of its own section.
  */
-@Tag("all")
+@Tag("gate")
 class RecipesTests {
 
 	private static final String BOOK = "{\"productId\":\"book\",\"quantity\":1}";

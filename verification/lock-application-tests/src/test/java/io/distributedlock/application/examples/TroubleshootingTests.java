@@ -9,6 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Checks that the troubleshooting page quotes only messages that the library contains.
  */
+@Tag("gate")
 class TroubleshootingTests {
 
 	private static final Pattern QUOTED_CELL = Pattern.compile("\\| `([^`]+)` \\|");

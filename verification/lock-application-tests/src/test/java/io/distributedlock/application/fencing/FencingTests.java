@@ -41,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The recipe of docs/fencing.md, with holders that are paused past their ttl.
  */
-@Tag("all")
+@Tag("gate")
 class FencingTests {
 
 	private static final int PAUSES = 50;

@@ -14,6 +14,7 @@ import org.apache.ibatis.annotations.Select;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mybatis.spring.SqlSessionFactoryBean;
 import org.mybatis.spring.SqlSessionTemplate;
@@ -39,6 +40,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * What a thread has read before a lock, in a view or in a transaction around it, and what
  * it reads under the lock. "Somebody else" is another connection.
  */
+@Tag("gate")
 class EarlierReadsTests {
 
 	private static ConfigurableApplicationContext application;

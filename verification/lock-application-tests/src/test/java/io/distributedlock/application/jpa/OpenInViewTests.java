@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.RepeatedTest;
 
+import org.junit.jupiter.api.Tag;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -26,6 +27,7 @@ import static org.assertj.core.api.Assertions.entry;
  * Two instances with Spring Boot's defaults, which keep one persistence context open for
  * the whole request.
  */
+@Tag("gate")
 class OpenInViewTests {
 
 	private static final int STOCK = 100;

@@ -18,6 +18,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -29,6 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * More web requests than connections, with Spring Boot's defaults, and locks in the same
  * database.
  */
+@Tag("gate")
 class SmallPoolTests {
 
 	private static final int CONNECTIONS = 10;

@@ -29,7 +29,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * REPEATABLE READ, which MySQL and MariaDB have by default: a transaction that has read
  * before the lock sees nothing of what others have committed since.
  */
-@Tag("all")
+@Tag("gate")
 class TransactionSnapshotTests {
 
 	private ConfigurableApplicationContext application;

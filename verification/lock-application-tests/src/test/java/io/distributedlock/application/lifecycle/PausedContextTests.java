@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.TestReporter;
@@ -34,6 +35,7 @@ import static org.awaitility.Awaitility.await;
  */
 @SpringBootTest(classes = PausedContextTests.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE)
 @TestClassOrder(ClassOrderer.ClassName.class)
+@Tag("gate")
 class PausedContextTests {
 
 	/** Far below the shutdown timeout, for which a context would wait for the lease. */

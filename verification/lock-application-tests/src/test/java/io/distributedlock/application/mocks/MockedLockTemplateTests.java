@@ -5,6 +5,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.beans.factory.annotation.Autowired;
@@ -23,6 +24,7 @@ import static org.mockito.Mockito.verify;
  */
 @SpringBootTest(classes = Shop.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE,
 		properties = { "spring.data.redis.host=127.0.0.1", "spring.data.redis.port=1" })
+@Tag("gate")
 class MockedLockTemplateTests {
 
 	@MockitoBean

@@ -5,6 +5,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.beans.factory.annotation.Autowired;
@@ -27,6 +28,7 @@ import static org.mockito.Mockito.verify;
  */
 @SpringBootTest(classes = Shop.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE,
 		properties = { "distributed-lock.store=memory", "distributed-lock.locks.stock.wait-time=0s" })
+@Tag("gate")
 class SpiedBeanTests {
 
 	@MockitoSpyBean

@@ -28,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Taking a lock within a transaction neither refuses nor loses what the transaction does.
  */
-@Tag("all")
+@Tag("gate")
 class EntitiesBeforeTheLockTests {
 
 	private static ConfigurableApplicationContext application;

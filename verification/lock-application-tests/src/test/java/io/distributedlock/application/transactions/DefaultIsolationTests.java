@@ -10,6 +10,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.application.transactions.Bank.Manager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * An application that sets no isolation. The database's default is {@code READ COMMITTED}
  * on PostgreSQL and {@code REPEATABLE READ} on MySQL.
  */
+@Tag("gate")
 class DefaultIsolationTests {
 
 	private static Bank bank;

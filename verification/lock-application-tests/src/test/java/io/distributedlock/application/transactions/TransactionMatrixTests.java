@@ -39,6 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * that holder would lose an update. With {@code keepFor} the deposit is then retried, and
  * exactly one of the two must remain.
  */
+@Tag("gate")
 class TransactionMatrixTests {
 
 	private static final long SEED = 26;
@@ -48,7 +49,6 @@ class TransactionMatrixTests {
 		assertNoViolations(Manager.JDBC, true);
 	}
 
-	@Tag("all")
 	@ParameterizedTest
 	@CsvSource({ "JDBC,false", "JPA,false", "JPA,true" })
 	void ruleAlsoHoldsForJpaAndWithoutKeepFor(Manager manager, boolean keepFor) {

@@ -27,6 +27,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
  * The parts of the transaction rule that {@link TransactionMatrixTests} does not vary.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class TransactionRuleTests {
 
 	private static Bank jdbc;

@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 import io.distributedlock.benchmarks.plan.Library;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+@Tag("gate")
 class DriverTests {
 
 	@Test

@@ -7,6 +7,7 @@ import java.util.List;
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.FleetContender;
 import io.distributedlock.benchmarks.plan.Scenario;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+@Tag("gate")
 class OptionsTests {
 
 	@Test

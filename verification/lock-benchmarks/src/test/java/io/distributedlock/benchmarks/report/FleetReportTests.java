@@ -10,12 +10,14 @@ import io.distributedlock.benchmarks.plan.FleetContender;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.report.FleetResults.Row;
 import io.distributedlock.benchmarks.report.FleetResults.Share;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("gate")
 class FleetReportTests {
 
 	private final FleetResults results = new FleetResults(

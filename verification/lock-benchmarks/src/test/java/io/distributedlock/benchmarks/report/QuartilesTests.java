@@ -2,10 +2,12 @@ package io.distributedlock.benchmarks.report;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("gate")
 class QuartilesTests {
 
 	@Test

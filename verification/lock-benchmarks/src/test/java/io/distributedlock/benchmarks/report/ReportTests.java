@@ -12,6 +12,7 @@ import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.report.Results.Comparison;
 import io.distributedlock.benchmarks.report.Results.Measurement;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
@@ -19,6 +20,7 @@ import org.w3c.dom.Document;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+@Tag("gate")
 class ReportTests {
 
 	private static final List<Measurement> ROWS = List.of(row(Library.OURS, Client.LETTUCE, 120),

@@ -8,11 +8,13 @@ import java.util.concurrent.Executors;
 import io.distributedlock.benchmarks.client.FleetInstance;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.worker.Tally.Count;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("gate")
 class FleetWorkerTests {
 
 	@Test

@@ -9,6 +9,7 @@ import io.distributedlock.benchmarks.client.LockClient;
 import io.distributedlock.benchmarks.plan.Load;
 import io.distributedlock.benchmarks.plan.Load.Kind;
 import io.distributedlock.benchmarks.worker.Tally.Count;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("gate")
 class WorkerTests {
 
 	private static final Load NEW_KEYS = new Load(Kind.NEW_KEYS, 4, 0);

@@ -3,11 +3,13 @@ package io.distributedlock.benchmarks.worker;
 import java.util.SplittableRandom;
 
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+@Tag("gate")
 class ZipfTests {
 
 	@Test

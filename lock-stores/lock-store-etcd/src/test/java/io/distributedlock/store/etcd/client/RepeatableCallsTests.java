@@ -25,7 +25,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * How questions are asked again while a server hangs.
  */
-@Tag("all")
+@Tag("gate")
 class RepeatableCallsTests {
 
 	private static final ByteSequence KEY = KeyLayout.bytes("some-key");

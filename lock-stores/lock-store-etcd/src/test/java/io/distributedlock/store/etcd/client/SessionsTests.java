@@ -26,7 +26,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Leases that many things share, and how requests are made ineffective.
  */
-@Tag("all")
+@Tag("gate")
 class SessionsTests {
 
 	private static EtcdServer etcd;

@@ -46,7 +46,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * How what attempts have is taken away, whatever happens meanwhile.
  */
-@Tag("all")
+@Tag("gate")
 class CleanupTests {
 
 	private static EtcdServer etcd;

@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * What is written to etcd.
  */
-@Tag("all")
+@Tag("gate")
 class LayoutTests {
 
 	private final AttemptId attempt = AttemptId.random();

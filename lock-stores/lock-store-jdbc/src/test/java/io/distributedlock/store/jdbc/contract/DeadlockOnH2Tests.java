@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.contract;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
@@ -12,6 +13,7 @@ import io.distributedlock.test.DeadlockContractTests;
 /**
  * Deadlocks over JVMs that poll H2.
  */
+@Tag("gate")
 class DeadlockOnH2Tests extends DeadlockContractTests {
 
 	private static HikariDataSource pool;

@@ -24,7 +24,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
 /**
  * The contract of all stores, on H2 in this JVM.
  */
-@Tag("all")
+@Tag("gate")
 class H2ContractTests extends LockStoreContractTests
 		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
 		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,

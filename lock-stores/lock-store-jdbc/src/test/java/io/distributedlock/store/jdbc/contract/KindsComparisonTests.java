@@ -47,7 +47,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * and demands the same answers and the same picture of the lock after each. Nothing
  * expires meanwhile. {@code -Dlock.test.seed} repeats a failed run.
  */
-@Tag("all")
+@Tag("gate")
 class KindsComparisonTests {
 
 	private static final Duration TTL = Duration.ofMinutes(5);

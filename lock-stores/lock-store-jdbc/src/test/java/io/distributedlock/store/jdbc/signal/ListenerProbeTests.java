@@ -28,6 +28,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A pool whose only connection locks need for themselves.
  */
+@Tag("gate")
 class ListenerProbeTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(2);

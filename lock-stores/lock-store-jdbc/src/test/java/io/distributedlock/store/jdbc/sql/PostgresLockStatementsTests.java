@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * contract cannot detect a statement that changes nothing, because the full transaction
  * then executes the command.
  */
-@Tag("all")
+@Tag("gate")
 class PostgresLockStatementsTests {
 
 	private static final long TTL = TimeUnit.HOURS.toMicros(1);

@@ -41,7 +41,7 @@ import static org.awaitility.Awaitility.await;
  * A primary behind a name or a proxy that becomes a replica: its connections stay open,
  * and new ones lead to the next primary.
  */
-@Tag("all")
+@Tag("gate")
 class DemotedPrimaryTests {
 
 	private static final Duration TTL = Duration.ofMinutes(10);

@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.client;
 
 import java.time.Duration;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
@@ -20,6 +21,7 @@ import static org.awaitility.Awaitility.await;
  * Redisson's starter provides a connection factory whose connections are the
  * application's, and whose subscriptions return at once.
  */
+@Tag("gate")
 class ForeignFactoryTests {
 
 	private static final Duration A_WHILE = Duration.ofMillis(1500);

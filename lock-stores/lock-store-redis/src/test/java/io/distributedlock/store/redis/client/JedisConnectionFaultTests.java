@@ -26,6 +26,7 @@ import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.TcpProxy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +42,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for Jedis connections that the server has closed or does not accept.
  */
+@Tag("gate")
 class JedisConnectionFaultTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -25,7 +25,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
 /**
  * The contract of all stores, over connections that block.
  */
-@Tag("all")
+@Tag("gate")
 class RedisJedisContractTests extends LockStoreContractTests
 		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
 		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,

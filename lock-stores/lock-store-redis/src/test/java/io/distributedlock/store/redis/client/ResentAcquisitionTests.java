@@ -35,7 +35,7 @@ import static org.awaitility.Awaitility.await;
  * The store resends an acquisition because Jedis has lost its connection, and the first
  * copy reaches Redis after the caller has finished.
  */
-@Tag("all")
+@Tag("gate")
 class ResentAcquisitionTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(3);

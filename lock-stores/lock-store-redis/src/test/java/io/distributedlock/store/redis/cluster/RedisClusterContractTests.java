@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The contract of all stores, on a Cluster of three primaries with a replica each.
  */
-@Tag("all")
+@Tag("gate")
 class RedisClusterContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
 		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

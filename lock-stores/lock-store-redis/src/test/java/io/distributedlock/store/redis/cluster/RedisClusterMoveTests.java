@@ -47,7 +47,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A Cluster whose slots move while it is used.
  */
-@Tag("all")
+@Tag("gate")
 class RedisClusterMoveTests {
 
 	private static final KeyLayout LAYOUT = new KeyLayout("lock:", true);

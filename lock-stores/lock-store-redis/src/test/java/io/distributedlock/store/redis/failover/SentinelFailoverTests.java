@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * One round of {@link SentinelFailoverDrill}.
  */
-@Tag("all")
+@Tag("gate")
 class SentinelFailoverTests {
 
 	@ParameterizedTest

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.LockKey;
@@ -29,6 +30,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rule R7: at maxmemory new locks are refused, and existing ones go on working.
  */
+@Tag("gate")
 class RedisMemoryTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

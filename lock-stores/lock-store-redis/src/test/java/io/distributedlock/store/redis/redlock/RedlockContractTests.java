@@ -15,7 +15,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
 /**
  * The contract of all stores, on five servers.
  */
-@Tag("all")
+@Tag("gate")
 class RedlockContractTests extends LockStoreContractTests
 		implements InspectContractTests, UnreliableNetworkContractTests {
 

@@ -31,7 +31,7 @@ import static org.awaitility.Awaitility.await;
  * Single servers of a Redlock: which are left out, and what they do with commands that
  * come late.
  */
-@Tag("all")
+@Tag("gate")
 class RedlockNodesTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

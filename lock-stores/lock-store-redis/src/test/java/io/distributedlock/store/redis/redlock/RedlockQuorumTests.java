@@ -36,7 +36,7 @@ import static org.awaitility.Awaitility.await;
  * Rule R10: what a majority is needed for, with servers that are gone, that forget, and
  * that hold the lock for others.
  */
-@Tag("all")
+@Tag("gate")
 class RedlockQuorumTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

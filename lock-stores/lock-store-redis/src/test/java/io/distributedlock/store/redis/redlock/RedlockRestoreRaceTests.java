@@ -34,7 +34,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rule R15: a renewal restores missing records, but never a lock that has ended.
  */
-@Tag("all")
+@Tag("gate")
 class RedlockRestoreRaceTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

@@ -42,7 +42,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What is looked at before the first lock is taken, and servers that come later.
  */
-@Tag("all")
+@Tag("gate")
 class RedlockStartTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * What failovers do to locks that wait for all replicas, and to locks that do not.
  * {@code -Dlock.test.failovers=20} makes more of them.
  */
-@Tag("all")
+@Tag("gate")
 class RedisFailoverTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(RedisFailoverTests.class);

@@ -29,7 +29,7 @@ import static org.awaitility.Awaitility.await;
  * How many replicas "all" are: what JVMs have seen before is known to those that come
  * later, and to the next primary.
  */
-@Tag("all")
+@Tag("gate")
 class RedisKnownReplicasTests {
 
 	private static final String NUMBER = "lock:replicas";

@@ -51,7 +51,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Grants that replicas have to have: what happens when one is silent or gone.
  */
-@Tag("all")
+@Tag("gate")
 class RedisReplicasTests {
 
 	private static final Pattern WAITS = Pattern.compile("cmdstat_wait:calls=(\\d+)");

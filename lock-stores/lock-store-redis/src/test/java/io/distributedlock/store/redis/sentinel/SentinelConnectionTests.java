@@ -53,7 +53,7 @@ import static org.awaitility.Awaitility.await;
  * Rule R16 with Sentinels that are outdated, unavailable or protected. The two servers do
  * not replicate, so each Sentinel names the server that the test has configured.
  */
-@Tag("all")
+@Tag("gate")
 @ParameterizedClass
 @ValueSource(strings = { "lettuce", "jedis" })
 class SentinelConnectionTests {

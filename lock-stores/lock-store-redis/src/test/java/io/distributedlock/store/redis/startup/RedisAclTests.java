@@ -44,7 +44,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The rules of {@code docs/stores/redis.md}: enough, and none too many.
  */
-@Tag("all")
+@Tag("gate")
 class RedisAclTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

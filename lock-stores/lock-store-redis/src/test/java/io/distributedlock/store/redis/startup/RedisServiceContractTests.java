@@ -27,7 +27,7 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, on a service that has one address before three shards, does
  * not let scripts ask for the time, and lets them use only keys that they are given.
  */
-@Tag("all")
+@Tag("gate")
 class RedisServiceContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
 		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

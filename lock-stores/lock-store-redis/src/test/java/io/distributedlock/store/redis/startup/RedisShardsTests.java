@@ -45,7 +45,7 @@ import static org.awaitility.Awaitility.await;
  * One address before several shards: the client knows nothing of a Cluster, and nothing
  * is set.
  */
-@Tag("all")
+@Tag("gate")
 class RedisShardsTests {
 
 	private static RedisClusterGroup redis;

@@ -1,6 +1,7 @@
 package io.distributedlock.store.zookeeper.session;
 
 import org.apache.zookeeper.KeeperException.Code;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What failures say.
  */
+@Tag("gate")
 class FailuresTests {
 
 	private final Failures failures = new Failures("zk1:2181");

@@ -2,6 +2,7 @@ package io.distributedlock.store.zookeeper.session;
 
 import java.time.Duration;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * How long a session is known to live. Times are in seconds: the tick is 2, so a touch
  * counts once it was answered 1.5 before a write that succeeds.
  */
+@Tag("gate")
 class SessionLifetimeTests {
 
 	private final SessionLifetime touches = new SessionLifetime(Duration.ofSeconds(2), Duration.ofSeconds(34));

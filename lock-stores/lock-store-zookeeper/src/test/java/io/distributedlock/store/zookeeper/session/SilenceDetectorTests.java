@@ -2,6 +2,7 @@ package io.distributedlock.store.zookeeper.session;
 
 import java.time.Duration;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * When a connection is given up. Times are in seconds: the tick is 2, so touches are sent
  * every second, and a sixth of the ttl is 5.
  */
+@Tag("gate")
 class SilenceDetectorTests {
 
 	private final SilenceDetector silence = new SilenceDetector(Duration.ofSeconds(2), Duration.ofSeconds(30));

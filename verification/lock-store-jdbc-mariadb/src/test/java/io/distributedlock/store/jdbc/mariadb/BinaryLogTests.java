@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * A server that writes a log for replicas.
  */
-@Tag("all")
+@Tag("gate")
 class BinaryLogTests {
 
 	@Test

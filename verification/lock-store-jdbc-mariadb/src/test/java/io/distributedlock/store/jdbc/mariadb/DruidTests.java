@@ -24,7 +24,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The store on a Druid pool with {@code filters=stat,wall}.
  */
-@Tag("all")
+@Tag("gate")
 class DruidTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Several JVMs whose many threads want the same few locks, where every command has to
  * look at the row.
  */
-@Tag("all")
+@Tag("gate")
 class EnginesOnMariaDbTests {
 
 	private static final int KEYS = 6;

@@ -31,7 +31,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Runs the statements that docs/fencing.md gives for a separate table of tokens, at the
  * default isolation of MySQL and MariaDB.
  */
-@Tag("all")
+@Tag("gate")
 class FenceTableRecipeTests {
 
 	private static final Pattern BLOCK = Pattern.compile("```sql\\s(.*?)```", Pattern.DOTALL);

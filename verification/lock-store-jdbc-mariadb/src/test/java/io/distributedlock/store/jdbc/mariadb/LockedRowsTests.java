@@ -39,7 +39,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rows of the lock tables that somebody holds locked.
  */
-@Tag("all")
+@Tag("gate")
 class LockedRowsTests {
 
 	private static HikariDataSource pool;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 /**
  * The contract of all stores, on MariaDB.
  */
-@Tag("all")
+@Tag("gate")
 class MariaDbContractTests extends LockStoreContractTests
 		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
 		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,

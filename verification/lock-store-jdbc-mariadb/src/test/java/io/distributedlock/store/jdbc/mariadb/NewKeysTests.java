@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Keys that two JVMs lock for the first time in the same moment.
  */
-@Tag("all")
+@Tag("gate")
 class NewKeysTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -32,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * A server that was the primary and is none any more, whoever may still write to it.
  */
 @ResourceLock("whether users may write")
-@Tag("all")
+@Tag("gate")
 class ReadOnlyServerTests {
 
 	private static MariaDbServer server;

@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What drivers are told to count, and how they join statements, makes no difference.
  */
-@Tag("all")
+@Tag("gate")
 class RowCountsTests {
 
 	@ParameterizedTest

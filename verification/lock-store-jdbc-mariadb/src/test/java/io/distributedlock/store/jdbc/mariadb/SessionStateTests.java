@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
  * The store changes only the session state that ProxySQL and RDS Proxy recognize, and
  * still limits how long rows stay locked.
  */
-@Tag("all")
+@Tag("gate")
 class SessionStateTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
