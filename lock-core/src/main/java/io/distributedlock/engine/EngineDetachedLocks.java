@@ -20,9 +20,9 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.TenantKeys;
+import io.distributedlock.engine.gate.CommandResult;
 import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
-import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.store.Waits;
@@ -112,7 +112,7 @@ final class EngineDetachedLocks implements DetachedLocks {
 				long delay = Math.min(pendingCopy, ttl.toNanos() / 2);
 				Waits.get(new CompletableFuture<Boolean>().completeOnTimeout(true, delay, TimeUnit.NANOSECONDS));
 			}
-			Duration remaining = remaining(token.ttl(), sentAt);
+			Duration remaining = remaining(reply, token.ttl(), sentAt);
 			if (remaining.isZero()) {
 				throw StoreFailures.outcomeUnknownRetryable("The store '" + lock.gates().name()
 						+ "' replied only after the ttl had elapsed. Retry, or increase the ttl.", null);
@@ -176,7 +176,8 @@ final class EngineDetachedLocks implements DetachedLocks {
 	private Optional<DetachedLock> read(Location lock, DetachedToken token) {
 		long sentAt = now();
 		return lock.await(lock.calls().inspect(lock.key(), token.attempt(), this.timeout))
-			.map((held) -> new DetachedLock(token.text(), held.firstToken(), remaining(held.remaining(), sentAt)));
+			.map((held) -> new DetachedLock(token.text(), held.firstToken(),
+					remaining(held, held.remaining(), sentAt)));
 	}
 
 	@Override
@@ -227,9 +228,10 @@ final class EngineDetachedLocks implements DetachedLocks {
 		}
 	}
 
-	private Duration remaining(Duration inStore, long sentAt) {
-		long nanos = inStore.toNanos();
-		return Duration.ofNanos(Math.max(0, nanos - Profile.drift(nanos) - (now() - sentAt)));
+	private Duration remaining(Object reply, Duration inStore, long sentAt) {
+		CommandResult<?> result = new CommandResult<>(sentAt, inStore.toNanos(), reply, null);
+		long now = now();
+		return result.isTooLate(now) ? Duration.ZERO : Duration.ofNanos(result.deadline() - now);
 	}
 
 	private Duration since(long start) {

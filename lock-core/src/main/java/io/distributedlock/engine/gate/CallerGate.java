@@ -3,16 +3,14 @@ package io.distributedlock.engine.gate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireCommand;
@@ -208,56 +206,36 @@ final class CallerGate extends KeyGate {
 	}
 
 	@Override
-	Closing close(LeaseHandle lease) {
-		Effects effects = new Effects(this.key);
-		Closing result;
-		mutex().lock();
-		try {
-			Hold closed = lease.hold;
-			Grant grant = closed.grant;
-			Seat seat = this.holding.get(grant.attempt());
-			if (seat != null && !grant.isAlive(now())) {
-				lose(seat, LossReason.EXPIRED, effects);
-			}
-			boolean last = closed.close(lease);
-			if (closed.state != Hold.State.HELD || seat == null) {
-				result = Closing.LOST;
-				if (last) {
-					forget(grant, closed.lossReason(), effects);
-				}
-			}
-			else {
-				result = last ? end(seat, lease, effects) : Closing.NESTED;
-			}
+	protected Closing close(LeaseHandle lease, Effects effects) {
+		Hold closed = lease.hold;
+		Grant grant = closed.grant;
+		Seat seat = this.holding.get(grant.attempt());
+		if (seat != null && !grant.isAlive(now())) {
+			lose(seat, LossReason.EXPIRED, effects);
 		}
-		finally {
-			mutex().unlock();
+		boolean last = closed.close(lease);
+		if (closed.state != Hold.State.HELD || seat == null) {
+			if (last) {
+				forget(grant, closed.lossReason(), effects);
+			}
+			return Closing.LOST;
 		}
-		effects.run();
-		return result;
+		return last ? end(seat, lease, effects) : Closing.NESTED;
 	}
 
 	private Closing end(Seat seat, LeaseHandle last, Effects effects) {
 		Hold ended = last.hold;
 		ended.state = Hold.State.CLOSING;
-		CompletableFuture<Boolean> reply = new CompletableFuture<>();
-		this.gates.cleanup().releasing(seat.attempt.id, reply);
 		stopHolding(seat, effects);
 		long until = ended.minHoldEnd();
 		boolean keep = until > now();
 		// The next caller can lengthen this ttl, but could not shorten it.
 		long nextTtl = (isInStrictOrder() && !keep) ? this.waiting.shortestTtl() : 0;
 		this.closing++;
-		effects.then(() -> {
-			long sentAt = now();
-			Duration keepFor = keep ? Duration.ofNanos(Math.max(1_000_000, until - sentAt)) : Duration.ZERO;
-			ReleaseCommand command = new ReleaseCommand(this.key, seat.attempt.id, keepFor, timeout(ended.grant.ttl));
-			(nextTtl > 0 ? calls().releaseInOrder(command, Duration.ofNanos(nextTtl))
-					: calls().release(isShared(), command))
-				.whenComplete(
-						(answer, thrown) -> released(last, keep ? until : 0, nextTtl, sentAt, reply, answer, thrown));
-		});
-		return new Closing(true, true, reply);
+		Function<ReleaseCommand, CompletionStage<ReleaseReply>> request = (command) -> (nextTtl > 0)
+				? calls().releaseInOrder(command, Duration.ofNanos(nextTtl)) : calls().release(isShared(), command);
+		return sendRelease(request, ended.grant, last, keep ? until : 0, nextTtl, effects,
+				(result, after) -> released(last, result, after));
 	}
 
 	// ---- What the store answers
@@ -266,24 +244,24 @@ final class CallerGate extends KeyGate {
 	 * @param asked with which attempt the question was asked; the seat may have a new one
 	 * @param executableUntil when the command can be executed no more
 	 */
-	private void answered(Seat seat, Attempt asked, long ttl, long sentAt, long executableUntil,
-			@Nullable AcquireReply reply, @Nullable Throwable thrown, Effects effects) {
+	private void answered(Seat seat, Attempt asked, CommandResult<AcquireReply> result, long executableUntil,
+			Effects effects) {
 		this.schedule.answered(seat);
 		if (this.waiting.get(asked.id) != seat) {
-			answeredTooLate(seat, asked, ttl, executableUntil, reply, thrown, effects);
+			answeredTooLate(seat, asked, result, executableUntil, effects);
 			return;
 		}
 		Attempt attempt = seat.attempt;
-		if (reply instanceof AcquireReply.Granted granted) {
+		if (result.reply() instanceof AcquireReply.Granted granted) {
 			attempt.mayHaveTraces = true;
 			attempt.outage = null;
-			granted(seat, ttl, Clock.plus(sentAt, ttl - Profile.drift(ttl)), granted.firstToken(), effects);
+			granted(seat, result, granted.firstToken(), effects);
 		}
-		else if (reply instanceof AcquireReply.Refused no) {
+		else if (result.reply() instanceof AcquireReply.Refused no) {
 			refused(seat, no, effects);
 		}
 		else {
-			failed(seat, calls().failure(thrown), executableUntil, effects);
+			failed(seat, result.requireFailure(), executableUntil, effects);
 		}
 	}
 
@@ -292,24 +270,23 @@ final class CallerGate extends KeyGate {
 	 * or could not use it, the question may have made the store give the attempt
 	 * something once more.
 	 */
-	private void answeredTooLate(Seat seat, Attempt asked, long ttl, long executableUntil, @Nullable AcquireReply reply,
-			@Nullable Throwable thrown, Effects effects) {
-		if (reply == null) {
-			asked.unanswered(calls().failure(thrown), executableUntil);
+	private void answeredTooLate(Seat seat, Attempt asked, CommandResult<AcquireReply> result, long executableUntil,
+			Effects effects) {
+		if (result.reply() == null) {
+			asked.unanswered(result.requireFailure(), executableUntil);
 		}
 		if (this.holding.get(asked.id) != seat) {
 			asked.haunted(calls().pendingCopyUntil(this.key));
 			long at = Math.max(asked.ghostUntil(), now());
-			effects.then(() -> abandonLater(asked.id, at, Clock.plus(at, ttl)));
+			effects.then(() -> abandonLater(asked.id, at, Clock.plus(at, result.ttl())));
 		}
 	}
 
-	private void granted(Seat seat, long ttl, long deadline, long token, Effects effects) {
+	private void granted(Seat seat, CommandResult<?> result, long token, Effects effects) {
 		long now = now();
 		Waiter waiter = seat.waiter;
 		seat.attempt.granted = true;
-		if (now >= deadline) {
-			// Too late to be used (rule E5).
+		if (result.isTooLate(now)) {
 			giveUp(seat, effects);
 			if (waiter.isWaiting()) {
 				seat.attempt = new Attempt(AttemptId.random());
@@ -317,7 +294,7 @@ final class CallerGate extends KeyGate {
 			}
 			return;
 		}
-		Grant grant = new Grant(this, seat.attempt.id, ttl, deadline, token, 1, now);
+		Grant grant = new Grant(this, seat.attempt.id, result.ttl(), result.deadline(), token, 1, now);
 		Hold begun = new Hold(grant, waiter.owner, grant.takeToken(), now, waiter.profile.terms());
 		if (!waiter.grant(begun.opener)) {
 			giveUp(seat, effects);
@@ -328,9 +305,7 @@ final class CallerGate extends KeyGate {
 		this.holding.add(seat);
 		seat.hold = begun;
 		grant.hold = begun;
-		if (grant.startWatch()) {
-			context().watchdog().add(grant);
-		}
+		grant.startWatch();
 		effects.deliver(waiter);
 		nestWaiting(begun, effects);
 	}
@@ -401,28 +376,16 @@ final class CallerGate extends KeyGate {
 		}
 	}
 
-	private void released(LeaseHandle closed, long keptUntil, long nextTtl, long sentAt,
-			CompletableFuture<Boolean> outcome, @Nullable ReleaseReply reply, @Nullable Throwable thrown) {
-		transition((effects) -> {
-			this.closing--;
-			Grant ended = closed.hold.grant;
-			StoreException silence = (reply != null) ? null : calls().failure(thrown);
-			if (silence != null && keptUntil != 0) {
-				effects.then(() -> keepLater(ended, keptUntil));
-			}
-			else if (silence != null) {
-				effects.then(() -> abandonLater(ended.attempt(), now(), Clock.plus(sentAt, ended.longestTtl)));
-			}
-			settle(closed, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
-			if (reply instanceof ReleaseReply.Passed passed) {
-				passed(passed, nextTtl, sentAt, effects);
-			}
-			else if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-				handedOver(closed, effects);
-			}
-			askDue(effects);
-			dieIfIdle();
-		});
+	private void released(LeaseHandle closed, CommandResult<ReleaseReply> result, Effects effects) {
+		this.closing--;
+		if (result.reply() instanceof ReleaseReply.Passed passed) {
+			passed(passed, result.ttl(), result.sentAt(), effects);
+		}
+		else if (result.reply() instanceof ReleaseReply.Released released && released.reserved()) {
+			handedOver(closed, effects);
+		}
+		askDue(effects);
+		dieIfIdle();
 	}
 
 	private void passed(ReleaseReply.Passed passed, long ttl, long sentAt, Effects effects) {
@@ -444,7 +407,7 @@ final class CallerGate extends KeyGate {
 			this.schedule.due(next);
 			return;
 		}
-		granted(next, own, Clock.plus(sentAt, own - Profile.drift(own)), passed.token(), effects);
+		granted(next, result(sentAt, own, passed, null), passed.token(), effects);
 		if (this.holding.get(passed.attempt()) == next) {
 			effects.then(() -> context().listeners()
 				.notify((listener) -> listener.onLocalHandoff(this.key, calls().name())));
@@ -560,20 +523,9 @@ final class CallerGate extends KeyGate {
 					this.id.share(seat.waiter.profile), Duration.ofNanos(ttl), queues, timeout(ttl));
 			request = () -> calls().acquireShared(command);
 		}
-		effects.then(() -> {
-			long sentAt = lane.begin();
-			request.get().whenComplete((reply, thrown) -> {
-				lane.end(sentAt);
-				answered(seat, asked, ttl, sentAt, reply, thrown);
-			});
-		});
-	}
-
-	private void answered(Seat seat, Attempt asked, long ttl, long sentAt, @Nullable AcquireReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
-			answered(seat, asked, ttl, sentAt, sentAt + timeoutNanos(ttl), reply, thrown, effects);
-			askDue(effects);
+		sendAcquisition(request, ttl, lane, effects, (result, after) -> {
+			answered(seat, asked, result, executableUntil(result), after);
+			askDue(after);
 			dieIfIdle();
 		});
 	}
@@ -587,26 +539,20 @@ final class CallerGate extends KeyGate {
 			long ttl = prepare(seat, true);
 			commands.add(command(seat, ttl));
 			asked.add(seat.attempt);
-			longest = Math.max(longest, timeoutNanos(ttl));
+			longest = Math.max(longest, ttl);
 		}
 		// They are executed together, as long as any of them may be.
-		long executable = longest;
-		effects.then(() -> {
-			long sentAt = lane.begin();
-			calls().acquireInOrder(commands).whenComplete((replies, thrown) -> {
-				lane.end(sentAt);
-				boolean complete = replies != null && replies.size() == seats.size();
-				transition((after) -> {
-					this.asking = false;
-					for (int i = 0; i < seats.size(); i++) {
-						answered(seats.get(i), asked.get(i), commands.get(i).ttl().toNanos(), sentAt,
-								sentAt + executable, complete ? Objects.requireNonNull(replies).get(i) : null, thrown,
-								after);
-					}
-					askDue(after);
-					dieIfIdle();
-				});
-			});
+		sendAcquisition(() -> calls().acquireInOrder(commands), longest, lane, effects, (batch, after) -> {
+			this.asking = false;
+			List<AcquireReply> replies = batch.reply();
+			for (int i = 0; i < seats.size(); i++) {
+				AcquireReply reply = (replies != null && replies.size() == seats.size()) ? replies.get(i) : null;
+				long ttl = commands.get(i).ttl().toNanos();
+				answered(seats.get(i), asked.get(i), result(batch.sentAt(), ttl, reply, batch.failure()),
+						executableUntil(batch), after);
+			}
+			askDue(after);
+			dieIfIdle();
 		});
 	}
 

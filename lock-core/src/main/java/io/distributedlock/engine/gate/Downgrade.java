@@ -86,9 +86,7 @@ final class Downgrade {
 			grant.sendingTtlCommand(ttl, now);
 			DowngradeCommand command = new DowngradeCommand(this.gate.key, grant.attempt(), this.share.id,
 					Duration.ofNanos(ttl), this.gate.timeout(ttl));
-			effects.then(() -> this.gate.calls()
-				.downgrade(command)
-				.whenComplete((answer, thrown) -> answered(ttl, now, answer, thrown)));
+			effects.then(() -> this.gate.onResult(this.gate.calls().downgrade(command), now, ttl, this::answered));
 		});
 	}
 
@@ -107,34 +105,32 @@ final class Downgrade {
 		return Math.min(ttl / RETRIES_PER_TTL, LONGEST_RETRY);
 	}
 
-	private void answered(long ttl, long sentAt, @Nullable DowngradeReply answer, @Nullable Throwable thrown) {
-		this.gate.transition((effects) -> {
-			boolean held = true;
-			Grant grant = this.gate.grantOf(this);
-			if (grant != null) {
-				if (answer instanceof DowngradeReply.Downgraded done) {
-					// Nobody may set the ttl of the exclusive grant any more.
-					if (grant.confirmed(ttl, sentAt, this.gate.now())) {
-						this.gate.goOnReading(this, done.token(), effects);
-					}
-					else {
-						this.gate.lose(grant, LossReason.EXPIRED, effects);
-					}
-				}
-				else if (answer instanceof DowngradeReply.NotOwner) {
-					held = false;
-					this.gate.lose(grant, LossReason.NOT_OWNER, effects);
-				}
-				else if (answer instanceof DowngradeReply.NotSupported) {
-					stayAlone(grant, effects);
+	private void answered(CommandResult<DowngradeReply> result, Effects effects) {
+		boolean held = true;
+		Grant grant = this.gate.grantOf(this);
+		if (grant != null) {
+			if (result.reply() instanceof DowngradeReply.Downgraded done) {
+				// Nobody may set the ttl of the exclusive grant any more.
+				if (grant.confirmed(result.ttl(), result.sentAt(), this.gate.now())) {
+					this.gate.goOnReading(this, done.token(), effects);
 				}
 				else {
-					failed(grant, ttl, this.gate.calls().failure(thrown), effects);
+					this.gate.lose(grant, LossReason.EXPIRED, effects);
 				}
 			}
-			boolean told = held;
-			effects.then(() -> this.reply.complete(told));
-		});
+			else if (result.reply() instanceof DowngradeReply.NotOwner) {
+				held = false;
+				this.gate.lose(grant, LossReason.NOT_OWNER, effects);
+			}
+			else if (result.reply() instanceof DowngradeReply.NotSupported) {
+				stayAlone(grant, effects);
+			}
+			else {
+				failed(grant, result.ttl(), result.requireFailure(), effects);
+			}
+		}
+		boolean told = held;
+		effects.then(() -> this.reply.complete(told));
 	}
 
 	private void failed(Grant grant, long ttl, StoreException failure, Effects effects) {

@@ -3,7 +3,6 @@ package io.distributedlock.engine.gate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
@@ -20,14 +19,11 @@ import io.distributedlock.engine.time.PollPace;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.QueueingLockStore.Successor;
-import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -269,24 +265,7 @@ public final class Gate extends LineGate {
 	 * local caller, or back to the store.
 	 */
 	@Override
-	Closing close(LeaseHandle lease) {
-		Effects effects = new Effects(this.key);
-		Closing closing = null;
-		mutex().lock();
-		try {
-			if (lease.hold.grant.gate == this) {
-				closing = closeHere(lease, effects);
-			}
-		}
-		finally {
-			mutex().unlock();
-		}
-		effects.run();
-		// Its hold has gone over to the readers meanwhile, or is here.
-		return (closing != null) ? closing : lease.hold.grant.gate.close(lease);
-	}
-
-	private Closing closeHere(LeaseHandle lease, Effects effects) {
+	protected Closing close(LeaseHandle lease, Effects effects) {
 		Hold closed = lease.hold;
 		expireIfDue(effects);
 		boolean last = closed.close(lease);
@@ -311,9 +290,7 @@ public final class Gate extends LineGate {
 		if (this.downgrade != null) {
 			// It may be shared already, and then cannot be handed on.
 			ended.state = Hold.State.CLOSING;
-			CompletableFuture<Boolean> reply = new CompletableFuture<>();
-			release(effects, last, reply);
-			return new Closing(true, true, reply);
+			return release(effects, last);
 		}
 		if (ended.minHoldEnd() > now) {
 			return cool(last, effects);
@@ -334,9 +311,7 @@ public final class Gate extends LineGate {
 			}
 		}
 		ended.state = Hold.State.CLOSING;
-		CompletableFuture<Boolean> reply = new CompletableFuture<>();
-		release(effects, last, reply);
-		return new Closing(true, true, reply);
+		return release(effects, last);
 	}
 
 	private Closing cool(LeaseHandle last, Effects effects) {
@@ -344,22 +319,13 @@ public final class Gate extends LineGate {
 		Hold ended = last.hold;
 		unwatch(current);
 		ended.state = Hold.State.CLOSING;
-		CompletableFuture<Boolean> reply = new CompletableFuture<>();
-		this.gates.cleanup().releasing(current.attempt(), reply);
 		endAttempt(effects, current.ttl);
 		this.grant = null;
 		this.state = State.COOLING;
 		Object token = fly();
-		long until = ended.minHoldEnd();
-		this.coolUntil = until;
-		effects.then(() -> {
-			long sentAt = now();
-			ReleaseCommand command = new ReleaseCommand(this.key, current.attempt(),
-					Duration.ofNanos(Math.max(1_000_000, until - sentAt)), timeout(current.ttl));
-			StoreBatch.release(calls(), command)
-				.whenComplete((answer, thrown) -> cooled(token, last, until, reply, answer, thrown));
-		});
-		return new Closing(true, true, reply);
+		this.coolUntil = ended.minHoldEnd();
+		return sendRelease((command) -> StoreBatch.release(calls(), command), current, last, this.coolUntil, 0, effects,
+				(result, after) -> cooled(token, result, after));
 	}
 
 	// ---- A writer that goes on as a reader
@@ -437,40 +403,39 @@ public final class Gate extends LineGate {
 
 	// ---- What the store answers
 
-	void acquired(Object token, AttemptId asked, long ttl, long sentAt, @Nullable AcquireReply reply,
-			@Nullable Throwable thrown, Effects effects) {
+	void acquired(Object token, AttemptId asked, CommandResult<AcquireReply> result, Effects effects) {
 		if (this.flight != token) {
 			// Nobody waits for this answer any more: what it brought is given back.
-			effects.then(() -> abandonLater(asked, 0, now() + ttl));
+			effects.then(() -> abandonLater(asked, 0, now() + result.ttl()));
+			return;
+		}
+		this.flight = null;
+		if (result.reply() instanceof AcquireReply.Granted granted) {
+			granted(effects, asked, result, granted.firstToken(), granted.tokens());
+		}
+		else if (result.reply() instanceof AcquireReply.Refused no) {
+			refused(no, effects);
 		}
 		else {
-			this.flight = null;
-			if (reply instanceof AcquireReply.Granted granted) {
-				granted(effects, asked, ttl, sentAt, granted.firstToken(), granted.tokens());
-			}
-			else if (reply instanceof AcquireReply.Refused no) {
-				refused(no, effects);
-			}
-			else {
-				failed(calls().failure(thrown), sentAt + timeoutNanos(ttl), effects);
-			}
+			failed(result, effects);
 		}
 	}
 
-	private void granted(Effects effects, AttemptId asked, long ttl, long sentAt, long firstToken, int tokens) {
+	private void granted(Effects effects, AttemptId asked, CommandResult<?> result, long firstToken, int tokens) {
 		long now = now();
+		long ttl = result.ttl();
 		// A local grant begins when the store is known to be out.
-		long since = (firstToken == LocalFallback.LOCAL.firstToken()) ? now : sentAt;
-		long deadline = Clock.plus(since, ttl - Profile.drift(ttl));
-		if (now >= deadline) {
-			// Too late to be used (rule E5). The next try has a new attempt.
+		boolean local = firstToken == LocalFallback.LOCAL.firstToken();
+		CommandResult<?> effective = local ? result(now, ttl, result.reply(), null) : result;
+		if (effective.isTooLate(now)) {
+			// The next try has a new attempt.
 			effects.then(() -> abandonLater(asked, 0, now() + ttl));
 			endAttempt(effects, ttl);
 			next(effects);
 			return;
 		}
-		Grant fresh = new Grant(this, asked, ttl, deadline, firstToken, tokens, now);
-		fresh.slice = rules().slice((this.attempt != null) ? now - this.attempt.roundStart : 0, now - sentAt);
+		Grant fresh = new Grant(this, asked, ttl, effective.deadline(), firstToken, tokens, now);
+		fresh.slice = rules().slice((this.attempt != null) ? now - this.attempt.roundStart : 0, now - result.sentAt());
 		if (this.attempt != null && this.attempt.ghostUntil() != 0) {
 			// A request without a reply may have set the ttl of an earlier caller.
 			fresh.longestTtl = Math.max(ttl, this.attempt.ttl);
@@ -503,30 +468,15 @@ public final class Gate extends LineGate {
 		return refused.pauseToPoll(this.pace.longest());
 	}
 
-	void released(Object token, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
-			@Nullable Successor successor, long sentAt, CompletableFuture<Boolean> outcome,
-			@Nullable ReleaseReply reply, @Nullable Throwable thrown, Effects effects) {
-		boolean lost = reply instanceof ReleaseReply.NotOwner;
-		if (closed != null) {
-			settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
-		}
-		if (reply == null) {
-			// Repeated until the store would have forgotten the grant anyway.
-			long until = Clock.plus(sentAt, ended.longestTtl);
-			if (share != null) {
-				effects.then(() -> this.gates.cleanup().abandonEitherLater(this.key, ended.attempt(), share, until));
-			}
-			else {
-				effects.then(() -> abandonLater(ended.attempt(), now(), until));
-			}
-		}
+	void released(Object token, Grant ended, @Nullable LeaseHandle closed, @Nullable Successor successor,
+			CommandResult<ReleaseReply> result, Effects effects) {
 		if (this.flight != token) {
 			return;
 		}
 		this.flight = null;
+		ReleaseReply reply = result.reply();
 		if (reply instanceof ReleaseReply.Succeeded succeeded && successor != null) {
-			long ttl = successor.ttl().toNanos();
-			granted(effects, successor.attempt(), ttl, sentAt, succeeded.firstToken(), succeeded.tokens());
+			granted(effects, successor.attempt(), result, succeeded.firstToken(), succeeded.tokens());
 		}
 		else if (reply instanceof ReleaseReply.Queued queued && successor != null) {
 			handedOver(closed, effects);
@@ -535,7 +485,7 @@ public final class Gate extends LineGate {
 		else if (reply == null && successor != null) {
 			// It may have been executed: then the successor is queued or has the
 			// lock.
-			waitInQueue(effects, ended, successor, false, false, sentAt + timeoutNanos(ended.ttl));
+			waitInQueue(effects, ended, successor, false, false, result.sentAt() + timeoutNanos(ended.ttl));
 		}
 		else {
 			if (reply instanceof ReleaseReply.Released released && released.reserved()) {
@@ -545,79 +495,63 @@ public final class Gate extends LineGate {
 		}
 	}
 
-	private void cooled(Object token, LeaseHandle closed, long until, CompletableFuture<Boolean> outcome,
-			@Nullable ReleaseReply reply, @Nullable Throwable thrown) {
-		transition((effects) -> {
-			boolean lost = reply instanceof ReleaseReply.NotOwner;
-			if (reply == null) {
-				effects.then(() -> keepLater(closed.hold.grant, until));
-			}
-			settle(closed, lost, (reply == null) ? calls().failure(thrown) : null, outcome, effects);
-			if (this.flight != token) {
-				return;
-			}
-			this.flight = null;
-			if (lost) {
-				next(effects);
-			}
-			else {
-				later(until - now(), this::coolingEnded);
-				effects.then(() -> this.gates.keptKeys().add(this));
-			}
-		});
+	private void cooled(Object token, CommandResult<ReleaseReply> result, Effects effects) {
+		if (this.flight != token) {
+			return;
+		}
+		this.flight = null;
+		if (result.reply() instanceof ReleaseReply.NotOwner) {
+			next(effects);
+		}
+		else {
+			later(this.coolUntil - now(), this::coolingEnded);
+			effects.then(() -> this.gates.keptKeys().add(this));
+		}
 	}
 
-	private void extended(Grant extended, long ttl, long sentAt, @Nullable ExtendReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
-			long now = now();
-			StoreException silence = (reply == null) ? calls().failure(thrown) : null;
-			boolean prolonged = extended.endTtlCommand(Grant.Outcome.of(reply, silence), ttl, sentAt, now);
-			if (this.grant != extended) {
-				return;
-			}
-			extended.extending = false;
-			if (reply instanceof ExtendReply.NotOwner) {
-				lose(extended, LossReason.NOT_OWNER, effects);
-				return;
-			}
-			if (prolonged && reply instanceof ExtendReply.Extended more) {
-				extended.addTokens(more.firstToken(), more.tokens());
-				extended.turnStart = now;
-				extended.slice = rules().time();
-				extended.undisturbed();
-			}
-			else {
-				// Others wait, or the store is silent: the turn ends with this block.
-				extended.yield = true;
-			}
-			if (this.state == State.HANDING_OFF && this.flight == null) {
-				handOn(effects, false, true);
-			}
-		});
+	private void extended(Grant extended, CommandResult<ExtendReply> result, Effects effects) {
+		long now = now();
+		boolean prolonged = extended.endTtlCommand(result, now);
+		if (this.grant != extended) {
+			return;
+		}
+		extended.extending = false;
+		if (result.reply() instanceof ExtendReply.NotOwner) {
+			lose(extended, LossReason.NOT_OWNER, effects);
+			return;
+		}
+		if (prolonged && result.reply() instanceof ExtendReply.Extended more) {
+			extended.addTokens(more.firstToken(), more.tokens());
+			extended.turnStart = now;
+			extended.slice = rules().time();
+			extended.undisturbed();
+		}
+		else {
+			// Others wait, or the store is silent: the turn ends with this block.
+			extended.yield = true;
+		}
+		if (this.state == State.HANDING_OFF && this.flight == null) {
+			handOn(effects, false, true);
+		}
 	}
 
-	private void rearmed(Object token, Grant rearmed, long ttl, long sentAt, @Nullable RenewReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
-			StoreException silence = (reply == null) ? calls().failure(thrown) : null;
-			boolean prolonged = rearmed.endTtlCommand(Grant.Outcome.of(reply, silence), ttl, sentAt, now());
-			if (this.flight != token || this.grant != rearmed) {
-				return;
-			}
-			this.flight = null;
-			if (reply instanceof RenewReply.NotOwner) {
-				lose(rearmed, LossReason.NOT_OWNER, effects);
-			}
-			else if (prolonged) {
-				context().watchdog().touch(rearmed);
-				handOn(effects, true, true);
-			}
-			else {
-				// The new ttl may or may not count: the next caller gets a new grant.
-				release(effects, null, new CompletableFuture<>());
-			}
-		});
+	private void rearmed(Object token, Grant rearmed, CommandResult<RenewReply> result, Effects effects) {
+		boolean prolonged = rearmed.endTtlCommand(result, now());
+		if (this.flight != token || this.grant != rearmed) {
+			return;
+		}
+		this.flight = null;
+		if (result.reply() instanceof RenewReply.NotOwner) {
+			lose(rearmed, LossReason.NOT_OWNER, effects);
+		}
+		else if (prolonged) {
+			context().watchdog().touch(rearmed);
+			handOn(effects, true, true);
+		}
+		else {
+			// The new ttl may or may not count: the next caller gets a new grant.
+			release(effects, null);
+		}
 	}
 
 	// ---- What time and the watchdog bring
@@ -846,7 +780,8 @@ public final class Gate extends LineGate {
 			}
 			boolean armed = rules().suits(current, profile, now) || (fresh && current.ttl == profile.storeTtl());
 			if (!armed && current.local) {
-				armed = current.prolongLocally(profile.storeTtl(), now);
+				// A local grant needs no confirmation from the store.
+				armed = current.confirmed(profile.storeTtl(), now, now);
 			}
 			if (!armed && current.certain(profile.storeTtl()) < profile.storeTtl()) {
 				// A renewal without an answer may be executed after the re-arming.
@@ -862,7 +797,7 @@ public final class Gate extends LineGate {
 			}
 			next = this.line.head();
 		}
-		release(effects, null, new CompletableFuture<>());
+		release(effects, null);
 	}
 
 	private boolean begin(Effects effects, Grant current, Waiter next, long now, boolean local) {
@@ -877,9 +812,7 @@ public final class Gate extends LineGate {
 		}
 		current.hold = begun;
 		this.state = State.HELD;
-		if (current.startWatch()) {
-			context().watchdog().add(current);
-		}
+		current.startWatch();
 		effects.deliver(next);
 		this.line.grantSameOwner(begun, next, now, effects);
 		// Those that do not wait shared the answer that brought the grant (rule E9).
@@ -922,9 +855,10 @@ public final class Gate extends LineGate {
 		long sentAt = now();
 		current.sendingTtlCommand(ttl, sentAt);
 		RenewCommand command = new RenewCommand(this.key, current.attempt(), Duration.ofNanos(ttl), timeout(ttl));
-		calls().renew(false, List.of(command))
-			.whenComplete((replies, thrown) -> rearmed(token, current, ttl, sentAt,
-					(replies != null && !replies.isEmpty()) ? replies.get(0) : null, thrown));
+		calls().renew(false, List.of(command)).whenComplete((replies, thrown) -> {
+			RenewReply reply = (replies != null && !replies.isEmpty()) ? replies.get(0) : null;
+			transition((effects) -> rearmed(token, current, result(sentAt, ttl, reply, thrown), effects));
+		});
 	}
 
 	/**
@@ -953,21 +887,14 @@ public final class Gate extends LineGate {
 		current.extending = true;
 		int tokens = rules().nextBlock(current);
 		long ttl = Math.max(current.ttl, holder.renewalTtl(now));
-		effects.then(() -> {
-			long sentAt = now();
-			current.sendingTtlCommand(ttl, sentAt);
-			ExtendCommand command = new ExtendCommand(this.key, current.attempt(), Duration.ofNanos(ttl), tokens,
-					timeout(ttl));
-			calls().extend(false, command)
-				.whenComplete((reply, thrown) -> extended(current, ttl, sentAt, reply, thrown));
-		});
+		effects.then(() -> sendExtension(current, ttl, tokens, (result, after) -> extended(current, result, after)));
 	}
 
 	/**
 	 * Gives the grant back to the store; if callers are left, their next attempt goes to
 	 * the end of the store's queue in the same step.
 	 */
-	private void release(Effects effects, @Nullable LeaseHandle closed, CompletableFuture<Boolean> outcome) {
+	private Closing release(Effects effects, @Nullable LeaseHandle closed) {
 		Grant ended = grant();
 		unwatch(ended);
 		this.grant = null;
@@ -977,13 +904,14 @@ public final class Gate extends LineGate {
 		boolean queues = this.line.hasPatient() && calls().hasQueue() && !ended.local;
 		Successor successor = (next != null && queues) ? new Successor(AttemptId.random(),
 				Duration.ofNanos(next.profile.storeTtl()), rules().blockSize(this.line.size())) : null;
-		GateRelease release = new GateRelease(this, ended, endDowngrade(true, effects), closed, successor, outcome);
+		GateRelease release = new GateRelease(this, ended, endDowngrade(true, effects), closed, successor);
 		if (closed != null) {
 			release.precedeCleanup();
 		}
 		this.flight = release;
 		effects.then(release);
 		endAttempt(effects, ended.ttl);
+		return new Closing(true, true, release.outcome);
 	}
 
 	private void endAttempt(Effects effects, long ttl) {

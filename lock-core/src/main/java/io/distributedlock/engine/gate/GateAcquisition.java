@@ -66,8 +66,7 @@ final class GateAcquisition extends GateCommand<AcquireReply> {
 
 	@Override
 	public void accept(Effects effects) {
-		this.gate.acquired(this, this.command.attempt(), this.command.ttl().toNanos(), this.sentAt, this.reply,
-				this.thrown, effects);
+		this.gate.acquired(this, this.command.attempt(), result(this.command.ttl().toNanos()), effects);
 	}
 
 }

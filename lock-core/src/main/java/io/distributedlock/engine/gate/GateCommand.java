@@ -25,9 +25,9 @@ abstract sealed class GateCommand<R> implements Runnable, BiConsumer<@Nullable R
 	/** Whether this command has to record its outcome in the store's statistics. */
 	boolean records;
 
-	@Nullable R reply;
+	private @Nullable R reply;
 
-	@Nullable Throwable thrown;
+	private @Nullable Throwable thrown;
 
 	GateCommand(Gate gate) {
 		this.gate = gate;
@@ -41,6 +41,10 @@ abstract sealed class GateCommand<R> implements Runnable, BiConsumer<@Nullable R
 		this.reply = reply;
 		this.thrown = thrown;
 		this.gate.transition(this);
+	}
+
+	CommandResult<R> result(long ttl) {
+		return this.gate.result(this.sentAt, ttl, this.reply, this.thrown);
 	}
 
 }

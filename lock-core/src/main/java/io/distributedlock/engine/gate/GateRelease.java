@@ -27,7 +27,8 @@ final class GateRelease extends GateCommand<ReleaseReply> {
 
 	private final @Nullable Successor successor;
 
-	private final CompletableFuture<Boolean> outcome;
+	/** Completed with whether the lease was held until the release. */
+	final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
 	/**
 	 * Creates the command.
@@ -36,17 +37,15 @@ final class GateRelease extends GateCommand<ReleaseReply> {
 	 * @param share the read lock that an unconfirmed downgrade may have created
 	 * @param closed the lease whose end depends on the reply
 	 * @param successor the next attempt of this instance, which joins the store's queue
-	 * @param outcome completed with whether the lease was held until the release
 	 */
 	GateRelease(Gate gate, Grant ended, @Nullable AttemptId share, @Nullable LeaseHandle closed,
-			@Nullable Successor successor, CompletableFuture<Boolean> outcome) {
+			@Nullable Successor successor) {
 		super(gate);
 		this.ended = ended;
 		this.attempt = ended.attempt();
 		this.share = share;
 		this.closed = closed;
 		this.successor = successor;
-		this.outcome = outcome;
 	}
 
 	/** Delays the cleanup of the attempt until this release has been answered. */
@@ -87,8 +86,10 @@ final class GateRelease extends GateCommand<ReleaseReply> {
 
 	@Override
 	public void accept(Effects effects) {
-		this.gate.released(this, this.ended, this.share, this.closed, this.successor, this.sentAt, this.outcome,
-				this.reply, this.thrown, effects);
+		CommandResult<ReleaseReply> result = result((this.successor != null) ? this.successor.ttl().toNanos() : 0);
+		this.gate.settle(this.closed, result, this.outcome, effects);
+		result.cleanUpRelease(this.ended, this.share, 0, effects);
+		this.gate.released(this, this.ended, this.closed, this.successor, result, effects);
 	}
 
 }

@@ -5,9 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 
-import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.LocalFallback;
-import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.TimerWheel;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendReply;
@@ -141,7 +139,7 @@ class Grant extends TimerWheel.Entry {
 	 */
 	void sendingTtlCommand(long ttl, long sentAt) {
 		this.longestTtl = Math.max(this.longestTtl, ttl);
-		long newDeadline = Clock.plus(sentAt, ttl - Profile.drift(ttl));
+		long newDeadline = CommandResult.deadline(sentAt, ttl);
 		while (true) {
 			long current = this.deadline;
 			if (newDeadline >= current || DEADLINE.compareAndSet(this, current, newDeadline)) {
@@ -164,13 +162,17 @@ class Grant extends TimerWheel.Entry {
 		return prolonged;
 	}
 
+	boolean endTtlCommand(CommandResult<?> result, long now) {
+		return endTtlCommand(Outcome.of(result.reply(), result.failure()), result.ttl(), result.sentAt(), now);
+	}
+
 	/**
 	 * The store keeps the grant for the new ttl. For who keeps the right.
 	 * @return false if the answer came after the deadline
 	 */
 	boolean confirmed(long ttl, long sentAt, long now) {
 		this.ttl = ttl;
-		return prolong(now, deadlineOf(sentAt, ttl));
+		return prolong(now, CommandResult.deadline(sentAt, certain(ttl)));
 	}
 
 	/**
@@ -204,23 +206,6 @@ class Grant extends TimerWheel.Entry {
 	 */
 	long certain(long ttl) {
 		return Math.min(ttl, this.doubt);
-	}
-
-	/**
-	 * Returns until when the grant may be relied upon after such a command.
-	 */
-	private long deadlineOf(long sentAt, long ttl) {
-		long certain = certain(ttl);
-		return Clock.plus(sentAt, certain - Profile.drift(certain));
-	}
-
-	/**
-	 * A {@linkplain #local} grant gets a ttl, which no store has to be told.
-	 * @return false if its deadline has passed
-	 */
-	boolean prolongLocally(long ttl, long now) {
-		this.ttl = ttl;
-		return prolong(now, deadlineOf(now, ttl));
 	}
 
 	/**
@@ -282,12 +267,13 @@ class Grant extends TimerWheel.Entry {
 	}
 
 	/**
-	 * Tells whether the watchdog has to be told of this grant, which is the case once.
+	 * Registers this grant with the watchdog, unless it is registered already.
 	 */
-	boolean startWatch() {
-		boolean first = !this.watched;
-		this.watched = true;
-		return first;
+	void startWatch() {
+		if (!this.watched) {
+			this.watched = true;
+			this.gate.context().watchdog().add(this);
+		}
 	}
 
 	boolean hasToken() {
@@ -354,31 +340,18 @@ class Grant extends TimerWheel.Entry {
 		UNKNOWN;
 
 		/**
-		 * Of a renewal.
+		 * Of a renewal or an extension.
 		 * @param reply the answer, null if there was none
 		 * @param silence why there was none, null if that is not known
 		 */
-		static Outcome of(@Nullable RenewReply reply, @Nullable StoreException silence) {
+		static Outcome of(@Nullable Object reply, @Nullable StoreException silence) {
 			if (reply instanceof RenewReply.Failed failed) {
-				return ofSilence(failed.cause());
+				return of(null, failed.cause());
 			}
-			return (reply == null) ? ofSilence(silence) : of(reply instanceof RenewReply.Renewed);
-		}
-
-		/**
-		 * Of an extension.
-		 * @param reply the answer, null if there was none
-		 * @param silence why there was none, null if that is not known
-		 */
-		static Outcome of(@Nullable ExtendReply reply, @Nullable StoreException silence) {
-			return (reply == null) ? ofSilence(silence) : of(reply instanceof ExtendReply.Extended);
-		}
-
-		private static Outcome ofSilence(@Nullable StoreException silence) {
-			return (silence == null || silence.mayHaveExecuted()) ? UNKNOWN : WITHOUT_EFFECT;
-		}
-
-		private static Outcome of(boolean executed) {
+			if (reply == null) {
+				return (silence == null || silence.mayHaveExecuted()) ? UNKNOWN : WITHOUT_EFFECT;
+			}
+			boolean executed = reply instanceof RenewReply.Renewed || reply instanceof ExtendReply.Extended;
 			return executed ? CONFIRMED : WITHOUT_EFFECT;
 		}
 

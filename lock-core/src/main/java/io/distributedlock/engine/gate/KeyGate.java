@@ -5,10 +5,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 import io.distributedlock.LockException;
 import io.distributedlock.LockInspector.HeldLock;
@@ -25,6 +28,8 @@ import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ReleaseCommand;
+import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -200,7 +205,23 @@ public abstract class KeyGate {
 	/**
 	 * Closes a lease. The last one of a hold ends the hold.
 	 */
-	abstract Closing close(LeaseHandle lease);
+	final Closing close(LeaseHandle lease) {
+		Effects effects = new Effects(this.key);
+		Closing closing;
+		mutex().lock();
+		try {
+			closing = (lease.hold.grant.gate == this) ? close(lease, effects) : null;
+		}
+		finally {
+			mutex().unlock();
+		}
+		effects.run();
+		// A downgrade may have moved the hold to the gate of readers.
+		return (closing != null) ? closing : lease.hold.grant.gate.close(lease);
+	}
+
+	/** Closes a lease whose hold belongs to this gate. Under the mutex. */
+	protected abstract Closing close(LeaseHandle lease, Effects effects);
 
 	/**
 	 * Lets a caller re-enter a hold (rule E11), perhaps in another mode than before, or
@@ -476,6 +497,64 @@ public abstract class KeyGate {
 		return Refusals.storeFailed(calls(), this.key, cause);
 	}
 
+	// ---- Commands and their results
+
+	<R> CommandResult<R> result(long sentAt, long ttl, @Nullable R reply, @Nullable Throwable thrown) {
+		return new CommandResult<>(sentAt, ttl, reply, (reply != null) ? null : calls().failure(thrown));
+	}
+
+	/** Passes the result of a command to a handler, which runs under the mutex. */
+	<R> void onResult(CompletionStage<R> command, long sentAt, long ttl,
+			BiConsumer<CommandResult<R>, Effects> handler) {
+		command.whenComplete(
+				(reply, thrown) -> transition((after) -> handler.accept(result(sentAt, ttl, reply, thrown), after)));
+	}
+
+	/** Sends an acquisition after the current transition, in a slot of the budget. */
+	<R> void sendAcquisition(Supplier<CompletionStage<R>> request, long ttl, Lane lane, Effects effects,
+			BiConsumer<CommandResult<R>, Effects> handler) {
+		effects.then(() -> {
+			long sentAt = lane.begin();
+			request.get().whenComplete((reply, thrown) -> {
+				lane.end(sentAt);
+				transition((after) -> handler.accept(result(sentAt, ttl, reply, thrown), after));
+			});
+		});
+	}
+
+	/**
+	 * Sends a release after the current transition, and {@linkplain #settle settles} it
+	 * before the handler runs.
+	 * @param keptUntil until when the key must remain locked, or 0
+	 * @param nextTtl the ttl with which the request passes the lock on, or 0
+	 */
+	Closing sendRelease(Function<ReleaseCommand, CompletionStage<ReleaseReply>> request, Grant ended,
+			@Nullable LeaseHandle closed, long keptUntil, long nextTtl, Effects effects,
+			BiConsumer<CommandResult<ReleaseReply>, Effects> handler) {
+		CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+		if (closed != null) {
+			this.gates.cleanup().releasing(ended.attempt(), outcome);
+		}
+		effects.then(() -> {
+			long sentAt = now();
+			Duration keepFor = Duration.ofNanos((keptUntil != 0) ? Math.max(1_000_000, keptUntil - sentAt) : 0);
+			ReleaseCommand command = new ReleaseCommand(this.key, ended.attempt(), keepFor, timeout(ended.ttl));
+			onResult(request.apply(command), sentAt, nextTtl, (result, after) -> {
+				// A kept period must be protected before the outcome admits other
+				// cleanups.
+				result.cleanUpRelease(ended, null, keptUntil, after);
+				settle(closed, result, outcome, after);
+				handler.accept(result, after);
+			});
+		});
+		return new Closing(true, true, outcome);
+	}
+
+	/** Returns until when the store can execute an acquisition that has failed. */
+	long executableUntil(CommandResult<?> result) {
+		return result.sentAt() + timeoutNanos(result.ttl());
+	}
+
 	// ---- Attempts that end, under the mutex
 
 	/**
@@ -515,12 +594,6 @@ public abstract class KeyGate {
 	 */
 	protected void abandonLater(AttemptId attempt, long at, long until) {
 		this.gates.cleanup().abandonLater(this.key, isShared(), attempt, at, until);
-	}
-
-	/** Has a release repeated that keeps the key taken until a moment. */
-	protected void keepLater(Grant ended, long until) {
-		this.gates.cleanup()
-			.keepLater(this.key, isShared(), ended.attempt(), until, Clock.plus(now(), ended.longestTtl));
 	}
 
 	/**
@@ -633,9 +706,14 @@ public abstract class KeyGate {
 	 * The store's answer, or its silence, decides how the hold of its last lease ends
 	 * (rule E12).
 	 */
-	protected void settle(LeaseHandle lease, boolean lost, @Nullable StoreException silence,
-			CompletableFuture<Boolean> outcome, Effects effects) {
+	void settle(@Nullable LeaseHandle lease, CommandResult<ReleaseReply> result, CompletableFuture<Boolean> outcome,
+			Effects effects) {
+		if (lease == null) {
+			return;
+		}
 		Hold closed = lease.hold;
+		boolean lost = result.reply() instanceof ReleaseReply.NotOwner;
+		StoreException silence = result.failure();
 		if (lost) {
 			// A release that was sent in time may be executed when the ttl is over.
 			long now = now();

@@ -1,6 +1,8 @@
 package io.distributedlock.engine.gate;
 
+import java.time.Duration;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException.Reason;
@@ -9,6 +11,8 @@ import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ExtendCommand;
+import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -192,6 +196,16 @@ abstract class LineGate extends KeyGate {
 		});
 	}
 
+	/** Sends an extension. The caller has {@linkplain Grant#beginTtlCommand begun} it. */
+	final void sendExtension(Grant grant, long ttl, int tokens,
+			BiConsumer<CommandResult<ExtendReply>, Effects> handler) {
+		long sentAt = now();
+		grant.sendingTtlCommand(ttl, sentAt);
+		ExtendCommand command = new ExtendCommand(this.key, grant.attempt(), Duration.ofNanos(ttl), tokens,
+				timeout(ttl));
+		onResult(calls().extend(isShared(), command), sentAt, ttl, handler);
+	}
+
 	// ---- What the store answers
 
 	/** The store has refused: others are first. */
@@ -221,13 +235,11 @@ abstract class LineGate extends KeyGate {
 		return queued ? Clock.jitter(this.gates.recheck()) : refused.pauseToPoll(this.gates.recheck());
 	}
 
-	/**
-	 * The store has not answered.
-	 * @param executableUntil when the question can be executed no more
-	 */
-	protected final void failed(StoreException failure, long executableUntil, Effects effects) {
+	/** The store has not answered. */
+	protected final void failed(CommandResult<AcquireReply> result, Effects effects) {
 		Attempt current = attempt();
-		current.failed(failure, executableUntil);
+		StoreException failure = result.requireFailure();
+		current.failed(failure, executableUntil(result));
 		if (failure.isRetryable()) {
 			this.line.refuseImpatient(effects, (waiter) -> storeFailed(failure));
 		}

@@ -152,7 +152,7 @@ final class NestedGate extends KeyGate {
 	}
 
 	@Override
-	Closing close(LeaseHandle lease) {
+	protected Closing close(LeaseHandle lease, Effects effects) {
 		throw new IllegalStateException("Leases are closed at the gate of their hold");
 	}
 

@@ -5,24 +5,18 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.CommandBudget.Lane;
-import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
-import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
-import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -176,39 +170,24 @@ final class ReaderGate extends LineGate {
 	}
 
 	@Override
-	Closing close(LeaseHandle lease) {
-		Effects effects = new Effects(this.key);
-		Closing result;
-		mutex().lock();
-		try {
-			Hold hold = lease.hold;
-			SharedGrant shared = (SharedGrant) hold.grant;
-			long now = now();
-			if (!shared.isAlive(now) && !shared.ended) {
-				lose(shared, LossReason.EXPIRED, effects);
-			}
-			else if (hold.state == Hold.State.HELD && hold.isOverdue(now)) {
-				loseReader(shared, hold, effects);
-			}
-			boolean last = hold.close(lease);
-			if (hold.state != Hold.State.HELD) {
-				result = Closing.LOST;
-				if (last && --shared.lostReaders == 0 && shared.readers.isEmpty()) {
-					forget(shared, hold.lossReason(), effects);
-				}
-			}
-			else if (!last) {
-				result = Closing.NESTED;
-			}
-			else {
-				result = leave(shared, lease, effects);
-			}
+	protected Closing close(LeaseHandle lease, Effects effects) {
+		Hold hold = lease.hold;
+		SharedGrant shared = (SharedGrant) hold.grant;
+		long now = now();
+		if (!shared.isAlive(now) && !shared.ended) {
+			lose(shared, LossReason.EXPIRED, effects);
 		}
-		finally {
-			mutex().unlock();
+		else if (hold.state == Hold.State.HELD && hold.isOverdue(now)) {
+			loseReader(shared, hold, effects);
 		}
-		effects.run();
-		return result;
+		boolean last = hold.close(lease);
+		if (hold.state != Hold.State.HELD) {
+			if (last && --shared.lostReaders == 0 && shared.readers.isEmpty()) {
+				forget(shared, hold.lossReason(), effects);
+			}
+			return Closing.LOST;
+		}
+		return last ? leave(shared, lease, effects) : Closing.NESTED;
 	}
 
 	private Closing leave(SharedGrant shared, LeaseHandle last, Effects effects) {
@@ -222,9 +201,7 @@ final class ReaderGate extends LineGate {
 			return Closing.HANDED_ON;
 		}
 		ended.state = Hold.State.CLOSING;
-		CompletableFuture<Boolean> reply = new CompletableFuture<>();
-		release(shared, last, reply, effects);
-		return new Closing(true, true, reply);
+		return release(shared, last, effects);
 	}
 
 	// ---- The shared grant
@@ -284,9 +261,7 @@ final class ReaderGate extends LineGate {
 			closeToNewcomers(before);
 		}
 		this.open = shared;
-		if (shared.startWatch()) {
-			context().watchdog().add(shared);
-		}
+		shared.startWatch();
 		if (this.attempt != null) {
 			// It may have been served together with the writer.
 			askSoon(effects);
@@ -296,39 +271,22 @@ final class ReaderGate extends LineGate {
 		}
 	}
 
-	private void release(SharedGrant shared, @Nullable LeaseHandle last, CompletableFuture<Boolean> outcome,
-			Effects effects) {
-		if (last != null) {
-			this.gates.cleanup().releasing(shared.attempt(), outcome);
-		}
+	private Closing release(SharedGrant shared, @Nullable LeaseHandle last, Effects effects) {
+		Closing pending = sendRelease((command) -> calls().release(true, command), shared, last, 0, 0, effects,
+				(result, after) -> released(last, result, after));
 		drop(shared);
 		this.closing++;
-		effects.then(() -> {
-			long sentAt = now();
-			ReleaseCommand command = new ReleaseCommand(this.key, shared.attempt(), Duration.ZERO, timeout(shared.ttl));
-			calls().release(true, command)
-				.whenComplete((reply, thrown) -> released(shared, last, sentAt, outcome, reply, thrown));
-		});
 		sweepGhosts(shared.ghosts, shared.ghosts.ttl, effects);
 		contendIfSomebodyWaits(effects);
+		return pending;
 	}
 
-	private void released(SharedGrant shared, @Nullable LeaseHandle last, long sentAt,
-			CompletableFuture<Boolean> outcome, @Nullable ReleaseReply reply, @Nullable Throwable thrown) {
-		transition((effects) -> {
-			this.closing--;
-			StoreException silence = (reply != null) ? null : calls().failure(thrown);
-			if (last != null) {
-				settle(last, reply instanceof ReleaseReply.NotOwner, silence, outcome, effects);
-			}
-			if (silence != null) {
-				effects.then(() -> abandonLater(shared.attempt(), now(), Clock.plus(sentAt, shared.longestTtl)));
-			}
-			if (reply instanceof ReleaseReply.Released released && released.reserved()) {
-				handedOver(last, effects);
-			}
-			dieIfIdle();
-		});
+	private void released(@Nullable LeaseHandle last, CommandResult<ReleaseReply> result, Effects effects) {
+		this.closing--;
+		if (result.reply() instanceof ReleaseReply.Released released && released.reserved()) {
+			handedOver(last, effects);
+		}
+		dieIfIdle();
 	}
 
 	/**
@@ -348,42 +306,34 @@ final class ReaderGate extends LineGate {
 			context().timers().schedule(() -> sendExtend(shared), MIN_PAUSE);
 			return;
 		}
-		long ttl = shared.ttl;
-		long sentAt = now();
 		if (shared.ended) {
 			shared.endTtlCommand();
 			return;
 		}
-		shared.sendingTtlCommand(ttl, sentAt);
-		ExtendCommand command = new ExtendCommand(this.key, shared.attempt(), Duration.ofNanos(ttl), 1, timeout(ttl));
-		calls().extend(true, command).whenComplete((reply, thrown) -> extended(shared, ttl, sentAt, reply, thrown));
+		sendExtension(shared, shared.ttl, 1, (result, after) -> extended(shared, result, after));
 	}
 
-	private void extended(SharedGrant shared, long ttl, long sentAt, @Nullable ExtendReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
-			long now = now();
-			StoreException silence = (reply == null) ? calls().failure(thrown) : null;
-			boolean prolonged = shared.endTtlCommand(Grant.Outcome.of(reply, silence), ttl, sentAt, now);
-			shared.extending = false;
-			if (shared.ended) {
-				return;
+	private void extended(SharedGrant shared, CommandResult<ExtendReply> result, Effects effects) {
+		long now = now();
+		boolean prolonged = shared.endTtlCommand(result, now);
+		shared.extending = false;
+		if (shared.ended) {
+			return;
+		}
+		if (result.reply() instanceof ExtendReply.NotOwner) {
+			lose(shared, LossReason.NOT_OWNER, effects);
+		}
+		else if (!prolonged) {
+			closeToNewcomers(shared);
+			contendIfSomebodyWaits(effects);
+		}
+		else {
+			shared.turnStart = now;
+			shared.slice = context().handoff().time();
+			if (this.open == shared) {
+				admit(shared, effects);
 			}
-			if (reply instanceof ExtendReply.NotOwner) {
-				lose(shared, LossReason.NOT_OWNER, effects);
-			}
-			else if (!prolonged) {
-				closeToNewcomers(shared);
-				contendIfSomebodyWaits(effects);
-			}
-			else {
-				shared.turnStart = now;
-				shared.slice = context().handoff().time();
-				if (this.open == shared) {
-					admit(shared, effects);
-				}
-			}
-		});
+		}
 	}
 
 	/** Lets all in who wait in line. */
@@ -431,50 +381,39 @@ final class ReaderGate extends LineGate {
 		Object token = fly();
 		SharedAcquireCommand command = new SharedAcquireCommand(this.key, current.id, Share.READERS,
 				Duration.ofNanos(current.ttl), queues, timeout(current.ttl));
-		effects.then(() -> {
-			long sentAt = lane.begin();
-			calls().acquireShared(command).whenComplete((reply, thrown) -> {
-				lane.end(sentAt);
-				answered(current, token, sentAt, reply, thrown);
-			});
-		});
+		sendAcquisition(() -> calls().acquireShared(command), current.ttl, lane, effects,
+				(result, after) -> answered(current, token, result, after));
 	}
 
-	private void answered(Attempt asked, Object token, long sentAt, @Nullable AcquireReply reply,
-			@Nullable Throwable thrown) {
-		transition((effects) -> {
-			if (this.flight != token) {
-				return;
-			}
-			this.flight = null;
-			if (reply instanceof AcquireReply.Granted granted) {
-				granted(asked, sentAt, granted.firstToken(), effects);
-			}
-			else if (reply instanceof AcquireReply.Refused no) {
-				refused(no, effects);
-			}
-			else {
-				failed(calls().failure(thrown), sentAt + timeoutNanos(asked.ttl), effects);
-			}
-			dieIfIdle();
-		});
+	private void answered(Attempt asked, Object token, CommandResult<AcquireReply> result, Effects effects) {
+		if (this.flight != token) {
+			return;
+		}
+		this.flight = null;
+		if (result.reply() instanceof AcquireReply.Granted granted) {
+			granted(asked, result, granted.firstToken(), effects);
+		}
+		else if (result.reply() instanceof AcquireReply.Refused no) {
+			refused(no, effects);
+		}
+		else {
+			failed(result, effects);
+		}
+		dieIfIdle();
 	}
 
-	private void granted(Attempt asked, long sentAt, long token, Effects effects) {
+	private void granted(Attempt asked, CommandResult<?> result, long token, Effects effects) {
 		long now = now();
-		long ttl = asked.ttl;
-		long deadline = Clock.plus(sentAt, ttl - Profile.drift(ttl));
 		asked.mayHaveTraces = true;
 		asked.granted = true;
-		if (now >= deadline) {
-			// Too late to be used (rule E5).
+		if (result.isTooLate(now)) {
 			giveUp(effects);
 			contendIfSomebodyWaits(effects);
 			return;
 		}
 		this.attempt = null;
-		SharedGrant shared = new SharedGrant(this, asked, ttl, deadline, token, now);
-		shared.slice = context().handoff().slice(now - asked.roundStart, now - sentAt);
+		SharedGrant shared = new SharedGrant(this, asked, result.ttl(), result.deadline(), token, now);
+		shared.slice = context().handoff().slice(now - asked.roundStart, now - result.sentAt());
 		SharedGrant former = this.open;
 		if (former != null) {
 			closeToNewcomers(former);
@@ -482,10 +421,10 @@ final class ReaderGate extends LineGate {
 		this.open = shared;
 		admit(shared, effects);
 		if (shared.readers.isEmpty()) {
-			release(shared, null, new CompletableFuture<>(), effects);
+			release(shared, null, effects);
 		}
-		else if (shared.startWatch()) {
-			context().watchdog().add(shared);
+		else {
+			shared.startWatch();
 		}
 	}
 
@@ -581,7 +520,7 @@ final class ReaderGate extends LineGate {
 			shared.hold = shared.readers.isEmpty() ? null : shared.readers.values().iterator().next();
 		}
 		if (shared.readers.isEmpty()) {
-			release(shared, null, new CompletableFuture<>(), effects);
+			release(shared, null, effects);
 		}
 	}
 
