@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.store.jdbc.database.StartupRetry;
+import io.distributedlock.store.jdbc.database.JdbcErrors;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
@@ -50,7 +50,7 @@ final class JdbcLockSchemaInitializer extends DataSourceScriptDatabaseInitialize
 	}
 
 	private JdbcLockSchemaInitializer(SettledDataSource dataSource, JdbcLockProperties properties) {
-		super(dataSource, StartupRetry.call(() -> settings(dataSource, properties)));
+		super(dataSource, JdbcErrors.STARTUP_RETRY.run(() -> settings(dataSource, properties)));
 		this.table = properties.getTable();
 	}
 
@@ -76,7 +76,7 @@ final class JdbcLockSchemaInitializer extends DataSourceScriptDatabaseInitialize
 				.separator(SLASH_LINE.matcher(text).find() ? SLASH : scripts.getSeparator())
 				.encoding(encoding);
 			this.run.add(one);
-			StartupRetry.call(() -> {
+			JdbcErrors.STARTUP_RETRY.run(() -> {
 				run(one);
 				return one;
 			});

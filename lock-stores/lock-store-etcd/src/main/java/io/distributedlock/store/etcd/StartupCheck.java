@@ -12,11 +12,13 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.maintenance.AlarmMember;
 import io.etcd.jetcd.maintenance.AlarmType;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.store.etcd.commands.AcquireOperation;
 import io.distributedlock.store.etcd.commands.Context;
 import io.distributedlock.store.etcd.commands.EndOperation;
@@ -56,29 +58,10 @@ final class StartupCheck {
 	 * connection. A server that has used up the timeout of the first call is not retried.
 	 */
 	List<String> run() {
-		long start = System.nanoTime();
-		for (int attempt = 1;; attempt++) {
-			try {
-				return runOnce();
-			}
-			catch (StoreException ex) {
-				boolean expired = System.nanoTime() - start >= this.timeout.multipliedBy(FIRST_CALL).toNanos();
-				if (!ex.isRetryable() || attempt == ATTEMPTS || expired) {
-					throw ex;
-				}
-				pauseAfter(ex);
-			}
-		}
-	}
-
-	private static void pauseAfter(StoreException failure) {
-		try {
-			Thread.sleep(PAUSE.toMillis());
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			throw failure;
-		}
+		StartupRetry retry = new StartupRetry(ATTEMPTS, PAUSE, this.timeout.multipliedBy(FIRST_CALL), false,
+				(ex) -> ex instanceof StoreException failure && failure.isRetryable(),
+				LoggerFactory.getLogger(EtcdLockStore.class)::debug);
+		return retry.run(this::runOnce);
 	}
 
 	private List<String> runOnce() {

@@ -17,7 +17,6 @@ import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.SqlDialect.Pipelining;
-import io.distributedlock.store.jdbc.database.StartupRetry;
 import io.distributedlock.store.jdbc.database.TableNames;
 
 /**
@@ -38,7 +37,8 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 	 * Looks at a database, on a thread of its own like all that follows.
 	 */
 	static Database of(DataSource source, TableNames names) {
-		return OwnThread.call("distributed-lock-look", () -> StartupRetry.call(() -> look(source, names, MOST_LOOKS)));
+		return OwnThread.call("distributed-lock-look",
+				() -> JdbcErrors.STARTUP_RETRY.run(() -> look(source, names, MOST_LOOKS)));
 	}
 
 	private static Database look(DataSource source, TableNames names, int looks) {

@@ -39,6 +39,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.internal.ResendingStore;
+import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
@@ -71,7 +72,6 @@ import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.startup.ServerInfo;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
-import io.distributedlock.store.redis.startup.StartupRetry;
 import io.distributedlock.store.redis.startup.Transports;
 import io.distributedlock.store.redis.startup.TrialLock;
 import org.jspecify.annotations.Nullable;
@@ -582,7 +582,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			// An unusable prefix should not cost a connection.
 			new KeyLayout(this.prefix, false);
 			ReplicaRule rule = replicas();
-			TransportSupervisor transport = StartupRetry.CONNECT
+			TransportSupervisor transport = Transports.CONNECT_RETRY
 				.run(() -> Transports.open(this.application, this.options.commandTimeout(), rule));
 			try {
 				return new RedisLockStore(this, transport, dialect(transport, rule));
@@ -594,7 +594,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 
 		private StartupRetry retry() {
-			return StartupRetry.forCommands(this.application, this.options.commandTimeout());
+			return Transports.commandRetry(this.application, this.options.commandTimeout());
 		}
 
 		private RedisDialect dialect(RedisTransport transport, ReplicaRule rule) {

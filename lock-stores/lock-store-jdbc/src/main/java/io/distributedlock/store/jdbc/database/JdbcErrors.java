@@ -4,13 +4,16 @@ import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 
@@ -91,6 +94,11 @@ public enum JdbcErrors {
 	/** Anything else. */
 	OTHER(false, "The database could not execute a statement of the lock store.");
 
+	/** A failure after the period is a timeout of the pool or driver, and is final. */
+	public static final StartupRetry STARTUP_RETRY = new StartupRetry(3, Duration.ofMillis(200), Duration.ofSeconds(10),
+			false, JdbcErrors::mayBeConnectionFailure,
+			LoggerFactory.getLogger("io.distributedlock.store.jdbc.database.StartupRetry")::debug);
+
 	/** The first one applies if the state and the code of an error disagree. */
 	private static final List<JdbcErrors> PRECEDENCE = List.of(BUSY, CONFLICT, NO_TABLE, READ_ONLY, BINARY_LOG,
 			UNPREPARED, DENIED, REJECTED, UNAVAILABLE, NO_CONNECTION, CONNECTION);
@@ -126,6 +134,16 @@ public enum JdbcErrors {
 			}
 		}
 		return (phase == Phase.OPENING && error instanceof SQLException) ? NO_CONNECTION : OTHER;
+	}
+
+	/** Includes unknown errors, because a pool may omit the SQL state. */
+	private static boolean mayBeConnectionFailure(Throwable failure) {
+		for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+			if (cause instanceof SQLException) {
+				return !of(cause, Phase.OPENING).isAnswer();
+			}
+		}
+		return false;
 	}
 
 	private static @Nullable JdbcErrors of(SQLException error) {

@@ -14,7 +14,6 @@ import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
-import io.distributedlock.store.jdbc.database.StartupRetry;
 import io.distributedlock.store.jdbc.row.Claim.Kind;
 import io.distributedlock.store.jdbc.row.ExclusiveCommands;
 import io.distributedlock.store.jdbc.row.LockRow;
@@ -50,7 +49,7 @@ public final class StartupChecks {
 	}
 
 	public List<String> run() {
-		List<String> advice = new ArrayList<>(StartupRetry.call(this::checkTablesAndSettings));
+		List<String> advice = new ArrayList<>(JdbcErrors.STARTUP_RETRY.run(this::checkTablesAndSettings));
 		advice.addAll(this.reader.check());
 		return advice;
 	}

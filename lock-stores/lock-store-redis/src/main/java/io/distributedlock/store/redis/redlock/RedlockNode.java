@@ -28,6 +28,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.TransportSupervisor;
@@ -47,7 +48,6 @@ import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
-import io.distributedlock.store.redis.startup.StartupRetry;
 import io.distributedlock.store.redis.startup.Transports;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -96,7 +96,7 @@ final class RedlockNode implements AutoCloseable {
 		this.application = application;
 		this.address = Transports.address(application);
 		this.settings = settings;
-		this.retry = StartupRetry.forCommands(application, settings.options().commandTimeout());
+		this.retry = Transports.commandRetry(application, settings.options().commandTimeout());
 		this.trouble = "There is no connection to Redis yet. [server " + this.address + "]";
 	}
 
@@ -114,7 +114,7 @@ final class RedlockNode implements AutoCloseable {
 	void connect(Consumer<Map<String, String>> examiner) {
 		TransportSupervisor transport;
 		try {
-			transport = StartupRetry.CONNECT.run(() -> Transports.open(this.application,
+			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.application,
 					this.settings.options().commandTimeout(), ReplicaRule.NONE));
 		}
 		catch (StoreException ex) {

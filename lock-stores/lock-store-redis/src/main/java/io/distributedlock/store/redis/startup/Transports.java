@@ -5,6 +5,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.BlockingTransport;
 import io.distributedlock.store.redis.client.ForeignClient;
@@ -37,6 +38,9 @@ import org.springframework.util.ClassUtils;
  * classpath.
  */
 public final class Transports {
+
+	/** The period is short, because each attempt has the whole connect timeout. */
+	public static final StartupRetry CONNECT_RETRY = retry(Duration.ofMillis(300));
 
 	private static final boolean LETTUCE = isPresent("io.lettuce.core.RedisClient");
 
@@ -80,6 +84,23 @@ public final class Transports {
 			return Lettuce.connectTimeout(application, timeout);
 		}
 		return (JEDIS && JedisClient.handles(application)) ? JedisClient.connectTimeout(application, timeout) : timeout;
+	}
+
+	/** Returns the retry for startup commands, which allows time to reconnect. */
+	public static StartupRetry commandRetry(RedisConnectionFactory application, Duration timeout) {
+		return retry(connectTimeout(application, timeout).plus(timeout));
+	}
+
+	private static StartupRetry retry(Duration period) {
+		return new StartupRetry(Integer.MAX_VALUE, Duration.ofMillis(200), period, true,
+				Transports::isConnectionFailure,
+				LoggerFactory.getLogger("io.distributedlock.store.redis.startup.StartupRetry")::debug);
+	}
+
+	private static boolean isConnectionFailure(RuntimeException ex) {
+		Throwable cause = ex.getCause();
+		return ex instanceof StoreException failure && failure.isRetryable()
+				&& (cause == null || !RedisErrors.of(cause).isAnswer());
 	}
 
 	public static TransportSupervisor open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
