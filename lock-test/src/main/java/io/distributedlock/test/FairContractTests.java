@@ -199,7 +199,7 @@ public interface FairContractTests extends ContractBench {
 										new AcquireCommand(next, second, StoreClient.LONG_TTL, 1, false, scarce))),
 						scarce);
 			pass(scarce.plusMillis(1));
-			client("jvm-1").abandon(next, second);
+			StoreClient.untilAnswered(() -> client("jvm-1").abandon(next, second));
 			client("jvm-1").abandon(next, first);
 			client("jvm-1").assertHoldsNothing(next, first);
 			client("jvm-1").assertHoldsNothing(next, second);

@@ -179,8 +179,8 @@ public interface OutcomeContractTests extends ContractBench {
 					scarce(i));
 			reply.ifPresent((answer) -> assertThat(answer).isEqualTo(new ReleaseReply.Released(false)));
 			client("jvm-1").awaitAnswers(key());
-			assertThat(client("jvm-1").release(next, attempt)).isIn(new ReleaseReply.Released(false),
-					new ReleaseReply.NotOwner());
+			StoreClient.untilAnswered(() -> assertThat(client("jvm-1").release(next, attempt))
+				.isIn(new ReleaseReply.Released(false), new ReleaseReply.NotOwner()));
 			AttemptId other = client("jvm-2").hold(next);
 			pass(scarce(i).plusMillis(1));
 			client("jvm-2").assertHolds(next, other);

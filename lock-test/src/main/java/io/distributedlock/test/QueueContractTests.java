@@ -319,7 +319,7 @@ public interface QueueContractTests extends ContractBench {
 			Commands.outcome(((QueueingLockStore) client("jvm-2").store())
 				.acquireOrEnqueue(new AcquireCommand(next, waiter, StoreClient.LONG_TTL, 1, false, scarce)), scarce);
 			pass(scarce.plusMillis(1));
-			client("jvm-2").abandon(next, waiter);
+			StoreClient.untilAnswered(() -> client("jvm-2").abandon(next, waiter));
 			assertThat(client("jvm-1").release(next, holder)).as("release with an empty queue")
 				.isEqualTo(new ReleaseReply.Released(false));
 			client("jvm-2").assertHoldsNothing(next, waiter);
@@ -338,7 +338,7 @@ public interface QueueContractTests extends ContractBench {
 					new ReleaseCommand(next, holder, Duration.ZERO, scarce),
 					new QueueingLockStore.Successor(successor, StoreClient.LONG_TTL, 3)), scarce);
 			pass(scarce.plusMillis(1));
-			client("jvm-1").abandon(next, holder);
+			StoreClient.untilAnswered(() -> client("jvm-1").abandon(next, holder));
 			client("jvm-1").abandon(next, successor);
 			AttemptId other = client("jvm-2").hold(next);
 			client("jvm-1").assertHoldsNothing(next, successor);

@@ -262,7 +262,7 @@ public interface SharedContractTests extends ContractBench {
 							new SharedAcquireCommand(next, reader, Share.READERS, StoreClient.LONG_TTL, true, scarce)),
 					scarce);
 			pass(scarce.plusMillis(1));
-			client("jvm-1").abandonShare(next, reader);
+			StoreClient.untilAnswered(() -> client("jvm-1").abandonShare(next, reader));
 			client("jvm-1").assertHoldsNoShare(next, reader);
 			client("jvm-2").hold(next);
 		}

@@ -319,6 +319,28 @@ public final class StoreClient {
 	}
 
 	/**
+	 * Repeats a command while it fails transiently, as the engine does. After a timeout,
+	 * a store may be reconnecting. A store with several servers may also lack a majority
+	 * for either reply, if only some of them have executed the earlier command.
+	 */
+	static void untilAnswered(Runnable command) {
+		long since = System.nanoTime();
+		while (true) {
+			try {
+				command.run();
+				return;
+			}
+			catch (AssertionError ex) {
+				if (!(ex.getCause() instanceof StoreException failure && failure.isRetryable())
+						|| System.nanoTime() - since > PATIENCE.toNanos()) {
+					throw ex;
+				}
+				LockSupport.parkNanos(10_000_000);
+			}
+		}
+	}
+
+	/**
 	 * Demands that the attempt holds the lock, by renewing it.
 	 */
 	void assertHolds(LockKey key, AttemptId attempt) {
