@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -44,7 +43,11 @@ class NoSpaceTests {
 
 	private static final int QUOTA = 1_000_000;
 
-	private static final int LAST = 60_000;
+	/**
+	 * One value is far below the quota, and all together are far above it. etcd does not
+	 * execute a transaction that arrives after a member has raised the alarm.
+	 */
+	private static final int VALUE_SIZE = 300_000;
 
 	private static final int MANY = 5;
 
@@ -79,7 +82,9 @@ class NoSpaceTests {
 		one.release(KEY, one.hold(KEY, StoreFixture.TTL));
 		Client client = Client.builder().endpoints(this.leader.endpoint()).build();
 		this.resources.add(client);
-		fill(client);
+		// Both clients connect now, because a leader without a majority soon steps down.
+		StoreFixture.get(client.getKVClient().get(KeyLayout.bytes(RECORD)));
+		awaitPending(0);
 		AttemptId attempt = AttemptId.random();
 		CompletionStage<AcquireReply> acquired;
 		// Without the other member nothing is executed, but all is accepted in order:
@@ -88,7 +93,7 @@ class NoSpaceTests {
 		this.follower.freeze();
 		try {
 			for (int i = 0; i < MANY; i++) {
-				client.getKVClient().put(KeyLayout.bytes("last" + i), value(LAST));
+				client.getKVClient().put(KeyLayout.bytes("large" + i), KeyLayout.bytes("x".repeat(VALUE_SIZE)));
 			}
 			awaitPending(MANY);
 			acquired = one.store
@@ -115,26 +120,8 @@ class NoSpaceTests {
 		return fixture;
 	}
 
-	/**
-	 * Leaves space for one more value, but not for several.
-	 */
-	private void fill(Client client) {
-		long left = QUOTA;
-		for (int i = 0; left > 2 * LAST; i++) {
-			int length = (left > 4 * LAST) ? LAST / 2 : LAST / 10;
-			StoreFixture.get(client.getKVClient().put(KeyLayout.bytes("filling" + i), value(length)));
-			left = QUOTA
-					- StoreFixture.get(client.getMaintenanceClient().statusMember(this.leader.endpoint())).getDbSize();
-		}
-		assertThat(left).isGreaterThan(LAST + 1000);
-	}
-
 	private void awaitPending(int count) {
 		await().pollInterval(Duration.ofMillis(10)).until(() -> pending() == count);
-	}
-
-	private static ByteSequence value(int length) {
-		return KeyLayout.bytes("x".repeat(length));
 	}
 
 	/**
