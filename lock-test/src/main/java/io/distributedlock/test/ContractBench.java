@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.test.contract.Commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -112,7 +113,7 @@ public interface ContractBench {
 			}
 			assertThat(asked).as("time at which the request was still rejected (expected to succeed after %s)", time)
 				.isLessThanOrEqualTo(latest);
-			pass(Duration.ofMillis(20));
+			pass(Commands.pollInterval(time.minus(asked)));
 		}
 	}
 
@@ -140,7 +141,7 @@ public interface ContractBench {
 			}
 			assertThat(asked).as("time for which the lock was held (expected to end after %s)", time)
 				.isLessThanOrEqualTo(latest);
-			pass(Duration.ofMillis(20));
+			pass(Commands.pollInterval(time.minus(asked)));
 		}
 	}
 

@@ -21,7 +21,6 @@ import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.Encounters;
 import io.distributedlock.test.contract.StoreClock;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -105,7 +104,6 @@ public interface DowngradeContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReaderOfTheSameJvmThatWaitsIsServedWithADowngrade() {
 		AttemptId writer = client("jvm-1").hold(key());
 		AttemptId waiting = client("jvm-1").enqueueForShare(key(), Share.READERS);
@@ -179,7 +177,6 @@ public interface DowngradeContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aDowngradeThatIsSentAgainGivesTheSameShareItsFullTtl() {
 		connect("jvm-2");
 		AttemptId writer = client("jvm-1").hold(key());

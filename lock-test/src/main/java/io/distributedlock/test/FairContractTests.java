@@ -19,7 +19,6 @@ import io.distributedlock.spi.FairLockStore;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,7 +82,6 @@ public interface FairContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReleasePassesTheLockToNobodyWhoDidNotAskForStrictOrder() {
 		AttemptId holder = AttemptId.random();
 		client("jvm-1").line(key(), holder);
@@ -95,7 +93,6 @@ public interface FairContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aNewcomerWaitsBehindThoseThatWait() {
 		connect("jvm-2", "jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -142,7 +139,6 @@ public interface FairContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void anAbandonedCallerLeavesThePlacesOfTheOthers() {
 		connect("jvm-2");
 		AttemptId holder = AttemptId.random();
@@ -156,7 +152,6 @@ public interface FairContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void thePlaceOfOthersOfTheJvmIsGoneOnceItIsAbandonedAlsoAfterACallerHadItsTurn() {
 		connect("jvm-1");
 		AttemptId holder = AttemptId.random();
@@ -172,7 +167,6 @@ public interface FairContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aHolderYieldsWhileAnybodyWaits() {
 		connect("jvm-2");
 		AttemptId holder = AttemptId.random();

@@ -15,7 +15,6 @@ import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.Seeds;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +24,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface InspectQueueContractTests extends InspectContractTests, QueueContractTests {
 
 	@ContractTest
-	@Tag("timing")
 	default void theQueueIsShownInOrder() {
 		connect("jvm-2");
 		client("jvm-1").hold(key());
@@ -39,7 +37,6 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReservedLockIsShownWithTheWaiterItIsKeptFor() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -65,7 +62,6 @@ public interface InspectQueueContractTests extends InspectContractTests, QueueCo
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aForcedReleasePassesTheLockOn() {
 		connect("jvm-3");
 		AttemptId holder = AttemptId.random();

@@ -34,7 +34,6 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -98,8 +97,8 @@ public abstract class KindsContractTests {
 
 	/**
 	 * Returns for how long leases are held that only renewals keep.
-	 * @return a time that is longer than anything the server remembers without renewals;
-	 * their ttl is at most 2.4 s
+	 * @return a time that is longer than anything the server remembers without renewals,
+	 * assuming a ttl of 2.4 s
 	 */
 	protected Duration longHold() {
 		return Duration.ofSeconds(3);
@@ -323,7 +322,6 @@ public abstract class KindsContractTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void callersInStrictOrderAreServedAsTheyCame() throws Exception {
 		LockRequest fair = request("desk").withFair(true);
 		Queue<Integer> served = new ConcurrentLinkedQueue<>();
@@ -434,14 +432,15 @@ public abstract class KindsContractTests {
 
 	@Test
 	void longHoldsAreRenewedInWhateverKindAndShownToOperators() throws Exception {
-		Duration ttl = Duration.ofSeconds(2);
+		Duration ttl = RealTimeBench.PERIOD;
 		LockRequest write = request("book");
 		LockRequest read = write.withMode(LockMode.READ).withTtl(ttl);
 		List<Lease> leases = List.of(acquire(jvm(0), read), acquire(jvm(1), read),
 				acquire(jvm(2), read.withTtl(ttl.plusMillis(400))),
 				acquire(jvm(0), request("desk").withFair(true).withTtl(ttl)),
 				acquire(jvm(0), request("seat").withPermits(2).withTtl(ttl)));
-		Awaitility.await().pollDelay(longHold()).atMost(longHold().plus(PATIENCE)).until(() -> true);
+		// The ttls are one second longer than longHold() assumes.
+		Awaitility.await().pollDelay(longHold().plusSeconds(1)).atMost(longHold().plus(PATIENCE)).until(() -> true);
 		assertThat(leases).allMatch(Lease::isHeld);
 		assertRefusedEverywhere(write);
 		StoredLock seen = jvm(2).find(write.key(), null).orElseThrow();

@@ -2,6 +2,7 @@ package io.distributedlock.test;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
@@ -37,8 +41,6 @@ import io.distributedlock.test.contract.ContractTest;
 import io.distributedlock.test.contract.OddKeys;
 import io.distributedlock.test.contract.SequenceSearch;
 import io.distributedlock.test.contract.StoreClock;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -186,7 +188,7 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 
 	@ContractTest
 	void aRenewedGrantOutlivesItsTtl() {
-		Duration ttl = shortTtl().multipliedBy(2);
+		Duration ttl = renewableTtl();
 		startClock();
 		AttemptId attempt = client("jvm-1").hold(this.key, ttl);
 		long sent = nanoTime();
@@ -270,11 +272,11 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 
 	@ContractTest
 	void theSameAttemptAskedAgainGetsTheSameGrantWithItsFullTtl() {
-		Duration ttl = shortTtl().multipliedBy(2);
+		Duration ttl = renewableTtl();
 		AttemptId attempt = AttemptId.random();
 		startClock();
 		Granted granted = assertGranted(client("jvm-1").acquire(this.key, attempt, ttl, 5));
-		pass(ttl.dividedBy(2));
+		pass(ttl.dividedBy(3));
 		long sent = nanoTime();
 		assertThat(client("jvm-1").acquireAgain(this.key, attempt, ttl, 5)).isEqualTo(granted);
 		acquireWhenFree(client("jvm-2"), this.key, ttl, sent);
@@ -361,8 +363,7 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 
 	@ContractTest
 	void aGrantThatNobodyWaitsForIsExtendedWithItsFullTtl() {
-		// Most of it is left when it is extended, also on a busy machine.
-		Duration ttl = shortTtl().multipliedBy(4);
+		Duration ttl = renewableTtl();
 		AttemptId attempt = AttemptId.random();
 		startClock();
 		Granted granted = assertGranted(client("jvm-1").acquire(this.key, attempt, ttl, 2));
@@ -447,6 +448,11 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 			.whenComplete((reply, ex) -> failure.complete(ex));
 		assertThat(Commands.reply(failure)).isInstanceOf(StoreException.class);
 		client("jvm-1").hold(this.key);
+	}
+
+	/** Returns a ttl that survives a pause even after a part of it has elapsed. */
+	private Duration renewableTtl() {
+		return Collections.max(List.of(shortTtl(), RealTimeBench.PERIOD));
 	}
 
 	private static Granted assertGranted(AcquireReply reply) {

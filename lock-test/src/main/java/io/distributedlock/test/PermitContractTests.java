@@ -13,7 +13,6 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.test.contract.ContractTest;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -118,7 +117,6 @@ public interface PermitContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReservedPermitThatNobodyClaimsGoesToTheNext() {
 		connect("jvm-3");
 		AttemptId first = client("jvm-1").holdShare(key(), TWO);

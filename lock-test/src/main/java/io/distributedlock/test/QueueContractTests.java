@@ -14,7 +14,6 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +24,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface QueueContractTests extends ContractBench {
 
 	@ContractTest
-	@Tag("timing")
 	default void waitersAreServedInTheOrderOfTheirArrival() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -40,7 +38,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReleasedLockIsKeptForTheFirstWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -82,7 +79,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aWaiterWhoseSignalWasLostIsServedWhenItAsksAgain() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -105,7 +101,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aWaiterThatDiesWithAReservationHoldsUpTheOthersNoLongerThanThat() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -118,7 +113,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aLockThatExpiredGoesToAWaiterThatAsks() {
 		connect("jvm-2", "jvm-3");
 		client("jvm-1").hold(key(), shortTtl());
@@ -143,7 +137,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aNewerAttemptTakesThePlaceOfTheOlderOne() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -168,7 +161,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aGrantLeavesNoPlaceInTheQueue() {
 		connect("jvm-3");
 		long sent = startClock();
@@ -180,7 +172,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void anAbandonedGrantGoesToTheFirstWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -191,7 +182,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void anAbandonedReservationGoesToTheNextWaiter() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -226,7 +216,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void abandoningAnOlderAttemptLeavesTheNewerOneItsPlace() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId older = client("jvm-2").enqueue(key());
@@ -265,7 +254,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReleaseWithASuccessorPutsItBehindTheOthers() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -298,7 +286,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aGrantThatOthersWaitForYields() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
@@ -347,7 +334,6 @@ public interface QueueContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aManyTimesContendedLockIsServedRoundRobin() {
 		LockKey key = key();
 		StoreClient[] clients = { client("jvm-1"), client("jvm-2"), client("jvm-3") };

@@ -18,7 +18,6 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.test.contract.Commands;
 import io.distributedlock.test.contract.ContractTest;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -84,7 +83,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aShareAskedForAgainIsTheSameWithItsFullTtl() {
 		AttemptId reader = AttemptId.random();
 		AcquireReply first = client("jvm-1").share(key(), reader, Share.READERS, shortTtl());
@@ -151,7 +149,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void anExtendedShareHasItsFullTtlWhereNobodyWaits() {
 		AttemptId reader = AttemptId.random();
 		Granted shared = (Granted) client("jvm-1").share(key(), reader, Share.READERS, shortTtl());
@@ -195,7 +192,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aWriterThatDiedInTheQueueDoesNotHoldUpReaders() {
 		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);
@@ -227,7 +223,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void anAbandonedWriterLetsTheReadersBehindItIn() {
 		connect("jvm-3");
 		AttemptId reader = client("jvm-1").holdShare(key(), Share.READERS);
@@ -239,7 +234,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aReaderAndAWriterOfOneJvmHaveAPlaceEach() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId writer = client("jvm-2").enqueue(key());
@@ -269,7 +263,6 @@ public interface SharedContractTests extends ContractBench {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void readersCanBeSeenAndEndedByForce() {
 		connect("jvm-3");
 		assumeThat(client("jvm-1").store()).isInstanceOf(InspectableLockStore.class);

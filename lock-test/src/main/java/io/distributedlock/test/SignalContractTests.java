@@ -6,7 +6,6 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.test.StoreClient.Signal;
 import io.distributedlock.test.contract.ContractTest;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,7 +16,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 public interface SignalContractTests extends QueueContractTests {
 
 	@ContractTest
-	@Tag("timing")
 	default void theFirstWaiterIsToldOfItsReservationAndNobodyElse() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -34,7 +32,6 @@ public interface SignalContractTests extends QueueContractTests {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aSignalNamesTheLatestAttempt() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId older = client("jvm-2").enqueue(key());
@@ -45,7 +42,6 @@ public interface SignalContractTests extends QueueContractTests {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aSignalIsNoGrant() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());
@@ -55,7 +51,6 @@ public interface SignalContractTests extends QueueContractTests {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void whoeverIsNextAfterAnAbandonedReservationIsTold() {
 		connect("jvm-3");
 		AttemptId holder = client("jvm-1").hold(key());
@@ -67,7 +62,6 @@ public interface SignalContractTests extends QueueContractTests {
 	}
 
 	@ContractTest
-	@Tag("timing")
 	default void aSuccessorIsToldWhenItsTurnHasCome() {
 		AttemptId holder = client("jvm-1").hold(key());
 		AttemptId waiter = client("jvm-2").enqueue(key());

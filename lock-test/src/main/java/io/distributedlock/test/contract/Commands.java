@@ -34,6 +34,15 @@ public final class Commands {
 	}
 
 	/**
+	 * Returns how long to wait before the next request for a lock that will expire.
+	 * @param remaining the time until the expected expiry
+	 * @return an interval that is short near the expiry
+	 */
+	public static Duration pollInterval(Duration remaining) {
+		return Duration.ofMillis((remaining.toMillis() > 400) ? 200 : 20);
+	}
+
+	/**
 	 * Waits for a reply that must come.
 	 * @param stage what the store returned
 	 * @param <T> type of the reply

@@ -157,7 +157,7 @@ public final class Encounters {
 				}
 			});
 			if (!outside.isEmpty()) {
-				this.clock.pass(PAUSE);
+				this.clock.pass(Commands.pollInterval(time.minus(asked)));
 			}
 		}
 	}

@@ -3,18 +3,6 @@ package io.distributedlock.containers;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-import io.distributedlock.spi.LockStore;
-import io.distributedlock.store.etcd.EtcdLockStore;
-import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
-import io.distributedlock.test.InspectQueueContractTests;
-import io.distributedlock.test.LockStoreContractTests;
-import io.distributedlock.test.MessageContractTests;
-import io.distributedlock.test.MultiContractTests;
-import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
-import io.distributedlock.test.SharedContractTests;
-import io.distributedlock.test.SignalContractTests;
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,14 +11,26 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.store.etcd.EtcdLockStore;
+import io.distributedlock.test.FairContractTests;
+import io.distributedlock.test.InspectQueueContractTests;
+import io.distributedlock.test.LockStoreContractTests;
+import io.distributedlock.test.MessageContractTests;
+import io.distributedlock.test.MultiContractTests;
+import io.distributedlock.test.PermitContractTests;
+import io.distributedlock.test.RealTimeBench;
+import io.distributedlock.test.SharedContractTests;
+import io.distributedlock.test.SignalContractTests;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The contract of all stores, on etcd 3.5.
  */
 class Etcd35ContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(Etcd35ContractTests.class);
 
@@ -53,21 +53,10 @@ class Etcd35ContractTests extends LockStoreContractTests
 	protected LockStore createStore(String instance) {
 		return EtcdLockStore.builder(client)
 			.instanceId(instance)
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
-	}
-
-	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
-
-	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
 	}
 
 	/**

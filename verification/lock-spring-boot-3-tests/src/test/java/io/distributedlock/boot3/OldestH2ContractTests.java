@@ -29,7 +29,12 @@ class OldestH2ContractTests extends FullContract {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).build();
+		return JdbcLockStore.builder(pool)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build();
 	}
 
 }

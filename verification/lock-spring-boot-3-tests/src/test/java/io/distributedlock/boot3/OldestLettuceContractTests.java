@@ -31,6 +31,9 @@ class OldestLettuceContractTests extends FullContract {
 		return RedisLockStore
 			.builder(new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port())))
 			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
 	}
 

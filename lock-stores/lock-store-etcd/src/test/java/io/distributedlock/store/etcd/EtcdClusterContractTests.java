@@ -13,13 +13,12 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.etcd.server.EtcdCluster;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.testsupport.BurstsRunAlone;
@@ -31,8 +30,8 @@ import io.distributedlock.testsupport.BurstsRunAlone;
 @Tag("all")
 @ResourceLock(providers = BurstsRunAlone.class)
 class EtcdClusterContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static EtcdCluster etcd;
 
@@ -57,22 +56,11 @@ class EtcdClusterContractTests extends LockStoreContractTests
 	protected LockStore createStore(String instance) {
 		return EtcdLockStore.builder(client)
 			.instanceId(instance)
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.endpoints(etcd.endpoints())
 			.build();
-	}
-
-	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
-
-	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
 	}
 
 	/**

@@ -2,7 +2,6 @@ package io.distributedlock.store.etcd;
 
 import java.time.Duration;
 
-import io.distributedlock.test.UnreliableNetworkContractTests;
 import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -13,15 +12,15 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import io.distributedlock.test.UnreliableNetworkContractTests;
 import io.distributedlock.testsupport.BurstsRunAlone;
 
 /**
@@ -29,9 +28,9 @@ import io.distributedlock.testsupport.BurstsRunAlone;
  */
 @Tag("gate")
 @ResourceLock(providers = BurstsRunAlone.class)
-class EtcdContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests, PermitContractTests,
-		FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
+class EtcdContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	static EtcdServer etcd;
 
@@ -61,21 +60,10 @@ class EtcdContractTests extends LockStoreContractTests implements QueueContractT
 	protected LockStore createStore(String instance) {
 		return EtcdLockStore.builder(client)
 			.instanceId(instance)
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
-	}
-
-	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
-
-	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
 	}
 
 	/**

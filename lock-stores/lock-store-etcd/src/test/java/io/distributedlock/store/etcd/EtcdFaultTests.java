@@ -288,7 +288,6 @@ class EtcdFaultTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void theLocksOfAKilledJvmAreFreeWithinTheBound() throws Exception {
 		Process holder = holder(2);
 		long killed = System.nanoTime();
@@ -301,7 +300,6 @@ class EtcdFaultTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void aPausedJvmLosesItsLocksWithinTheBoundAndIsTold() throws Exception {
 		Process holder = holder(2);
 		try (BufferedReader said = holder.inputReader()) {

@@ -21,6 +21,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.KindsContractTests;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -52,7 +53,7 @@ class KindsOnEtcdTests extends KindsContractTests {
 	protected LockStore createStore(String instance) {
 		Client client = closing(EtcdLockStore.clientBuilder().endpoints(etcd.endpoint()).waitForReady(false).build());
 		this.clients.add(client);
-		return EtcdLockStore.builder(client).instanceId(instance).build();
+		return EtcdLockStore.builder(client).instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).build();
 	}
 
 	@Override

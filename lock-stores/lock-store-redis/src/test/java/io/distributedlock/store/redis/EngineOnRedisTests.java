@@ -220,7 +220,6 @@ class EngineOnRedisTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void aHolderWhoseRecordIsDeletedBehindItsBackIsToldWithinOneRenewalInterval() {
 		Queue<LockLostException> heard = new ConcurrentLinkedQueue<>();
 		LockEngine engine = engine(new LockListener() {

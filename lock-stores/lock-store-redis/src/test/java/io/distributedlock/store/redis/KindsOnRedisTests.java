@@ -8,6 +8,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.test.KindsContractTests;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -34,7 +35,11 @@ class KindsOnRedisTests extends KindsContractTests {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(StoreFixture.lettuceFactory(port())).instanceId(instance).build();
+		return RedisLockStore.builder(StoreFixture.lettuceFactory(port()))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.build();
 	}
 
 	@Override

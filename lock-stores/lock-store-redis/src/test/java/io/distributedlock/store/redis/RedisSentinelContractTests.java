@@ -8,13 +8,12 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 
@@ -22,8 +21,8 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, on a primary that three Sentinels watch.
  */
 @Tag("all")
-class RedisSentinelContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
+class RedisSentinelContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisGroup redis;
@@ -40,7 +39,7 @@ class RedisSentinelContractTests extends LockStoreContractTests implements Queue
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(redis.behindSentinels("lettuce")).instanceId(instance).build();
+		return RedisLockStore.builder(redis.behindSentinels("lettuce")).instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).commandTimeout(PERIOD).build();
 	}
 
 }

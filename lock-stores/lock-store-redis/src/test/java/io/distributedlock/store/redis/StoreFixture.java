@@ -28,7 +28,11 @@ public final class StoreFixture extends AbstractStoreFixture<RedisLockStore> {
 	private final List<Runnable> resources = new ArrayList<>();
 
 	public StoreFixture(RedisLockStore store) {
-		super(store, TIMEOUT);
+		this(store, TIMEOUT);
+	}
+
+	public StoreFixture(RedisLockStore store, Duration timeout) {
+		super(store, timeout);
 	}
 
 	public static StoreFixture lettuce(int port) {

@@ -27,6 +27,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.test.KindsContractTests;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -55,7 +56,7 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	@Override
 	protected LockStore createStore(String instance) {
 		this.store = ZooKeeperLockStore.builder(server.connectString())
-			.instanceId(instance)
+			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD)
 			.tickTime(Duration.ofSeconds(1))
 			.ttl(Duration.ofSeconds(10))
 			.build();

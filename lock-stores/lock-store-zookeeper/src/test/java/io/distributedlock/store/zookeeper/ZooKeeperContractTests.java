@@ -11,6 +11,7 @@ import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.test.UnreliableNetworkContractTests;
@@ -20,9 +21,9 @@ import io.distributedlock.testsupport.BurstsRunAlone;
  * The contract of stores, on real servers.
  */
 @ResourceLock(providers = BurstsRunAlone.class)
-abstract class ZooKeeperContractTests extends LockStoreContractTests
-		implements SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
+abstract class ZooKeeperContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, PermitContractTests, FairContractTests,
+		MultiContractTests, UnreliableNetworkContractTests {
 
 	abstract String connectString();
 
@@ -35,23 +36,12 @@ abstract class ZooKeeperContractTests extends LockStoreContractTests
 	protected LockStore createStore(String instance) {
 		return ZooKeeperLockStore.builder(connectString())
 			.instanceId(instance)
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.tickTime(Duration.ofSeconds(1))
 			.ttl(Duration.ofSeconds(60))
 			.build();
-	}
-
-	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
-
-	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
 	}
 
 	/**

@@ -22,7 +22,7 @@ class ZooKeeperShortSessionsContractTests extends ZooKeeperContractTests {
 	static void start() {
 		// The stores add two ticks of a second to the shortest ttl.
 		server = ZooKeeperServerProcess.start(Duration.ofSeconds(1),
-				Map.of("minSessionTimeout", "500", "maxSessionTimeout", "2700"), false);
+				Map.of("minSessionTimeout", "500", "maxSessionTimeout", "3400"), false);
 	}
 
 	@AfterAll

@@ -10,13 +10,12 @@ import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.test.UnreliableNetworkContractTests;
@@ -25,10 +24,9 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
  * The contract of all stores, on H2 in this JVM.
  */
 @Tag("gate")
-class H2ContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
-		MultiContractTests, UnreliableNetworkContractTests {
+class H2ContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
+		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	private static HikariDataSource pool;
 
@@ -50,7 +48,12 @@ class H2ContractTests extends LockStoreContractTests
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).build();
+		return JdbcLockStore.builder(pool)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build();
 	}
 
 }

@@ -2,35 +2,34 @@ package io.distributedlock.store.jdbc.contract;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.distributedlock.spi.LockStore;
-import io.distributedlock.store.jdbc.Databases;
-import io.distributedlock.store.jdbc.JdbcLockStore;
-import io.distributedlock.test.DowngradeContractTests;
-import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
-import io.distributedlock.test.InspectQueueContractTests;
-import io.distributedlock.test.LockStoreContractTests;
-import io.distributedlock.test.MessageContractTests;
-import io.distributedlock.test.MultiContractTests;
-import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
-import io.distributedlock.test.SharedContractTests;
-import io.distributedlock.test.SignalContractTests;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.store.jdbc.Databases;
+import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.test.DowngradeContractTests;
+import io.distributedlock.test.FairContractTests;
+import io.distributedlock.test.InspectQueueContractTests;
+import io.distributedlock.test.LockStoreContractTests;
+import io.distributedlock.test.MessageContractTests;
+import io.distributedlock.test.MultiContractTests;
+import io.distributedlock.test.PermitContractTests;
+import io.distributedlock.test.RealTimeBench;
+import io.distributedlock.test.SharedContractTests;
+import io.distributedlock.test.SignalContractTests;
+
 /**
  * The contract of all stores, on an H2 server with a file.
  */
 @Tag("all")
-class H2ServerContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
+class H2ServerContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	@TempDir
@@ -55,13 +54,7 @@ class H2ServerContractTests extends LockStoreContractTests implements QueueContr
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).queueEntryTtl(queueEntryTtl()).build();
-	}
-
-	/** A place has to outlast a dozen slow commands of others. */
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofSeconds(3);
+		return JdbcLockStore.builder(pool).instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).commandTimeout(PERIOD).build();
 	}
 
 }

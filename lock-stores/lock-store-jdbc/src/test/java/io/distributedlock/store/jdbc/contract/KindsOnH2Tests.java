@@ -3,14 +3,15 @@ package io.distributedlock.store.jdbc.contract;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.test.KindsContractTests;
-import org.junit.jupiter.api.Tag;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -37,7 +38,11 @@ class KindsOnH2Tests extends KindsContractTests {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(closing(Databases.pool(URL, 10))).instanceId(instance).build();
+		return JdbcLockStore.builder(closing(Databases.pool(URL, 10)))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.build();
 	}
 
 	@Override

@@ -19,6 +19,7 @@ import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.test.KindsContractTests;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -47,7 +48,11 @@ class KindsOnPostgresTests extends KindsContractTests {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(closing(Databases.pool(server.url(), 10))).instanceId(instance).build();
+		return JdbcLockStore.builder(closing(Databases.pool(server.url(), 10)))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.build();
 	}
 
 	@Override

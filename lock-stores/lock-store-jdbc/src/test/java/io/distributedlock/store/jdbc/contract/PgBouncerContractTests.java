@@ -1,8 +1,10 @@
 package io.distributedlock.store.jdbc.contract;
 
-import java.time.Duration;
-
 import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.JdbcLockStore;
@@ -10,18 +12,14 @@ import io.distributedlock.store.jdbc.server.PgBouncer;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -30,9 +28,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * as the warning at the start says.
  */
 @Tag("all")
-class PgBouncerContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class PgBouncerContractTests extends LockStoreContractTests
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	private static PostgresServer server;
 
@@ -60,13 +58,13 @@ class PgBouncerContractTests extends LockStoreContractTests implements QueueCont
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(pool).instanceId(instance).queueEntryTtl(queueEntryTtl()).listen(false).build();
-	}
-
-	/** A place has to outlast a dozen slow commands of others. */
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofSeconds(3);
+		return JdbcLockStore.builder(pool)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.listen(false)
+			.build();
 	}
 
 }

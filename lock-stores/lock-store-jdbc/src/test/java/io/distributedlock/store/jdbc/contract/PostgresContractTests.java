@@ -1,10 +1,9 @@
 package io.distributedlock.store.jdbc.contract;
 
-import java.time.Duration;
-
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
@@ -12,24 +11,23 @@ import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.test.UnreliableNetworkContractTests;
+import io.distributedlock.test.contract.ContractTest;
 
 /**
  * The contract of all stores, on PostgreSQL.
  */
-class PostgresContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
-		MultiContractTests, UnreliableNetworkContractTests {
+class PostgresContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
+		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	private static PostgresServer server;
 
@@ -38,7 +36,7 @@ class PostgresContractTests extends LockStoreContractTests
 	@BeforeAll
 	static void start() {
 		server = PostgresServer.start();
-		pool = Databases.pool(server.url(), 45);
+		pool = Databases.pool(server.url(), 150);
 		Databases.initialize(pool);
 	}
 
@@ -57,21 +55,17 @@ class PostgresContractTests extends LockStoreContractTests
 	protected LockStore createStore(String instance) {
 		return JdbcLockStore.builder(pool)
 			.instanceId(instance)
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
 	}
 
-	// The server's clock cannot be stopped, so each period outlasts a pause of a second.
-
 	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
+	@ContractTest
+	@Tag("gate")
+	public void randomCommandsAreAnsweredAsByTheInMemoryStore() {
+		InspectQueueContractTests.super.randomCommandsAreAnsweredAsByTheInMemoryStore();
 	}
 
 }

@@ -11,13 +11,12 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.test.UnreliableNetworkContractTests;
@@ -26,10 +25,9 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
  * The contract of all stores, over connections that block.
  */
 @Tag("gate")
-class RedisJedisContractTests extends LockStoreContractTests
-		implements QueueContractTests, SignalContractTests, MessageContractTests, InspectContractTests,
-		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
-		MultiContractTests, UnreliableNetworkContractTests {
+class RedisJedisContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
+		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
 	static RedisServerProcess redis;
 
@@ -48,6 +46,9 @@ class RedisJedisContractTests extends LockStoreContractTests
 		return RedisLockStore
 			.builder(new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port())))
 			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
 	}
 

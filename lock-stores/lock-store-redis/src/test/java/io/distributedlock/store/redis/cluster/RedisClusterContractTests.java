@@ -1,25 +1,25 @@
 package io.distributedlock.store.redis.cluster;
 
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,9 +27,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The contract of all stores, on a Cluster of three primaries with a replica each.
  */
 @Tag("gate")
-class RedisClusterContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class RedisClusterContractTests extends LockStoreContractTests
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisClusterGroup redis;
 
@@ -50,7 +50,12 @@ class RedisClusterContractTests extends LockStoreContractTests implements QueueC
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(redis.connections("lettuce")).instanceId(instance).build();
+		return RedisLockStore.builder(redis.connections("lettuce"))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build();
 	}
 
 	@ParameterizedTest

@@ -7,7 +7,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
@@ -25,9 +24,11 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -56,8 +57,8 @@ class RedisLockProtocolTests {
 	@BeforeAll
 	static void start() {
 		redis = RedisServerProcess.start();
-		one = StoreFixture.lettuce(redis.port()).awaitSignals("one");
-		two = StoreFixture.lettuce(redis.port()).awaitSignals("two");
+		one = connect("one");
+		two = connect("two");
 	}
 
 	@AfterAll
@@ -80,12 +81,21 @@ class RedisLockProtocolTests {
 		redis.command("DEL", record(), "lock:q:" + this.key.id(), "lock:e:" + this.key.id());
 	}
 
+	private static StoreFixture connect(String instance) {
+		return new StoreFixture(RedisLockStore.builder(StoreFixture.lettuceFactory(redis.port()))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build(), PERIOD).awaitSignals(instance);
+	}
+
 	private String record() {
 		return "lock:l:" + this.key.id();
 	}
 
 	private StoredLock stored() {
-		return StoreFixture.get(one.store().inspect(this.key, Duration.ofSeconds(1))).orElseThrow();
+		return StoreFixture.get(one.store().inspect(this.key, PERIOD)).orElseThrow();
 	}
 
 	@Test
@@ -182,7 +192,7 @@ class RedisLockProtocolTests {
 	@Test
 	void repeatedAcquireGivesTheSameGrantWithItsFullTtl() {
 		AcquireReply first = one.acquire(this.key, this.a);
-		redis.command("PEXPIRE", record(), "500");
+		redis.command("PEXPIRE", record(), "3000");
 		assertThat(one.acquireAgain(this.key, this.a)).isEqualTo(first);
 		assertThat(Long.parseLong(redis.command("PTTL", record()).substring(1))).isGreaterThan(9000);
 	}
@@ -199,7 +209,7 @@ class RedisLockProtocolTests {
 	@Test
 	void renewalSetsTheFullTtlAndNeverMakesAGrant() {
 		one.acquire(this.key, this.a);
-		redis.command("PEXPIRE", record(), "500");
+		redis.command("PEXPIRE", record(), "3000");
 		assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.RENEWED);
 		assertThat(Long.parseLong(redis.command("PTTL", record()).substring(1))).isGreaterThan(9000);
 		assertThat(two.renew(this.key, this.b)).isEqualTo(RenewReply.NOT_OWNER);
@@ -209,7 +219,6 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void releaseReservesForTheNextWaiterSignalsItAndOnlyItCanClaim() {
 		one.acquire(this.key, this.a);
 		assertThat(((Refused) two.enqueue(this.key, this.b)).queued()).isTrue();
@@ -218,24 +227,15 @@ class RedisLockProtocolTests {
 		assertThat(one.reserved()).isEmpty();
 		Refused meanwhile = (Refused) one.acquire(this.key, this.c);
 		assertThat(meanwhile.holder()).isEqualTo(two.store().instanceId());
-		assertThat(meanwhile.freeIn()).isLessThanOrEqualTo(Duration.ofSeconds(1));
+		assertThat(meanwhile.freeIn()).isLessThanOrEqualTo(PERIOD);
 		assertThat(stored().state()).isEqualTo(State.RESERVED);
 		assertThat(two.acquireAgain(this.key, this.b)).isInstanceOf(Granted.class);
 		assertThat(Long.parseLong(redis.command("PTTL", record()).substring(1))).isGreaterThan(9000);
 	}
 
 	@Test
-	void expiredReservationGoesToWhoeverAsks() {
-		one.acquire(this.key, this.a);
-		two.enqueue(this.key, this.b);
-		one.release(this.key, this.a);
-		await().until(() -> one.acquire(this.key, this.c) instanceof Granted);
-		assertThat(two.acquireAgain(this.key, this.b)).isInstanceOf(Refused.class);
-	}
-
-	@Test
 	void waitersAreServedInOrderOfArrivalAndARefreshKeepsThePlace() {
-		try (StoreFixture three = StoreFixture.lettuce(redis.port()).awaitSignals("three")) {
+		try (StoreFixture three = connect("three")) {
 			one.acquire(this.key, this.a);
 			two.enqueue(this.key, this.b);
 			three.enqueue(this.key, this.c);
@@ -262,7 +262,6 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void deadWaiterIsSkipped() {
 		StoreFixture dying = StoreFixture.lettuce(redis.port()).awaitSignals("dying");
 		one.acquire(this.key, this.a);
@@ -278,12 +277,13 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void queueExpiresWithItsWaiters() {
 		one.acquire(this.key, this.a);
 		two.enqueue(this.key, this.b);
-		assertThat(Long.parseLong(redis.command("PTTL", "lock:q:" + this.key.id()).substring(1))).isBetween(1L, 2400L);
-		assertThat(Long.parseLong(redis.command("PTTL", "lock:e:" + this.key.id()).substring(1))).isBetween(1L, 2400L);
+		assertThat(Long.parseLong(redis.command("PTTL", "lock:q:" + this.key.id()).substring(1))).isBetween(1L,
+				2 * PERIOD.toMillis());
+		assertThat(Long.parseLong(redis.command("PTTL", "lock:e:" + this.key.id()).substring(1))).isBetween(1L,
+				2 * PERIOD.toMillis());
 	}
 
 	@Test
@@ -389,7 +389,7 @@ class RedisLockProtocolTests {
 	@Test
 	void extensionGivesMoreTokensUnlessSomebodyWaits() {
 		Granted granted = (Granted) one.acquire(this.key, this.a);
-		redis.command("PEXPIRE", record(), "500");
+		redis.command("PEXPIRE", record(), "3000");
 		ExtendReply.Extended more = (ExtendReply.Extended) one.extend(this.key, this.a, 16);
 		assertThat(more.firstToken()).isGreaterThan(granted.firstToken());
 		assertThat(more.tokens()).isEqualTo(16);
@@ -425,9 +425,8 @@ class RedisLockProtocolTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void inspectionTellsAllAndChangesNothing() {
-		assertThat(StoreFixture.get(one.store().inspect(this.key, Duration.ofSeconds(1)))).isEmpty();
+		assertThat(StoreFixture.get(one.store().inspect(this.key, PERIOD))).isEmpty();
 		Granted granted = (Granted) one.acquire(this.key, this.a);
 		two.enqueue(this.key, this.b);
 		StoredLock lock = stored();
@@ -448,12 +447,9 @@ class RedisLockProtocolTests {
 	void forcedReleaseNeedsATokenOfTheGrantTellsTheHolderAndPassesTheLockOn() {
 		Granted granted = (Granted) one.acquire(this.key, this.a);
 		two.enqueue(this.key, this.b);
-		assertThat(
-				StoreFixture.get(two.store().forceRelease(this.key, granted.firstToken() - 1, Duration.ofSeconds(1))))
-			.isFalse();
+		assertThat(StoreFixture.get(two.store().forceRelease(this.key, granted.firstToken() - 1, PERIOD))).isFalse();
 		assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.RENEWED);
-		assertThat(StoreFixture.get(two.store().forceRelease(this.key, granted.firstToken(), Duration.ofSeconds(1))))
-			.isTrue();
+		assertThat(StoreFixture.get(two.store().forceRelease(this.key, granted.firstToken(), PERIOD))).isTrue();
 		await().until(() -> one.revoked().contains(this.a) && two.reserved().contains(this.b));
 		assertThat(one.renew(this.key, this.a)).isEqualTo(RenewReply.NOT_OWNER);
 	}

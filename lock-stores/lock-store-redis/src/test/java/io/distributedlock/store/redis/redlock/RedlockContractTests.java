@@ -1,7 +1,5 @@
 package io.distributedlock.store.redis.redlock;
 
-import java.time.Duration;
-
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -10,6 +8,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.LockStoreContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.UnreliableNetworkContractTests;
 
 /**
@@ -17,7 +16,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
  */
 @Tag("gate")
 class RedlockContractTests extends LockStoreContractTests
-		implements InspectContractTests, UnreliableNetworkContractTests {
+		implements RealTimeBench, InspectContractTests, UnreliableNetworkContractTests {
 
 	static RedlockFixture redlock;
 
@@ -38,8 +37,7 @@ class RedlockContractTests extends LockStoreContractTests
 
 	@Override
 	protected LockStore createStore(String instance) {
-		// Above the pauses of a busy test machine.
-		return redlock.builder().instanceId(instance).nodeTimeout(Duration.ofSeconds(2)).build();
+		return redlock.builder().instanceId(instance).commandTimeout(PERIOD).nodeTimeout(PERIOD).build();
 	}
 
 }

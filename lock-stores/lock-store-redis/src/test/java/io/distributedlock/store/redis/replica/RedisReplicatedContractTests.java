@@ -11,13 +11,12 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 
@@ -25,8 +24,8 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, where every grant has to reach both replicas.
  */
 @Tag("all")
-class RedisReplicatedContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
+class RedisReplicatedContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisGroup redis;
@@ -44,7 +43,7 @@ class RedisReplicatedContractTests extends LockStoreContractTests implements Que
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(redis.standalone("lettuce"))
-			.instanceId(instance)
+			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD)
 			.waitForAllReplicas()
 			// A busy test machine is no reason to refuse a grant.
 			.commandTimeout(Duration.ofSeconds(5))

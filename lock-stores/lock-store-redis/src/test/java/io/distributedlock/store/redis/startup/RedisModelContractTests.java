@@ -1,9 +1,14 @@
 package io.distributedlock.store.redis.startup;
 
 import java.lang.reflect.Method;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInfo;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.RedisLockStore;
@@ -17,13 +22,9 @@ import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestInfo;
 
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -33,7 +34,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  */
 @Tag("all")
 class RedisModelContractTests extends LockStoreContractTests
-		implements SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	private static final List<ServerModel> MODELS = Stream
@@ -80,21 +81,8 @@ class RedisModelContractTests extends LockStoreContractTests
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(StoreFixture.lettuceFactory(service.port()))
-			.instanceId(instance)
-			.commandTimeout(Duration.ofSeconds(5))
-			.reservation(Duration.ofSeconds(2))
-			.queueEntryTtl(queueEntryTtl())
+			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).commandTimeout(PERIOD)
 			.build();
-	}
-
-	@Override
-	public Duration shortTtl() {
-		return Duration.ofMillis(1300);
-	}
-
-	@Override
-	public Duration queueEntryTtl() {
-		return Duration.ofMillis(2200);
 	}
 
 }

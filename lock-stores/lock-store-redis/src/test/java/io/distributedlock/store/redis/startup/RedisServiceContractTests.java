@@ -13,13 +13,12 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.server.ServiceProxy;
 import io.distributedlock.test.DowngradeContractTests;
 import io.distributedlock.test.FairContractTests;
-import io.distributedlock.test.InspectContractTests;
 import io.distributedlock.test.InspectQueueContractTests;
 import io.distributedlock.test.LockStoreContractTests;
 import io.distributedlock.test.MessageContractTests;
 import io.distributedlock.test.MultiContractTests;
 import io.distributedlock.test.PermitContractTests;
-import io.distributedlock.test.QueueContractTests;
+import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 
@@ -28,9 +27,9 @@ import io.distributedlock.test.SignalContractTests;
  * not let scripts ask for the time, and lets them use only keys that they are given.
  */
 @Tag("gate")
-class RedisServiceContractTests extends LockStoreContractTests implements QueueContractTests, SignalContractTests,
-		MessageContractTests, InspectContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class RedisServiceContractTests extends LockStoreContractTests
+		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisServerProcess redis;
 
@@ -51,7 +50,12 @@ class RedisServiceContractTests extends LockStoreContractTests implements QueueC
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(StoreFixture.lettuceFactory(service.port())).instanceId(instance).build();
+		return RedisLockStore.builder(StoreFixture.lettuceFactory(service.port()))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build();
 	}
 
 }

@@ -10,6 +10,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.test.KindsContractTests;
 
+import static io.distributedlock.test.RealTimeBench.PERIOD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -33,7 +34,11 @@ class KindsOnMariaDbTests extends KindsContractTests {
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return JdbcLockStore.builder(closing(MariaDbServer.poolLike(pool))).instanceId(instance).build();
+		return JdbcLockStore.builder(closing(MariaDbServer.poolLike(pool)))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.build();
 	}
 
 	@Override
