@@ -5,7 +5,6 @@
 		</encoder>
 	</appender>
 	<logger name="com.zaxxer.hikari" level="ERROR"/>
-	<logger name="io.distributedlock.test.DeadlockContractTests" level="INFO"/>
 	<root level="WARN">
 		<appender-ref ref="out"/>
 	</root>

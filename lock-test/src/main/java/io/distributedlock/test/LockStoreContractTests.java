@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
 import org.awaitility.Awaitility;
@@ -16,7 +18,6 @@ import org.junit.jupiter.api.AfterEach;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
-import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -425,16 +426,29 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 
 	@ContractTest
 	void aCounterUnderTheLocksOfManyEnginesLosesNothing() {
+		countUnderLocks(1, 4, 25);
+	}
+
+	@ContractTest
+	void enginesThatContendForSeveralKeysLoseNoUpdate() {
+		countUnderLocks(6, 2, 8);
+	}
+
+	private void countUnderLocks(int keys, int threads, int rounds) {
 		List<LockEngine> engines = IntStream.rangeClosed(1, 3)
 			.mapToObj((i) -> LockEngine.builder().store(closing("jvm-" + i)).build())
 			.toList();
+		ExecutorService executor = Executors.newCachedThreadPool();
 		try {
-			FuzzCounter counter = new FuzzCounter();
-			LockRequest request = LockRequest.of(this.key, LockSettings.NONE).withWaitTime(Duration.ofMinutes(1));
-			counter.run(engines, request, 4, 25);
-			assertThat(counter.value()).isEqualTo(3 * 4 * 25);
+			IntStream.range(0, keys).mapToObj((number) -> CompletableFuture.runAsync(() -> {
+				FuzzCounter counter = new FuzzCounter();
+				LockRequest request = LockRequest.of("contract", this.key.parts().get(0), number);
+				counter.run(engines, request.withWaitTime(Duration.ofMinutes(1)), threads, rounds);
+				assertThat(counter.value()).isEqualTo(engines.size() * threads * rounds);
+			}, executor)).toList().forEach(CompletableFuture::join);
 		}
 		finally {
+			executor.shutdownNow();
 			engines.forEach(LockEngine::close);
 		}
 	}

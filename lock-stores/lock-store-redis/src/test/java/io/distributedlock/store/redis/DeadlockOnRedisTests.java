@@ -4,7 +4,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
@@ -31,13 +30,9 @@ class DeadlockOnRedisTests extends DeadlockContractTests {
 		redis.close();
 	}
 
-	RedisConnectionFactory factory() {
-		return StoreFixture.lettuceFactory(redis.port());
-	}
-
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(factory()).instanceId(instance).build();
+		return RedisLockStore.builder(StoreFixture.lettuceFactory(redis.port())).instanceId(instance).build();
 	}
 
 	@AfterEach
