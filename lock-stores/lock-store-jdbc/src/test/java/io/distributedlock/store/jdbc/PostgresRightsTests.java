@@ -88,7 +88,9 @@ class PostgresRightsTests {
 		StoreFixture two = store(pool("shop", true, "TRANSACTION_READ_COMMITTED"));
 		assertThat(one.store.check()).isEmpty();
 		useAll(one, two, LockKey.of("rights", 1));
-		assertThat(one.store.cleanUp()).isGreaterThanOrEqualTo(0);
+		server.query("INSERT INTO distributed_lock VALUES ('unused', 'F', NULL, NULL, 0, 1, 5, 0)");
+		one.store.cleanUp();
+		assertThat(server.query("SELECT 1 FROM distributed_lock WHERE lock_key = 'unused'")).isEmpty();
 	}
 
 	@Test

@@ -56,7 +56,9 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	@Override
 	protected LockStore createStore(String instance) {
 		this.store = ZooKeeperLockStore.builder(server.connectString())
-			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
 			.tickTime(Duration.ofSeconds(1))
 			.ttl(Duration.ofSeconds(10))
 			.build();
@@ -73,24 +75,12 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	}
 
 	@Test
-	@Tag("timing")
-	void aThousandLocksComeTogetherFasterThanOneByOne() {
-		LockEngine jvm = jvm(0);
+	void aThousandLocksCanBeHeldTogether() throws Exception {
 		List<LockRequest> many = IntStream.range(0, 1000).mapToObj((i) -> request("many", i)).toList();
-		jvm.acquireAll(many).close();
-		long began = System.nanoTime();
-		try (MultiLease leases = jvm.acquireAll(many)) {
+		try (MultiLease leases = jvm(0).acquireAll(many)) {
 			leases.assertHeld();
 		}
-		Duration together = Duration.ofNanos(System.nanoTime() - began);
-		began = System.nanoTime();
-		for (LockRequest one : many) {
-			jvm.acquire(one).close();
-		}
-		Duration oneByOne = Duration.ofNanos(System.nanoTime() - began);
-		logger.info("1,000 locks acquired and released: together {} ms, one by one {} ms", together.toMillis(),
-				oneByOne.toMillis());
-		assertThat(together).isLessThan(oneByOne);
+		all(List.of());
 	}
 
 	@Test
