@@ -21,9 +21,9 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, on a primary that three Sentinels watch.
  */
 @Tag("all")
-class RedisSentinelContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
-		MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class RedisSentinelContractTests extends LockStoreContractTests
+		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisGroup redis;
 
@@ -39,7 +39,12 @@ class RedisSentinelContractTests extends LockStoreContractTests implements RealT
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(redis.behindSentinels("lettuce")).instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).commandTimeout(PERIOD).build();
+		return RedisLockStore.builder(redis.behindSentinels("lettuce"))
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
+			.build();
 	}
 
 }

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.store.redis.OutcomesInGate;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.test.DowngradeContractTests;
@@ -24,9 +25,9 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, where every grant has to reach both replicas.
  */
 @Tag("all")
-class RedisReplicatedContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
-		MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+class RedisReplicatedContractTests extends LockStoreContractTests
+		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	static RedisGroup redis;
 
@@ -43,7 +44,9 @@ class RedisReplicatedContractTests extends LockStoreContractTests implements Rea
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(redis.standalone("lettuce"))
-			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
 			.waitForAllReplicas()
 			// A busy test machine is no reason to refuse a grant.
 			.commandTimeout(Duration.ofSeconds(5))

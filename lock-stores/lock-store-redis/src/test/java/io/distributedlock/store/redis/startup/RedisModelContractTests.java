@@ -4,13 +4,8 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Stream;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestInfo;
-
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.store.redis.OutcomesInGate;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
@@ -25,6 +20,11 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInfo;
 
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -34,8 +34,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  */
 @Tag("all")
 class RedisModelContractTests extends LockStoreContractTests
-		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
-		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
+		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {
 
 	private static final List<ServerModel> MODELS = Stream
 		.of(System.getProperty("lock.test.models", "INTEGER_TIME,REDIS_6_0").split(","))
@@ -81,7 +81,10 @@ class RedisModelContractTests extends LockStoreContractTests
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore.builder(StoreFixture.lettuceFactory(service.port()))
-			.instanceId(instance).reservation(PERIOD).queueEntryTtl(PERIOD).commandTimeout(PERIOD)
+			.instanceId(instance)
+			.reservation(PERIOD)
+			.queueEntryTtl(PERIOD)
+			.commandTimeout(PERIOD)
 			.build();
 	}
 
