@@ -1,46 +1,24 @@
 package io.distributedlock.store.etcd;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.store.etcd.client.StoreLogger;
+import io.distributedlock.testsupport.StoreArchitecture;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("gate")
-class ArchitectureTests {
+class ArchitectureTests extends StoreArchitecture {
 
 	private static final String STORE = "io.distributedlock.store.etcd";
 
-	private static final JavaClasses MAIN = new ClassFileImporter()
-		.withImportOption(new ImportOption.DoNotIncludeTests())
-		.withImportOption((location) -> !location.contains("/lock-test-support/"))
-		.importPackages(STORE);
+	private static final JavaClasses MAIN = importMain(STORE);
 
-	@Test
-	void onlyTheStoreIsForApplications() {
-		classes().that()
-			.resideInAPackage(STORE)
-			.and()
-			.arePublic()
-			.and()
-			.areTopLevelClasses()
-			.should()
-			.be(EtcdLockStore.class)
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesHaveNoCycles() {
-		slices().matching("io.distributedlock.store.(**)").should().beFreeOfCycles().check(MAIN);
+	ArchitectureTests() {
+		super(MAIN, EtcdLockStore.class);
 	}
 
 	@Test
@@ -77,16 +55,8 @@ class ArchitectureTests {
 	}
 
 	@Test
-	void storeKnowsNothingOfSpringNorOfTheEngine() {
-		noClasses().should()
-			.dependOnClassesThat()
-			.resideInAnyPackage("org.springframework..", "io.distributedlock.engine..")
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesAreNullMarked() {
-		assertThat(MAIN).allMatch((type) -> type.getPackage().isAnnotatedWith(NullMarked.class));
+	void storeKnowsNothingOfSpring() {
+		assertIndependentOf("org.springframework..");
 	}
 
 }

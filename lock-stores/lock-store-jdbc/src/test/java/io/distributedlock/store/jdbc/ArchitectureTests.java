@@ -1,52 +1,27 @@
 package io.distributedlock.store.jdbc;
 
-import java.time.Clock;
-import java.time.Instant;
-import java.util.Date;
-
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.SqlDialect;
+import io.distributedlock.testsupport.StoreArchitecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("gate")
-class ArchitectureTests {
+class ArchitectureTests extends StoreArchitecture {
 
 	private static final String ROOT = "io.distributedlock.store.jdbc";
 
-	private static final JavaClasses MAIN = new ClassFileImporter()
-		.withImportOption(new ImportOption.DoNotIncludeTests())
-		.withImportOption((location) -> !location.contains("/lock-test-support/"))
-		.importPackages(ROOT);
+	private static final JavaClasses MAIN = importMain(ROOT);
 
-	@Test
-	void onlyTheStoreIsPublicInThePackageForApplications() {
-		classes().that()
-			.resideInAPackage(ROOT)
-			.and()
-			.arePublic()
-			.and()
-			.areTopLevelClasses()
-			.should()
-			.be(JdbcLockStore.class)
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesHaveNoCycles() {
-		slices().matching("io.distributedlock.store.(**)").should().beFreeOfCycles().check(MAIN);
+	ArchitectureTests() {
+		super(MAIN, JdbcLockStore.class);
 	}
 
 	@Test
@@ -76,14 +51,6 @@ class ArchitectureTests {
 			.mayNotAccessAnyLayer()
 			.whereLayer("database")
 			.mayNotAccessAnyLayer()
-			.check(MAIN);
-	}
-
-	@Test
-	void storeKnowsNothingOfSpringBootNorOfTheEngine() {
-		noClasses().should()
-			.dependOnClassesThat()
-			.resideInAnyPackage("org.springframework.boot..", "io.distributedlock.engine..")
 			.check(MAIN);
 	}
 
@@ -125,28 +92,12 @@ class ArchitectureTests {
 
 	@Test
 	void neitherSpringNorAPoolIsNeeded() {
-		noClasses().should()
-			.dependOnClassesThat()
-			.resideInAnyPackage("org.springframework..", "com.zaxxer..")
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesAreNullMarked() {
-		assertThat(MAIN).allMatch((type) -> type.getPackage().isAnnotatedWith(NullMarked.class));
+		assertIndependentOf("org.springframework..", "com.zaxxer..");
 	}
 
 	@Test
 	void nothingDependsOnTheTimeOfDayOfThisHost() {
-		noClasses().should()
-			.callMethod(System.class, "currentTimeMillis")
-			.orShould()
-			.callMethod(Instant.class, "now")
-			.orShould()
-			.callMethod(Clock.class, "systemUTC")
-			.orShould()
-			.callConstructor(Date.class)
-			.check(MAIN);
+		NO_WALL_CLOCK.check(MAIN);
 	}
 
 }

@@ -1,26 +1,20 @@
 package io.distributedlock.store.redis;
 
-import java.time.Clock;
-import java.time.Instant;
-import java.util.Date;
 import java.util.List;
 import java.util.stream.Stream;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import io.distributedlock.store.redis.startup.Transports;
-import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import io.distributedlock.store.redis.startup.Transports;
+import io.distributedlock.testsupport.StoreArchitecture;
+
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("gate")
-class ArchitectureTests {
+class ArchitectureTests extends StoreArchitecture {
 
 	private static final String ROOT = "io.distributedlock.store.redis";
 
@@ -30,10 +24,11 @@ class ArchitectureTests {
 		.map(ROOT::concat)
 		.toList();
 
-	private static final JavaClasses MAIN = new ClassFileImporter()
-		.withImportOption(new ImportOption.DoNotIncludeTests())
-		.withImportOption((location) -> !location.contains("/lock-test-support/"))
-		.importPackages(ROOT);
+	private static final JavaClasses MAIN = importMain(ROOT);
+
+	ArchitectureTests() {
+		super(MAIN, RedisLockStore.class, RedlockLockStore.class);
+	}
 
 	@Test
 	void nothingIsBesideTheStores() {
@@ -51,11 +46,6 @@ class ArchitectureTests {
 	}
 
 	@Test
-	void packagesHaveNoCycles() {
-		slices().matching(ROOT + ".(*)..").should().beFreeOfCycles().check(MAIN);
-	}
-
-	@Test
 	void packagesKnowOnlyThoseBelowThem() {
 		for (int i = 0; i < UPWARDS.size() - 1; i++) {
 			String[] above = UPWARDS.subList(i + 1, UPWARDS.size()).toArray(String[]::new);
@@ -66,14 +56,6 @@ class ArchitectureTests {
 				.resideInAnyPackage(above)
 				.check(MAIN);
 		}
-	}
-
-	@Test
-	void storeKnowsNothingOfSpringBootNorOfTheEngine() {
-		noClasses().should()
-			.dependOnClassesThat()
-			.resideInAnyPackage("org.springframework.boot..", "io.distributedlock.engine..")
-			.check(MAIN);
 	}
 
 	@Test
@@ -94,22 +76,8 @@ class ArchitectureTests {
 	}
 
 	@Test
-	void packagesAreNullMarked() {
-		assertThat(MAIN).allSatisfy(
-				(type) -> assertThat(type.reflect().getPackage().isAnnotationPresent(NullMarked.class)).isTrue());
-	}
-
-	@Test
 	void nothingDependsOnTheTimeOfDayOfThisHost() {
-		noClasses().should()
-			.callMethod(System.class, "currentTimeMillis")
-			.orShould()
-			.callMethod(Instant.class, "now")
-			.orShould()
-			.callMethod(Clock.class, "systemUTC")
-			.orShould()
-			.callConstructor(Date.class)
-			.check(MAIN);
+		NO_WALL_CLOCK.check(MAIN);
 	}
 
 }

@@ -1,46 +1,20 @@
 package io.distributedlock.store.zookeeper;
 
-import java.time.Clock;
-import java.time.Instant;
-import java.util.Date;
-
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import io.distributedlock.testsupport.StoreArchitecture;
+
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("gate")
-class ArchitectureTests {
+class ArchitectureTests extends StoreArchitecture {
 
-	private static final JavaClasses MAIN = new ClassFileImporter()
-		.withImportOption(new ImportOption.DoNotIncludeTests())
-		.withImportOption((location) -> !location.contains("/lock-test-support/"))
-		.importPackages("io.distributedlock.store.zookeeper");
+	private static final JavaClasses MAIN = importMain("io.distributedlock.store.zookeeper");
 
-	@Test
-	void onlyTheStoreIsForApplications() {
-		classes().that()
-			.resideInAPackage(ZooKeeperLockStore.class.getPackageName())
-			.and()
-			.arePublic()
-			.and()
-			.areTopLevelClasses()
-			.should()
-			.be(ZooKeeperLockStore.class)
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesKnowNoneThatKnowsThem() {
-		slices().matching("io.distributedlock.store.(**)").should().beFreeOfCycles().check(MAIN);
+	ArchitectureTests() {
+		super(MAIN, ZooKeeperLockStore.class);
 	}
 
 	@Test
@@ -68,29 +42,13 @@ class ArchitectureTests {
 	}
 
 	@Test
-	void storeKnowsNothingOfSpringNorOfTheEngine() {
-		noClasses().should()
-			.dependOnClassesThat()
-			.resideInAnyPackage("org.springframework..", "io.distributedlock.engine..")
-			.check(MAIN);
-	}
-
-	@Test
-	void packagesAreNullMarked() {
-		assertThat(MAIN).allSatisfy((type) -> assertThat(type.getPackage().isAnnotatedWith(NullMarked.class)).isTrue());
+	void storeKnowsNothingOfSpring() {
+		assertIndependentOf("org.springframework..");
 	}
 
 	@Test
 	void nothingDependsOnTheTimeOfDayOfThisHost() {
-		noClasses().should()
-			.callMethod(System.class, "currentTimeMillis")
-			.orShould()
-			.callMethod(Instant.class, "now")
-			.orShould()
-			.callMethod(Clock.class, "systemUTC")
-			.orShould()
-			.callConstructor(Date.class)
-			.check(MAIN);
+		NO_WALL_CLOCK.check(MAIN);
 	}
 
 }
