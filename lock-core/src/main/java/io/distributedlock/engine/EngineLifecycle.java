@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
@@ -157,7 +156,7 @@ final class EngineLifecycle {
 		boolean done = over.test(this.context.clock().now());
 		while (!done && stopping.getAsBoolean() && this.context.clock().now() < end
 				&& !Thread.currentThread().isInterrupted()) {
-			LockSupport.parkNanos(this.context.clock().park(DRAIN_PAUSE));
+			this.context.clock().park(this, DRAIN_PAUSE);
 			done = over.test(this.context.clock().now());
 		}
 		return done;

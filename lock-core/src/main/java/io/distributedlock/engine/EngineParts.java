@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -60,11 +61,12 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		Listeners listeners = listeners(configuration, statistics, policies);
 		ExecutorService callbacks = EngineThreads.executor(16, name + "-callback");
 		ExecutorService losses = EngineThreads.executor(8, name + "-loss");
+		Executor trackedCallbacks = (task) -> callbacks.execute(clock.scheduler().track(task));
 		EngineState state = new EngineState();
-		EngineContext context = new EngineContext(state, clock, new Timers(name + "-timer"), configuration.options(),
-				configuration.handoff(), listeners, policies,
-				new Watchdog(state, clock, configuration.options(), listeners, callbacks, name + "-watchdog"),
-				callbacks, losses);
+		EngineContext context = new EngineContext(state, clock, new Timers(clock.scheduler(), name + "-timer"),
+				configuration.options(), configuration.handoff(), listeners, policies,
+				new Watchdog(state, clock, configuration.options(), listeners, trackedCallbacks, name + "-watchdog"),
+				trackedCallbacks, (task) -> losses.execute(clock.scheduler().track(task)));
 		AcquireContext callers = new AcquireContext(context, new DeadlockDetector(context), hotKeys);
 		Map<String, StoreGates> stores = new LinkedHashMap<>();
 		for (LockStore store : configuration.stores()) {

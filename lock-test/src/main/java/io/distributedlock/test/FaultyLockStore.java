@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -56,6 +57,8 @@ public final class FaultyLockStore {
 
 	private final LockStore proxy;
 
+	private final BiConsumer<Duration, Runnable> timer;
+
 	private final Map<CommandKind, Deque<Fault>> next = new ConcurrentHashMap<>();
 
 	private final Map<CommandKind, AtomicLong> counts = new ConcurrentHashMap<>();
@@ -74,7 +77,8 @@ public final class FaultyLockStore {
 
 	private volatile @Nullable SignalReceiver receiver;
 
-	private FaultyLockStore(LockStore delegate) {
+	FaultyLockStore(LockStore delegate, BiConsumer<Duration, Runnable> timer) {
+		this.timer = timer;
 		this.delegate = delegate;
 		this.proxy = (LockStore) Proxy.newProxyInstance(FaultyLockStore.class.getClassLoader(),
 				capabilities(delegate.getClass()),
@@ -104,7 +108,7 @@ public final class FaultyLockStore {
 	 * @return a wrapper without faults
 	 */
 	public static FaultyLockStore around(LockStore delegate) {
-		return new FaultyLockStore(delegate);
+		return new FaultyLockStore(delegate, FaultyLockStore::after);
 	}
 
 	/**
@@ -298,12 +302,12 @@ public final class FaultyLockStore {
 			return reply;
 		}
 		HeldRequest request = new HeldRequest(kind, timeout, command);
-		after(timeout, request::expire);
+		this.timer.accept(timeout, request::expire);
 		if (fault instanceof Fault.DropReply) {
 			command.get();
 		}
 		else if (fault instanceof Fault.Delay delay) {
-			after(delay.time(), request::deliver);
+			this.timer.accept(delay.time(), request::deliver);
 		}
 		else if (fault instanceof Fault.HoldBack) {
 			this.heldBack.add(request);

@@ -2,7 +2,6 @@ package io.distributedlock.engine.acquire;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.Lease;
@@ -201,11 +200,11 @@ public final class BlockingAcquire {
 		// A caller that came while the engine stopped does not park: nobody may be left
 		// to
 		// wake it.
-		this.waiter.parked(true);
+		this.waiter.parkedOn(this.context.clock().scheduler());
 		if (isAdmitted() && this.waiter.isWaiting() && (told || !this.waiter.isBusy())) {
-			LockSupport.parkNanos(this.waiter, this.context.clock().park(nanos));
+			this.context.clock().park(this.waiter, nanos);
 		}
-		this.waiter.parked(false);
+		this.waiter.parkedOn(null);
 		Reason reason = null;
 		if (Thread.currentThread().isInterrupted()) {
 			reason = Reason.INTERRUPTED;

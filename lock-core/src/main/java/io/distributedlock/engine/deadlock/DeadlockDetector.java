@@ -290,7 +290,7 @@ public final class DeadlockDetector {
 		if (wait.gates.calls().store() instanceof MessagingLockStore messages
 				&& wait.gates.calls().store() instanceof InspectableLockStore answers && mayBeHeldElsewhere(wait)
 				&& this.outgoing.admits()) {
-			this.looks.at(wait, () -> look(wait, answers))
+			this.looks.at(wait, this.context.clock().scheduler().nanoTime(), () -> look(wait, answers))
 				.whenComplete((found, thrown) -> later(() -> toOtherJvms(wait, path, messages, found, thrown)));
 		}
 	}

@@ -28,11 +28,11 @@ final class StoredLockCache {
 
 	/**
 	 * Looks at the lock that a wait is for, or returns what another wait has seen.
+	 * @param now the time of the scheduler, because a custom ticker may stand still
 	 * @param ask asks the store
 	 */
-	CompletionStage<Optional<StoredLock>> at(LongWait wait, Supplier<CompletionStage<Optional<StoredLock>>> ask) {
-		// Not the engine's clock, which stands still in tests.
-		long now = System.nanoTime();
+	CompletionStage<Optional<StoredLock>> at(LongWait wait, long now,
+			Supplier<CompletionStage<Optional<StoredLock>>> ask) {
 		LockName name = new LockName(wait.gates.name(), wait.keyId());
 		Look known = this.latest.get(name);
 		if (known != null && now - known.at < FRESH && known.askedAt > wait.waiter.enteredAt()
@@ -56,7 +56,7 @@ final class StoredLockCache {
 	}
 
 	/**
-	 * @param at when, by the JVM's clock
+	 * @param at when, by the scheduler's clock
 	 * @param askedAt when, by the engine's clock
 	 * @param answer what the store says
 	 */

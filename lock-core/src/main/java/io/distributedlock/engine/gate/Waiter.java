@@ -2,12 +2,12 @@ package io.distributedlock.engine.gate;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.LockException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.engine.time.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,10 +60,11 @@ public final class Waiter {
 	volatile boolean busy;
 
 	/**
-	 * The thread parks, or is about to. It sets this first and looks at its state again
-	 * afterwards, so that whoever changes the state need not wake a thread that is awake.
+	 * Not null while the thread parks, or is about to. It sets this first and looks at
+	 * its state again afterwards, so that whoever changes the state need not wake a
+	 * thread that is awake.
 	 */
-	volatile boolean parked;
+	private volatile @Nullable Scheduler parkedOn;
 
 	/**
 	 * The owner is not the calling thread's own, so that others may act for it at the
@@ -179,11 +180,11 @@ public final class Waiter {
 	}
 
 	/**
-	 * The thread is about to park, or awake again. After the first it has to look at its
-	 * state once more.
+	 * The thread is about to park, or awake again (null). After the first it has to look
+	 * at its state once more.
 	 */
-	public void parked(boolean parked) {
-		this.parked = parked;
+	public void parkedOn(@Nullable Scheduler scheduler) {
+		this.parkedOn = scheduler;
 	}
 
 	public State state() {
@@ -272,8 +273,9 @@ public final class Waiter {
 			if (this.ahead != null && STATE.compareAndSet(this, State.GRANTED, State.TAKEN)) {
 				this.ahead.run();
 			}
-			if (this.parked) {
-				LockSupport.unpark(this.thread);
+			Scheduler scheduler = this.parkedOn;
+			if (scheduler != null) {
+				scheduler.unpark(this.thread);
 			}
 		}
 		else if (this.future != null && !isWaiting()) {

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.LockOwner;
 import io.distributedlock.LossReason;
@@ -67,7 +66,7 @@ public final class Watchdog implements Runnable {
 		this.listeners = listeners;
 		this.callbacks = callbacks;
 		this.wheel = new TimerWheel(TICK, clock.now());
-		this.thread = EngineThreads.daemon(this, name);
+		this.thread = EngineThreads.daemon(clock.scheduler().track(this), name);
 	}
 
 	public void start() {
@@ -76,7 +75,7 @@ public final class Watchdog implements Runnable {
 
 	public void close() {
 		this.closed = true;
-		LockSupport.unpark(this.thread);
+		this.clock.scheduler().unpark(this.thread);
 	}
 
 	/**
@@ -125,7 +124,7 @@ public final class Watchdog implements Runnable {
 				// lost.
 				EngineLog.logger.error("The watchdog of the lock engine encountered an error and continues to run", ex);
 			}
-			LockSupport.parkNanos(this.clock.park(this.wheel.quietFor(this.clock.now(), LONGEST_SLEEP)));
+			this.clock.park(this, this.wheel.quietFor(this.clock.now(), LONGEST_SLEEP));
 		}
 	}
 

@@ -123,7 +123,8 @@ public final class CommandBudget {
 			}
 			boolean hasSlot = this.background.freeSlots() > 0 || (this.hasBacklog && hasRoomForBacklog());
 			if (hasSlot || !this.resting.isEmpty()) {
-				this.timers.schedule(this::dispatch, hasSlot ? 0 : this.resting.element() - System.nanoTime());
+				this.timers.schedule(this::dispatch,
+						hasSlot ? 0 : this.resting.element() - this.clock.scheduler().nanoTime());
 				this.scheduled = true;
 			}
 		}
@@ -150,7 +151,7 @@ public final class CommandBudget {
 		Deferred next;
 		this.mutex.lock();
 		try {
-			long now = System.nanoTime();
+			long now = this.clock.scheduler().nanoTime();
 			while (!this.resting.isEmpty() && now - this.resting.element() >= 0) {
 				this.resting.remove();
 				this.background.used.decrementAndGet();
@@ -183,7 +184,7 @@ public final class CommandBudget {
 	private void end(Lane lane, long sentAt) {
 		if (lane == this.background) {
 			long rest = Math.min(this.clock.now() - sentAt, LONGEST_REST);
-			change(() -> this.resting.add(System.nanoTime() + rest));
+			change(() -> this.resting.add(this.clock.scheduler().nanoTime() + rest));
 			return;
 		}
 		lane.used.decrementAndGet();

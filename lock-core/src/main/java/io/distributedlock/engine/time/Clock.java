@@ -18,6 +18,8 @@ public final class Clock {
 
 	private final Ticker ticker;
 
+	private final Scheduler scheduler;
+
 	private final long origin;
 
 	private final boolean manual;
@@ -25,18 +27,21 @@ public final class Clock {
 	public Clock(Ticker ticker) {
 		this.ticker = ticker;
 		this.origin = ticker.nanoTime();
-		this.manual = ticker != Ticker.SYSTEM;
+		this.scheduler = (ticker instanceof Scheduler virtual) ? virtual : new Scheduler();
+		this.manual = ticker != Ticker.SYSTEM && ticker != this.scheduler;
+	}
+
+	public Scheduler scheduler() {
+		return this.scheduler;
 	}
 
 	public long now() {
 		return this.ticker.nanoTime() - this.origin;
 	}
 
-	/**
-	 * Returns how long a thread may sleep that wants to wake after the given time.
-	 */
-	public long park(long nanos) {
-		return this.manual ? Math.min(nanos, MANUAL_PARK) : nanos;
+	/** Parks the calling thread for at most the given time. */
+	public void park(Object blocker, long nanos) {
+		this.scheduler.park(blocker, this.manual ? Math.min(nanos, MANUAL_PARK) : nanos);
 	}
 
 	/**

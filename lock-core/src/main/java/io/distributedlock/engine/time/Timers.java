@@ -17,8 +17,8 @@ public final class Timers {
 	/** Tasks that somebody waits for. */
 	private final Set<Awaited> awaited = ConcurrentHashMap.newKeySet();
 
-	public Timers(String name) {
-		this.executor = new ScheduledThreadPoolExecutor(1, (task) -> EngineThreads.daemon(task, name));
+	public Timers(Scheduler scheduler, String name) {
+		this.executor = scheduler.newTimer(name);
 		this.executor.setRemoveOnCancelPolicy(true);
 		this.executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
 		this.executor.setRejectedExecutionHandler((task, closed) -> {

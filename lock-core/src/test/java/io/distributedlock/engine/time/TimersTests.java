@@ -17,7 +17,7 @@ class TimersTests {
 
 	private static final long LATER = Duration.ofHours(1).toNanos();
 
-	private final Timers timers = new Timers("timers-test");
+	private final Timers timers = new Timers(new Scheduler(), "timers-test");
 
 	private final AtomicInteger runs = new AtomicInteger();
 

@@ -15,6 +15,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.time.Scheduler;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -83,7 +84,7 @@ class ParkedCallerTests extends EngineFixture {
 		Profile profile = new Profile(lease.hold.terms(), 1);
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("caller"), false, profile, 0, 0, null);
 		assertThat(waiter.grant(lease)).isTrue();
-		waiter.parked = true;
+		waiter.parkedOn(new Scheduler());
 		waiter.deliver();
 		assertThat(sleeps(Duration.ofSeconds(5))).isLessThan(Duration.ofSeconds(5));
 	}

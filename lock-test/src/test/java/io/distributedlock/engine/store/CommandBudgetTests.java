@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import io.distributedlock.engine.store.CommandBudget.Deferred;
 import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.engine.time.Scheduler;
 import io.distributedlock.engine.time.Timers;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.contract.Seeds;
@@ -30,7 +31,7 @@ class CommandBudgetTests {
 
 	private static final int COMMANDS = 3000;
 
-	private final Timers timers = new Timers("budget-test");
+	private final Timers timers = new Timers(new Scheduler(), "budget-test");
 
 	private final ScheduledExecutorService store = Executors.newSingleThreadScheduledExecutor();
 

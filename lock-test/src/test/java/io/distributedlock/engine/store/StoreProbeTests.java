@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.engine.time.Scheduler;
 import io.distributedlock.engine.time.Timers;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
@@ -28,7 +29,7 @@ class StoreProbeTests {
 
 	@Test
 	void leftoverRecordNeitherEndsNorProlongsAnOutage() {
-		Timers timers = new Timers("probe-test");
+		Timers timers = new Timers(new Scheduler(), "probe-test");
 		try (UnconfirmedStore store = new UnconfirmedStore()) {
 			StoreCalls calls = new StoreCalls(store, new Clock(Ticker.SYSTEM));
 			calls.answers().failed(UNCONFIRMED, calls.answers().now());
