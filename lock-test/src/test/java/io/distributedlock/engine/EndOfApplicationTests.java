@@ -12,7 +12,6 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -21,8 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What an application waits for when it ends, and what becomes of the rest.
  */
-@Timeout(20)
-class EndOfApplicationTests extends EngineFixture {
+class EndOfApplicationTests extends VirtualTimeFixture {
 
 	private static final Duration LONG = Duration.ofSeconds(15);
 
@@ -49,23 +47,22 @@ class EndOfApplicationTests extends EngineFixture {
 		}));
 		inside.await();
 		Future<Boolean> finished = onThread(() -> finish(LONG));
-		eventually().until(() -> !this.engine.isRunning());
+		advanceUntil(() -> !this.engine.isRunning());
 		assertThat(finish(Duration.ofMillis(700))).isFalse();
 		leave.countDown();
 		assertThat(finished.get(10, TimeUnit.SECONDS)).isTrue();
 		assertThat(work.get(10, TimeUnit.SECONDS)).isTrue();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@ParameterizedTest
 	@MethodSource("kindsOfLocks")
-	@ExcludePauses
 	void aLeaseWithoutAThreadDelaysNothingAndIsRenewedUntilItIsGivenBack(LockRequest request) {
 		Lease lease = this.engine.acquireAsync(request.withTtl(Duration.ofMillis(600))).join();
 		long start = this.clock.nanoTime();
 		assertThat(finish(LONG)).isTrue();
 		assertThat(since(start)).isLessThan(MOMENT);
-		eventually().until(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0);
+		advanceUntil(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0);
 		assertThat(lease.isHeld()).isTrue();
 		assertThat(lease.release()).isTrue();
 		assertThat(storeIsEmpty()).isTrue();
@@ -76,7 +73,10 @@ class EndOfApplicationTests extends EngineFixture {
 		CompletableFuture<Lease> lease = this.engine.acquireAsync(stock().asWork());
 		lease.join();
 		assertThat(finish(Duration.ofSeconds(1))).isFalse();
-		lease.thenAcceptAsync(Lease::release, CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS));
+		onThread(() -> {
+			this.clock.sleep(Duration.ofMillis(300));
+			return lease.join().release();
+		});
 		assertThat(finish(LONG)).isTrue();
 		assertThat(storeIsEmpty()).isTrue();
 	}
@@ -98,7 +98,6 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void whoEndsTheApplicationWithinItsWorkIsNotWaitedForAndGivesItsLockBack() {
 		Lease lease = this.engine.acquire(stock());
 		long start = this.clock.nanoTime();
@@ -111,11 +110,10 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void whatAThreadInExitHoldsIsKeptForItsHelpersUntilTheEngineIsClosed() throws Exception {
 		CompletableFuture<Lease> held = new CompletableFuture<>();
 		CountDownLatch never = new CountDownLatch(1);
-		Thread exiting = new Thread(() -> {
+		Thread exiting = new Thread(this.clock.track(() -> {
 			held.complete(this.engine.acquire(stock()));
 			try {
 				never.await();
@@ -123,7 +121,7 @@ class EndOfApplicationTests extends EngineFixture {
 			catch (InterruptedException ex) {
 				// The test is over.
 			}
-		}) {
+		})) {
 
 			@Override
 			public StackTraceElement[] getStackTrace() {
@@ -144,9 +142,8 @@ class EndOfApplicationTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aThreadThatHasEndedIsNotWaitedFor() throws Exception {
-		Thread thread = new Thread(() -> this.engine.acquire(stock()));
+		Thread thread = this.clock.newThread(() -> this.engine.acquire(stock()));
 		thread.start();
 		thread.join();
 		long start = this.clock.nanoTime();
@@ -161,10 +158,6 @@ class EndOfApplicationTests extends EngineFixture {
 		this.engine.start();
 		this.engine.acquire(LockRequest.of("other")).close();
 		assertThat(lease.release()).isTrue();
-	}
-
-	private Duration since(long start) {
-		return Duration.ofNanos(this.clock.nanoTime() - start);
 	}
 
 }

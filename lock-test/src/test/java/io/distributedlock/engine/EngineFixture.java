@@ -9,7 +9,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
@@ -18,6 +21,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
 import io.distributedlock.engine.gate.StoreGates;
+import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
@@ -33,23 +37,40 @@ public abstract class EngineFixture {
 
 	protected static final Duration SHORT_TTL = Duration.ofSeconds(1);
 
-	/** The clock of the server and the engines. See {@link ExcludePauses}. */
-	protected final Ticker clock = TestClock.current();
+	private final Ticker ticker;
 
-	protected final InMemoryLockServer server = InMemoryLockServer.builder().ticker(this.clock).build();
+	protected final InMemoryLockServer server;
 
-	protected final FaultyLockStore faults = FaultyLockStore.around(this.server.connect("jvm-1"));
+	protected final FaultyLockStore faults;
 
 	private final List<LockEngine> engines = new ArrayList<>();
 
 	/** A new thread for each task, since a thread is an owner. */
-	protected final ExecutorService threads = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 0, TimeUnit.NANOSECONDS,
-			new SynchronousQueue<>());
+	protected final ExecutorService threads;
 
-	protected final LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faults.store()).build();
+	protected final LockEngine engine;
+
+	protected EngineFixture() {
+		this(Ticker.SYSTEM, FaultyLockStore::around, UnaryOperator.identity());
+	}
+
+	EngineFixture(Ticker ticker, Function<LockStore, FaultyLockStore> faulty, UnaryOperator<Runnable> tracker) {
+		this.ticker = ticker;
+		this.server = InMemoryLockServer.builder().ticker(ticker).build();
+		this.faults = faulty.apply(this.server.connect("jvm-1"));
+		this.engine = LockEngine.builder().ticker(ticker).store(this.faults.store()).build();
+		this.threads = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 0, TimeUnit.NANOSECONDS, new SynchronousQueue<>()) {
+
+			@Override
+			public void execute(Runnable task) {
+				super.execute(tracker.apply(task));
+			}
+
+		};
+	}
 
 	protected LockEngine engine(Consumer<LockEngine.Builder> customizer) {
-		LockEngine.Builder builder = LockEngine.builder().ticker(this.clock);
+		LockEngine.Builder builder = LockEngine.builder().ticker(this.ticker);
 		customizer.accept(builder);
 		LockEngine made = builder.build();
 		this.engines.add(made);
@@ -89,8 +110,12 @@ public abstract class EngineFixture {
 	protected Future<Lease> waitingThread(LockEngine engine, LockRequest request) {
 		int before = waiters(engine);
 		Future<Lease> waiting = onThread(() -> engine.acquire(owned(request)));
-		eventually().until(() -> waiting.isDone() || waiters(engine) > before);
+		awaitCaller(() -> waiting.isDone() || waiters(engine) > before);
 		return waiting;
+	}
+
+	protected void awaitCaller(BooleanSupplier arrived) {
+		eventually().until(arrived::getAsBoolean);
 	}
 
 	private static LockRequest owned(LockRequest request) {

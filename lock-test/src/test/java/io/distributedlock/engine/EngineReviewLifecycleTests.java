@@ -22,26 +22,20 @@ import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Shutdown, and stores and listeners that break their contract: nobody is left waiting,
  * and no key is stuck.
  */
-@Timeout(10)
-class EngineReviewLifecycleTests {
+class EngineReviewLifecycleTests extends VirtualTimeFixture {
 
 	private static final Duration SOON = Duration.ofSeconds(2);
 
-	private final InMemoryLockServer server = InMemoryLockServer.create();
-
-	private final FaultyLockStore faulty = FaultyLockStore.around(this.server.connect("jvm-1"));
+	private final FaultyLockStore faulty = this.clock.faulty(this.server.connect("faulty"));
 
 	private final LockRequest request = LockRequest.of("stock", 42).withTtl(Duration.ofSeconds(30));
 
@@ -49,7 +43,7 @@ class EngineReviewLifecycleTests {
 
 	@Test
 	void anAsynchronousAcquireAfterCloseIsRefused() {
-		LockEngine engine = LockEngine.builder().store(this.faulty.store()).build();
+		LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faulty.store()).build();
 		engine.close();
 		assertThat(engine.acquireAsync(this.request)).failsWithin(SOON)
 			.withThrowableThat()
@@ -60,7 +54,7 @@ class EngineReviewLifecycleTests {
 
 	@Test
 	void anAsynchronousReleaseAfterCloseCompletes() {
-		LockEngine engine = LockEngine.builder().store(this.faulty.store()).build();
+		LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faulty.store()).build();
 		Lease lease = engine.acquire(this.request);
 		engine.close();
 		assertThat(lease.releaseAsync().toCompletableFuture()).succeedsWithin(SOON);
@@ -69,9 +63,9 @@ class EngineReviewLifecycleTests {
 	@Test
 	void anAsynchronousAcquireThatWaitsIsRefusedByClose() {
 		InMemoryLockServer server = this.server;
-		try (LockEngine other = LockEngine.builder().store(server.connect("jvm-2")).build();
+		try (LockEngine other = LockEngine.builder().ticker(this.clock).store(server.connect("jvm-2")).build();
 				Lease elsewhere = other.acquire(this.request)) {
-			LockEngine engine = LockEngine.builder().store(this.faulty.store()).build();
+			LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faulty.store()).build();
 			CompletableFuture<Lease> waiting = engine.acquireAsync(this.request);
 			engine.close();
 			assertThat(waiting).failsWithin(SOON);
@@ -80,9 +74,9 @@ class EngineReviewLifecycleTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void stopWaitsForTheAnswerToAnAcquireAndGivesBackWhatItBrings() {
 		LockEngine engine = LockEngine.builder()
+			.ticker(this.clock)
 			.store(this.faulty.store())
 			.commandTimeout(Duration.ofMillis(200))
 			.build();
@@ -100,8 +94,8 @@ class EngineReviewLifecycleTests {
 	@Test
 	void stopMayBeGivenForEver() {
 		InMemoryLockServer server = this.server;
-		try (LockEngine other = LockEngine.builder().store(server.connect("jvm-2")).build();
-				LockEngine engine = LockEngine.builder().store(this.faulty.store()).build();
+		try (LockEngine other = LockEngine.builder().ticker(this.clock).store(server.connect("jvm-2")).build();
+				LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faulty.store()).build();
 				Lease elsewhere = other.acquire(this.request)) {
 			CompletableFuture<Lease> waiting = engine.acquireAsync(this.request);
 			assertThat(engine.stop(ChronoUnit.FOREVER.getDuration())).isTrue();
@@ -112,7 +106,7 @@ class EngineReviewLifecycleTests {
 
 	@Test
 	void aStoppedEngineServesAgainAfterStart() {
-		try (LockEngine engine = LockEngine.builder().store(this.faulty.store()).build()) {
+		try (LockEngine engine = LockEngine.builder().ticker(this.clock).store(this.faulty.store()).build()) {
 			Lease held = engine.acquire(this.request);
 			assertThat(engine.stop(Duration.ZERO)).isFalse();
 			assertThatExceptionOfType(LockNotAcquiredException.class)
@@ -139,21 +133,23 @@ class EngineReviewLifecycleTests {
 
 	private void aKeyIsUsableAfter(Function<String, Object> spoilt) {
 		AtomicReference<Function<String, Object>> fault = new AtomicReference<>(spoilt);
-		try (LockEngine engine = LockEngine.builder().store(spoil(this.server.connect("jvm-1"), fault)).build()) {
+		try (LockEngine engine = LockEngine.builder()
+			.ticker(this.clock)
+			.store(spoil(this.server.connect("faulty"), fault))
+			.build()) {
 			assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> engine.acquire(this.once));
 			fault.set(null);
-			await().atMost(SOON).until(() -> engine.tryAcquire(this.once).map(Lease::release).orElse(false));
+			advanceUntil(() -> engine.tryAcquire(this.once).map(Lease::release).orElse(false), SOON);
 			Lease lease = engine.acquire(this.once);
 			fault.set(spoilt);
 			assertThat(lease.release()).isTrue();
 			fault.set(null);
-			await().atMost(SOON).until(() -> this.server.size() == 0);
-			await().atMost(SOON).until(() -> engine.stop(Duration.ZERO));
+			advanceUntil(() -> this.server.size() == 0, SOON);
+			advanceUntil(() -> engine.stop(Duration.ZERO), SOON);
 		}
 	}
 
 	@Test
-	@Tag("timing")
 	void aListenerThatThrowsAnErrorHarmsNobody() {
 		LockListener broken = new LockListener() {
 
@@ -168,11 +164,15 @@ class EngineReviewLifecycleTests {
 			}
 
 		};
-		try (LockEngine engine = LockEngine.builder().store(this.faulty.store()).listener(broken).build()) {
+		try (LockEngine engine = LockEngine.builder()
+			.ticker(this.clock)
+			.store(this.faulty.store())
+			.listener(broken)
+			.build()) {
 			Lease lease = engine.acquire(this.request);
 			this.faulty.next(CommandKind.RELEASE, Fault.failBefore(new StoreException("planned", true, true, null)));
 			assertThat(lease.release()).isTrue();
-			await().atMost(SOON).until(() -> this.server.size() == 0);
+			advanceUntil(() -> this.server.size() == 0, SOON);
 		}
 	}
 

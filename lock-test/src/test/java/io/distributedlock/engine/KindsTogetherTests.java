@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Readers, strict order and permits among several locks that are acquired together.
  */
-class KindsTogetherTests extends EngineFixture {
+class KindsTogetherTests extends VirtualTimeFixture {
 
 	private static final StoreException OUTAGE = new StoreException("The store is down.", false, false, null);
 
@@ -90,8 +90,8 @@ class KindsTogetherTests extends EngineFixture {
 
 	private void nothingIsLeft() {
 		assertThat(this.engine.held()).isEmpty();
-		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> this.engine.gateCount() == 0);
+		advanceUntil(this::storeIsEmpty);
+		advanceUntil(() -> this.engine.gateCount() == 0);
 	}
 
 	@ParameterizedTest
@@ -138,7 +138,7 @@ class KindsTogetherTests extends EngineFixture {
 	void anInterruptLeavesNothing(Kind kind) throws Exception {
 		Lease other = taken("m");
 		CompletableFuture<Boolean> told = new CompletableFuture<>();
-		Thread thread = new Thread(() -> {
+		Thread thread = this.clock.newThread(() -> {
 			try {
 				this.engine.acquireAll(mixed(kind));
 				told.complete(false);
@@ -149,7 +149,7 @@ class KindsTogetherTests extends EngineFixture {
 		});
 		thread.start();
 		// On its way it waits for answers, too.
-		eventually().until(() -> waiters(this.engine) == 1 && this.engine.held().size() == 3);
+		advanceUntil(() -> waiters(this.engine) == 1 && this.engine.held().size() == 3);
 		thread.interrupt();
 		assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
 		other.release();
@@ -176,8 +176,8 @@ class KindsTogetherTests extends EngineFixture {
 		LockOwner owner = LockOwner.create("caller");
 		Future<MultiLease> waiting = onThread(
 				() -> this.engine.acquireAll(with(mixed(kind), (request) -> request.withOwner(owner))));
-		eventually().until(() -> waiters(this.engine) == 1);
-		eventually().until(() -> this.engine.held().size() == 3);
+		advanceUntil(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> this.engine.held().size() == 3);
 		other.release();
 		MultiLease leases = waiting.get(10, TimeUnit.SECONDS);
 		assertThat(leases.isHeld()).isTrue();
@@ -191,9 +191,9 @@ class KindsTogetherTests extends EngineFixture {
 	void anAsynchronousCallerThatIsCancelledLeavesNothing(Kind kind) throws Exception {
 		Lease other = taken("m");
 		CompletableFuture<MultiLease> waiting = this.engine.acquireAllAsync(mixed(kind));
-		eventually().until(() -> waiters(this.engine) == 1 && this.engine.held().size() == 3);
+		advanceUntil(() -> waiters(this.engine) == 1 && this.engine.held().size() == 3);
 		assertThat(waiting.cancel(false)).isTrue();
-		eventually().until(() -> this.engine.held().isEmpty());
+		advanceUntil(() -> this.engine.held().isEmpty());
 		other.release();
 		nothingIsLeft();
 		try (MultiLease leases = this.engine.acquireAllAsync(mixed(kind)).get(10, TimeUnit.SECONDS)) {
@@ -210,10 +210,10 @@ class KindsTogetherTests extends EngineFixture {
 		List<LockRequest> requests = with(List.of(kind.of("a"), Kind.ALONE.of("x")),
 				(request) -> request.withOwner(owner));
 		Future<MultiLease> waiting = onThread(() -> this.engine.acquireAll(requests));
-		eventually().until(() -> waiters(this.engine) == 1 && owner.leases().size() == 1);
+		advanceUntil(() -> waiters(this.engine) == 1 && owner.leases().size() == 1);
 		Lease first = owner.leases().get(0);
 		assertThat(this.engine.forceRelease(first.key(), null, first.fencingToken())).isTrue();
-		eventually().until(() -> !first.isHeld());
+		advanceUntil(() -> !first.isHeld());
 		other.release();
 		MultiLease leases = waiting.get(10, TimeUnit.SECONDS);
 		assertThat(leases.isHeld()).isTrue();
@@ -228,7 +228,7 @@ class KindsTogetherTests extends EngineFixture {
 			MultiLease leases = this.engine.acquireAll(List.of(Kind.ALONE.of("a"), kind.of("m")));
 			Lease lost = leases.lease(LockKey.of("thing", "m"));
 			this.engine.forceRelease(lost.key(), null, lost.fencingToken());
-			eventually().until(() -> !leases.isHeld());
+			advanceUntil(() -> !leases.isHeld());
 			assertThat(leases.release()).as("%s", kind).isFalse();
 			nothingIsLeft();
 		}

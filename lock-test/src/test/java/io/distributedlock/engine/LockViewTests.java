@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * A lock seen as {@link Lock}.
  */
-class LockViewTests extends EngineFixture {
+class LockViewTests extends VirtualTimeFixture {
 
 	private final Lock lock = this.engine.asLock(stock());
 
@@ -56,7 +56,7 @@ class LockViewTests extends EngineFixture {
 		assertThat(this.lock.tryLock()).isFalse();
 		assertThat(this.lock.tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
 		Future<Boolean> release = onThread(() -> {
-			eventually().until(() -> waiters(this.engine) == 1);
+			advanceUntil(() -> waiters(this.engine) == 1);
 			return held.release();
 		});
 		assertThat(this.lock.tryLock(5, TimeUnit.SECONDS)).isTrue();
@@ -75,10 +75,10 @@ class LockViewTests extends EngineFixture {
 			this.lock.unlock();
 			return List.of(acquired, interrupted);
 		});
-		eventually().until(() -> !this.faults.heldBack().isEmpty());
+		advanceUntil(() -> !this.faults.heldBack().isEmpty());
 		Thread thread = caller.get();
 		thread.interrupt();
-		eventually().until(() -> outcome.isDone() || !thread.isInterrupted());
+		advanceUntil(() -> outcome.isDone() || !thread.isInterrupted());
 		this.faults.heldBack().get(0).deliver();
 		assertThat(outcome.get()).containsExactly(true, true);
 	}
@@ -96,23 +96,21 @@ class LockViewTests extends EngineFixture {
 			this.lock.unlock();
 			return interrupted;
 		});
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		held.close();
 		assertThat(flag.get(5, TimeUnit.SECONDS)).isTrue();
 	}
 
 	@Test
-	@ExcludePauses
 	void unlockTellsThatTheLockWasLost() {
 		Lock short1 = this.engine.asLock(stock().withTtl(SHORT_TTL).withRenew(false).withWaitTime(Duration.ZERO));
 		short1.lock();
-		eventually().until(() -> this.engine.gateCount() == 0);
+		advanceUntil(() -> this.engine.gateCount() == 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(short1::unlock);
 		assertThatExceptionOfType(IllegalMonitorStateException.class).isThrownBy(short1::unlock);
 	}
 
 	@Test
-	@ExcludePauses
 	void aLockIsHeldUntilItIsUnlockedUnlessItHasAMaxHoldOfItsOwn() {
 		LockSettings shortHold = LockSettings.NONE.withMaxHold(Duration.ofMillis(100));
 		LockEngine limiting = engine((builder) -> builder.store(this.server.connect("limiting"))
@@ -123,7 +121,7 @@ class LockViewTests extends EngineFixture {
 		List<Lock> limited = List.of(limiting.asLock(LockRequest.of("limited")),
 				limiting.asLock(LockRequest.of("stock", 1).withMaxHold(Duration.ofMillis(100))));
 		limited.forEach(Lock::lock);
-		eventually().until(() -> limiting.held().size() == 1);
+		advanceUntil(() -> limiting.held().size() == 1);
 		limited.forEach((lock) -> assertThatExceptionOfType(LockLostException.class).isThrownBy(lock::unlock)
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.MAX_HOLD)));
 		// Nobody enters a lock again past its max-hold.

@@ -19,6 +19,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
 import org.assertj.core.api.InstanceOfAssertFactories;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,11 +37,18 @@ class FaultyLockStoreTests {
 
 	private final AttemptId one = AttemptId.random();
 
-	private final InMemoryLockServer server = InMemoryLockServer.create();
+	private final VirtualClock clock = new VirtualClock();
 
-	private final FaultyLockStore faulty = FaultyLockStore.around(this.server.connect("jvm-1"));
+	private final InMemoryLockServer server = InMemoryLockServer.builder().ticker(this.clock).build();
+
+	private final FaultyLockStore faulty = this.clock.faulty(this.server.connect("jvm-1"));
 
 	private final LockStore store = this.faulty.store();
+
+	@AfterEach
+	void closeClock() {
+		this.clock.close();
+	}
 
 	@Test
 	void hasTheCapabilitiesOfTheOriginal() {
@@ -67,8 +75,10 @@ class FaultyLockStoreTests {
 
 	@Test
 	void aLostRequestIsNotExecutedAndTimesOut() {
-		this.faulty.next(CommandKind.ACQUIRE, Fault.dropRequest());
-		assertTimesOut(acquire());
+		LockStore realTime = FaultyLockStore.around(this.store).next(CommandKind.ACQUIRE, Fault.dropRequest()).store();
+		CompletionStage<?> reply = realTime.acquire(new AcquireCommand(this.key, this.one, TTL, 1, false, TIMEOUT));
+		await().until(reply.toCompletableFuture()::isDone);
+		assertTimesOut(reply);
 		assertThat(this.server.size()).isZero();
 	}
 
@@ -83,9 +93,9 @@ class FaultyLockStoreTests {
 	void aDelayedRequestIsExecutedLate() {
 		Duration delay = Duration.ofMillis(20);
 		this.faulty.next(CommandKind.ACQUIRE, Fault.delay(delay));
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThat(acquire().toCompletableFuture().join()).isInstanceOf(AcquireReply.Granted.class);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(delay);
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThanOrEqualTo(delay);
 	}
 
 	@Test
@@ -177,8 +187,9 @@ class FaultyLockStoreTests {
 		return this.store.release(new ReleaseCommand(this.key, this.one, Duration.ZERO, TIMEOUT));
 	}
 
-	private static void assertTimesOut(CompletionStage<?> reply) {
-		await().untilAsserted(() -> assertThat(reply.toCompletableFuture()).isCompletedExceptionally());
+	private void assertTimesOut(CompletionStage<?> reply) {
+		this.clock.sleep(TIMEOUT);
+		assertThat(reply.toCompletableFuture()).isCompletedExceptionally();
 		assertThat(failure(reply)).asInstanceOf(InstanceOfAssertFactories.type(StoreException.class))
 			.satisfies((ex) -> {
 				assertThat(ex.mayHaveExecuted()).isTrue();

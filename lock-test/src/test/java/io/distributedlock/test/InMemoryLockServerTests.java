@@ -6,8 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
@@ -20,7 +18,6 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -175,15 +172,15 @@ class InMemoryLockServerTests {
 	}
 
 	@Test
-	@Tag("timing")
-	void aNetworkDelaysRepliesAndTimesOut() throws InterruptedException {
-		ScheduledExecutorService executor = new ScheduledThreadPoolExecutor(1);
+	void aNetworkDelaysRepliesAndTimesOut() {
+		VirtualClock clock = new VirtualClock();
+		ScheduledExecutorService executor = clock.newTimer("network");
 		try {
-			InMemoryLockServer server = InMemoryLockServer.create();
+			InMemoryLockServer server = InMemoryLockServer.builder().ticker(clock).build();
 			InMemoryLockStore near = server.connect("near", executor, () -> Duration.ofMillis(5));
-			long before = System.nanoTime();
+			long before = clock.nanoTime();
 			assertThat(acquire(near, this.one)).isInstanceOf(Granted.class);
-			assertThat(Duration.ofNanos(System.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(10));
+			assertThat(Duration.ofNanos(clock.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(10));
 			InMemoryLockStore far = server.connect("far", executor, () -> Duration.ofMillis(50));
 			AcquireCommand impatient = new AcquireCommand(LockKey.of("other"), this.two, TTL, 1, false,
 					Duration.ofMillis(20));
@@ -191,12 +188,11 @@ class InMemoryLockServerTests {
 				assertThat(ex.mayHaveExecuted()).isTrue();
 				assertThat(ex.isRetryable()).isTrue();
 			});
-			executor.shutdown();
-			assertThat(executor.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+			clock.sleep(TIMEOUT);
 			assertThat(server.size()).as("the late acquire was not executed").isOne();
 		}
 		finally {
-			executor.shutdownNow();
+			clock.close();
 		}
 	}
 

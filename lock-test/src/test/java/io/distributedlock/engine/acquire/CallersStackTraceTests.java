@@ -8,7 +8,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
  * What a blocked caller gets shows where it was called, though another thread noticed the
  * failure: a log that has nothing but the stack trace tells whose it is.
  */
-class CallersStackTraceTests extends EngineFixture {
+class CallersStackTraceTests extends VirtualTimeFixture {
 
 	@Test
 	void outageThatAnotherThreadNoticedHasTheFramesOfTheBlockedCaller() {
@@ -61,10 +61,10 @@ class CallersStackTraceTests extends EngineFixture {
 		LockRequest first = LockRequest.of("account", 1);
 		Lease lost = this.engine.acquire(stock());
 		otherJvm("operator").forceRelease(key(), null, lost.fencingToken());
-		eventually().until(() -> !lost.isHeld());
+		advanceUntil(() -> !lost.isHeld());
 		Lease others = heldByAnother(this.engine, first);
 		onThread(() -> {
-			eventually().until(() -> waiters(this.engine) == 1);
+			advanceUntil(() -> waiters(this.engine) == 1);
 			return others.release();
 		});
 		LockLostException loss = catchThrowableOfType(LockLostException.class,

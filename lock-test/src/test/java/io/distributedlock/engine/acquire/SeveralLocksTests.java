@@ -22,8 +22,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -38,7 +38,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Tests for several locks that are acquired together (rule S5).
  */
-class SeveralLocksTests extends EngineFixture {
+class SeveralLocksTests extends VirtualTimeFixture {
 
 	private static final StoreException OUTAGE = new StoreException("The store is down.", false, false, null);
 
@@ -101,7 +101,7 @@ class SeveralLocksTests extends EngineFixture {
 		try (MultiLease leases = this.engine.acquireAll(List.of(account("a"), account("b")))) {
 			Lease first = leases.leases().get(0);
 			this.engine.forceRelease(first.key(), null, first.fencingToken());
-			eventually().until(() -> !first.isHeld());
+			advanceUntil(() -> !first.isHeld());
 			LockContext.assertHeld(account("b").key());
 			assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> LockContext.assertHeld("account"));
 			leases.release();
@@ -128,8 +128,8 @@ class SeveralLocksTests extends EngineFixture {
 		LockOwner owner = LockOwner.create("transfer");
 		Future<MultiLease> waiting = onThread(
 				() -> this.engine.acquireAll(accounts(5).stream().map((request) -> request.withOwner(owner)).toList()));
-		eventually().until(() -> waiters(this.engine) == 1);
-		eventually().until(() -> this.engine.held().size() == 2);
+		advanceUntil(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> this.engine.held().size() == 2);
 		Lease free = heldByAnother(other, account(3).withWaitTime(Duration.ofSeconds(2)));
 		free.release();
 		blocking.release();
@@ -137,7 +137,7 @@ class SeveralLocksTests extends EngineFixture {
 			assertThat(leases.isHeld()).isTrue();
 			assertThat(leases.leases()).hasSize(5);
 		}
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -154,14 +154,14 @@ class SeveralLocksTests extends EngineFixture {
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(Reason.BUSY));
 		assertThat(this.engine.held()).isEmpty();
 		blocking.release();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
 	void anInterruptEndsTheWaitAndLeavesNothing() throws Exception {
 		Lease blocking = heldByAnother(otherJvm("jvm-2"), account(2));
 		CompletableFuture<Boolean> flag = new CompletableFuture<>();
-		Thread thread = new Thread(() -> {
+		Thread thread = this.clock.newThread(() -> {
 			try {
 				this.engine.acquireAll(accounts(4));
 			}
@@ -170,18 +170,18 @@ class SeveralLocksTests extends EngineFixture {
 			}
 		});
 		thread.start();
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		thread.interrupt();
 		assertThat(flag.get(5, TimeUnit.SECONDS)).isTrue();
 		blocking.release();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
 	void anInterruptDuringTheBatchLeavesNothing() throws Exception {
 		this.faults.next(CommandKind.ACQUIRE, Fault.none(), Fault.holdBack());
 		CompletableFuture<Boolean> flag = new CompletableFuture<>();
-		Thread thread = new Thread(() -> {
+		Thread thread = this.clock.newThread(() -> {
 			try {
 				this.engine.acquireAll(accounts(4));
 			}
@@ -190,10 +190,10 @@ class SeveralLocksTests extends EngineFixture {
 			}
 		});
 		thread.start();
-		eventually().until(() -> this.faults.heldBack().size() == 1);
+		advanceUntil(() -> this.faults.heldBack().size() == 1);
 		thread.interrupt();
 		assertThat(flag.get(5, TimeUnit.SECONDS)).isTrue();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -202,17 +202,15 @@ class SeveralLocksTests extends EngineFixture {
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> this.engine.acquireAll(accounts(5)))
 			.satisfies((ex) -> assertThat(ex.key()).isEqualTo(account(2).key()));
 		assertThat(this.engine.held()).isEmpty();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
 	void anAnswerThatStaysOutIsAnOutageAndWhatItWouldHaveBroughtIsGivenBack() {
 		this.faults.next(CommandKind.ACQUIRE, Fault.none(), Fault.dropReply());
-		List<LockRequest> requests = impatient(accounts(3)).stream()
-			.map((request) -> request.withTtl(SHORT_TTL))
-			.toList();
+		List<LockRequest> requests = impatient(accounts(3));
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> this.engine.acquireAll(requests));
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -241,10 +239,10 @@ class SeveralLocksTests extends EngineFixture {
 		LockOwner owner = LockOwner.create("transfer");
 		Future<MultiLease> waiting = onThread(
 				() -> this.engine.acquireAll(accounts(3).stream().map((request) -> request.withOwner(owner)).toList()));
-		eventually().until(() -> waiters(this.engine) == 1 && owner.leases().size() == 2);
+		advanceUntil(() -> waiters(this.engine) == 1 && owner.leases().size() == 2);
 		Lease first = owner.leases().get(0);
 		this.engine.forceRelease(first.key(), null, first.fencingToken());
-		eventually().until(() -> !first.isHeld());
+		advanceUntil(() -> !first.isHeld());
 		blocking.release();
 		try (MultiLease leases = waiting.get(5, TimeUnit.SECONDS)) {
 			assertThat(leases.isHeld()).isTrue();
@@ -259,7 +257,7 @@ class SeveralLocksTests extends EngineFixture {
 		leases.onLost(losses::add);
 		Lease second = leases.leases().get(1);
 		this.engine.forceRelease(second.key(), null, second.fencingToken());
-		eventually().until(() -> !losses.isEmpty());
+		advanceUntil(() -> !losses.isEmpty());
 		assertThat(leases.isHeld()).isFalse();
 		assertThat(leases.remaining()).isZero();
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(leases::assertHeld);
@@ -267,7 +265,7 @@ class SeveralLocksTests extends EngineFixture {
 			.satisfies((ex) -> assertThat(ex.key()).isEqualTo(second.key()));
 		leases.close();
 		assertThat(losses).hasSize(1);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -300,13 +298,13 @@ class SeveralLocksTests extends EngineFixture {
 		MultiLease leases = this.engine.acquireAllAsync(accounts(100)).get(5, TimeUnit.SECONDS);
 		assertThat(leases.isHeld()).isTrue();
 		CompletableFuture<MultiLease> waiting = this.engine.acquireAllAsync(accounts(100));
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		assertThat(waiting.cancel(false)).isTrue();
 		CompletableFuture<MultiLease> next = this.engine.acquireAllAsync(accounts(100));
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		assertThat(leases.releaseAsync().toCompletableFuture().get(5, TimeUnit.SECONDS)).isTrue();
 		next.get(5, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -353,7 +351,7 @@ class SeveralLocksTests extends EngineFixture {
 		}
 		assertThat(done).isEqualTo(24 * 200);
 		assertThat(IntStream.of(balances).sum()).isEqualTo(10_000);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	private static int transfer(LockEngine jvm, Random random, int[] balances, AtomicInteger[] inside) {

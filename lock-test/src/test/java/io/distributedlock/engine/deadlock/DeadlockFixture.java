@@ -11,13 +11,13 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 
 /**
  * Callers that take one lock, and a second one when they are told to.
  */
-abstract class DeadlockFixture extends EngineFixture {
+abstract class DeadlockFixture extends VirtualTimeFixture {
 
 	static final Duration WAIT = Duration.ofSeconds(5);
 
@@ -39,7 +39,7 @@ abstract class DeadlockFixture extends EngineFixture {
 		return caller;
 	}
 
-	static final class Caller {
+	final class Caller {
 
 		private final CountDownLatch holdsFirst = new CountDownLatch(1);
 
@@ -82,7 +82,9 @@ abstract class DeadlockFixture extends EngineFixture {
 		void waits() {
 			int before = waiters(this.engine);
 			this.goOn.countDown();
-			eventually().until(() -> this.outcome.isDone() || waiters(this.engine) > before);
+			advanceUntil(() -> this.outcome.isDone() || waiters(this.engine) > before);
+			// The next caller must be younger.
+			DeadlockFixture.this.clock.sleep(Duration.ofMillis(2));
 		}
 
 		/** Returns what the second acquire threw, null if it got the lock. */

@@ -10,7 +10,6 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,7 +46,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	private final AtomicInteger deadlocks = new AtomicInteger();
 
 	private LockEngine jvm(String instance) {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect(instance));
+		FaultyLockStore store = this.clock.faulty(this.server.connect(instance));
 		this.stores.put(instance, store);
 		return engine((builder) -> builder.store(store.store()).listener(new LockListener() {
 			@Override
@@ -78,7 +77,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		assertThat(first.outcome()).isNull();
 		assertThat(third.outcome()).isNull();
 		assertThat(this.deadlocks).hasValue(1);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -135,7 +134,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 
 	@Test
 	void aCycleOverTwoStoresIsFound() throws Exception {
-		InMemoryLockServer other = InMemoryLockServer.builder().storeName("other").build();
+		InMemoryLockServer other = InMemoryLockServer.builder().ticker(this.clock).storeName("other").build();
 		LockEngine one = engine(
 				(builder) -> builder.store(this.server.connect("one")).store(other.connect("one-there")));
 		LockEngine two = engine(
@@ -174,21 +173,16 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 
 	@Test
 	void aDelayedNetworkDoesNotHideACycle() throws Exception {
-		ScheduledExecutorService network = Executors.newScheduledThreadPool(2);
-		try {
-			Random random = new Random(Seeds.fixed(1));
-			LockEngine one = engine((builder) -> builder.store(slow("one", network, random)));
-			LockEngine two = engine((builder) -> builder.store(slow("two", network, random)));
-			Caller first = caller("first", one, lock("a"), lock("b"));
-			Caller second = caller("second", two, lock("b"), lock("a"));
-			first.waits();
-			second.waits();
-			assertThat(second.deadlock().cycle()).hasSize(2);
-			assertThat(first.outcome()).isNull();
-		}
-		finally {
-			network.shutdownNow();
-		}
+		ScheduledExecutorService network = this.clock.newTimer("network");
+		Random random = new Random(Seeds.fixed(1));
+		LockEngine one = engine((builder) -> builder.store(slow("one", network, random)));
+		LockEngine two = engine((builder) -> builder.store(slow("two", network, random)));
+		Caller first = caller("first", one, lock("a"), lock("b"));
+		Caller second = caller("second", two, lock("b"), lock("a"));
+		first.waits();
+		second.waits();
+		assertThat(second.deadlock().cycle()).hasSize(2);
+		assertThat(first.outcome()).isNull();
 	}
 
 	private InMemoryLockStore slow(String instance, ScheduledExecutorService network, Random random) {
@@ -255,18 +249,18 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		Lease other = two.acquire(lock("a").withMode(LockMode.READ).withOwner(bystander));
 		Lease b = two.acquire(lock("b").withOwner(writer));
 		CompletableFuture<Lease> older = one.acquireAsync(lock("b").withOwner(reader));
-		Thread.sleep(20);
+		this.clock.sleep(Duration.ofMillis(20));
 		CompletableFuture<Lease> younger = two.acquireAsync(lock("a").withOwner(writer));
-		eventually().until(() -> !late.isEmpty());
+		advanceUntil(() -> !late.isEmpty());
 		read.release();
-		Thread.sleep(100);
+		this.clock.sleep(Duration.ofMillis(100));
 		this.stores.values().forEach(FaultyLockStore::heal);
 		InMemoryLockStore sender = this.server.connect("late");
 		for (String message : List.copyOf(late)) {
 			sender.send("one", message);
 			sender.send("two", message);
 		}
-		Thread.sleep(200);
+		this.clock.sleep(Duration.ofMillis(200));
 		assertThat(older).isNotDone();
 		assertThat(younger).isNotDone();
 		other.release();
@@ -303,14 +297,14 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		Caller again = caller("again", one, lock("a"), lock("b"));
 		Caller holder = caller("holder", two, lock("b"), lock("z"));
 		again.waits();
-		Thread.sleep(100);
+		this.clock.sleep(Duration.ofMillis(100));
 		InMemoryLockStore sender = this.server.connect("late");
 		assertThat(late).isNotEmpty();
 		for (String message : List.copyOf(late)) {
 			sender.send("one", message);
 			sender.send("two", message);
 		}
-		Thread.sleep(100);
+		this.clock.sleep(Duration.ofMillis(100));
 		assertThat(again.isDone()).isFalse();
 		holder.waits();
 		assertThat(holder.outcome()).isNull();
@@ -324,7 +318,7 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 		LockEngine two = jvm("two");
 		Caller holder = caller("holder", one, lock("a"), lock("z"));
 		var waiting = waitingThread(two, lock("a"));
-		Thread.sleep(250);
+		this.clock.sleep(Duration.ofMillis(250));
 		assertThat(this.stores.get("one").messages()).isZero();
 		assertThat(this.stores.get("two").count(CommandKind.INSPECT)).isZero();
 		holder.waits();
@@ -333,14 +327,13 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void probesOfALongWaitBecomeRare() throws Exception {
 		LockEngine one = jvm("one");
 		LockEngine two = jvm("two");
 		Caller holder = caller("holder", one, lock("a"), lock("z"));
 		Caller waiter = caller("waiter", two, lock("b"), lock("a"));
 		waiter.waits();
-		Thread.sleep(1500);
+		this.clock.sleep(Duration.ofMillis(1500));
 		assertThat(this.stores.get("one").messages()).isBetween(2L, 8L);
 		holder.waits();
 		assertThat(holder.outcome()).isNull();
@@ -348,7 +341,6 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void manyThatWaitForOneHotLockShareWhatTheStoreSaysAndHideNoCycle() throws Exception {
 		LockEngine one = jvm("one");
 		LockEngine two = jvm("two");
@@ -361,18 +353,18 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 			own.add(one.acquireAsync(LockRequest.of("own", i).withOwner(owners.get(i))).get(10, TimeUnit.SECONDS));
 		}
 		store.resetCounts();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		List<CompletableFuture<Lease>> crowd = owners.stream()
 			.map((owner) -> one.acquireAsync(lock("hot").withWaitTime(Duration.ofMinutes(2)).withOwner(owner)))
 			.toList();
-		eventually().until(() -> this.stores.get("two").messages() >= 300);
+		advanceUntil(() -> this.stores.get("two").messages() >= 300);
 		long looks = store.count(CommandKind.INSPECT);
 		// One for every 25 ms at most, however many wait.
-		assertThat(looks).isBetween(1L, (System.nanoTime() - start) / 25_000_000 + 2);
+		assertThat(looks).isBetween(1L, (this.clock.nanoTime() - start) / 25_000_000 + 2);
 		Caller first = caller("first", one, lock("a"), lock("b").withWaitTime(Duration.ofMinutes(2)));
 		Caller second = caller("second", two, lock("b"), lock("a").withWaitTime(Duration.ofMinutes(2)));
 		first.waits();
-		Thread.sleep(20);
+		this.clock.sleep(Duration.ofMillis(20));
 		second.waits();
 		assertThat(second.outcome()).isInstanceOf(DeadlockDetectedException.class);
 		assertThat(first.outcome()).isNull();
@@ -382,14 +374,13 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void whatIsNoMessageIsIgnored() throws Exception {
 		LockEngine one = jvm("one");
 		InMemoryLockStore sender = this.server.connect("stranger");
 		Caller first = caller("first", one, lock("a"), lock("b"));
 		Caller second = caller("second", one, lock("b"), lock("z"));
 		first.waits();
-		Thread.sleep(100);
+		this.clock.sleep(Duration.ofMillis(100));
 		Random random = new Random(Seeds.fixed(42));
 		String step = "AAAAAAAAAAAAAAAAAAAAAA,one,1,first,b,a,1";
 		int sent = 0;
@@ -418,7 +409,6 @@ class DeadlockOverJvmsTests extends DeadlockFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void aFloodOfMessagesIsCutOff() throws Exception {
 		LockEngine one = jvm("one");
 		InMemoryLockStore sender = this.server.connect("stranger");

@@ -22,6 +22,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.contract.Seeds;
@@ -41,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * where only ordinary locks are taken, none may be missed.
  */
 @Tag("gate")
-class DeadlockRaceTests extends DeadlockFixture {
+class DeadlockRaceTests extends EngineFixture {
 
 	private static final Logger logger = LoggerFactory.getLogger("race.DeadlockRaceTests");
 

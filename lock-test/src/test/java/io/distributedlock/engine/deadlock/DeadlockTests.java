@@ -24,7 +24,6 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.CommandKind;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -76,13 +75,12 @@ class DeadlockTests extends DeadlockFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void aCycleIsFoundSoonAfterTheThreshold() throws Exception {
 		Caller first = caller("first", this.engine, lock("a"), lock("b"));
 		Caller second = caller("second", this.engine, lock("b"), lock("a"));
 		first.waits();
 		second.waits();
-		assertThat(second.deadlock().cycle().get(0).waited()).isLessThan(Duration.ofSeconds(3));
+		assertThat(second.deadlock().cycle().get(0).waited()).isLessThan(Duration.ofMillis(100));
 	}
 
 	@Test
@@ -134,7 +132,7 @@ class DeadlockTests extends DeadlockFixture {
 		Caller second = caller("second", this.engine, lock("b"), permit);
 		first.waits();
 		second.waits();
-		Thread.sleep(300);
+		this.clock.sleep(Duration.ofMillis(300));
 		assertThat(first.isDone() || second.isDone()).isFalse();
 		free.release();
 		assertThat(second.outcome()).isNull();
@@ -164,7 +162,7 @@ class DeadlockTests extends DeadlockFixture {
 		this.engine.acquire(lock("a").withOwner(one));
 		Lease held = this.engine.acquire(lock("b").withOwner(two));
 		CompletableFuture<Lease> older = this.engine.acquireAsync(lock("b").withOwner(one));
-		Thread.sleep(20);
+		this.clock.sleep(Duration.ofMillis(20));
 		CompletableFuture<Lease> younger = this.engine.acquireAsync(lock("a").withOwner(two));
 		assertThatExceptionOfType(ExecutionException.class).isThrownBy(() -> younger.get(10, TimeUnit.SECONDS))
 			.withCauseInstanceOf(DeadlockDetectedException.class);
@@ -182,7 +180,7 @@ class DeadlockTests extends DeadlockFixture {
 		Lease b = this.engine.acquire(lock("b").withOwner(two));
 		CompletableFuture<Lease> older = this.engine.acquireAsync(lock("b").withOwner(one));
 		Lease a = this.engine.acquireAsync(lock("a").withOwner(one)).get(10, TimeUnit.SECONDS);
-		Thread.sleep(20);
+		this.clock.sleep(Duration.ofMillis(20));
 		CompletableFuture<Lease> younger = this.engine.acquireAsync(lock("a").withOwner(two));
 		assertThatExceptionOfType(ExecutionException.class).isThrownBy(() -> younger.get(10, TimeUnit.SECONDS))
 			.withCauseInstanceOf(DeadlockDetectedException.class);
@@ -219,7 +217,7 @@ class DeadlockTests extends DeadlockFixture {
 	void whoHoldsNothingIsNotLookedAt() throws Exception {
 		Lease held = heldByAnother(this.engine, lock("a"));
 		Future<Lease> waiting = waitingThread(this.engine, lock("a"));
-		Thread.sleep(150);
+		this.clock.sleep(Duration.ofMillis(150));
 		assertThat(deadlocks(this.engine).size()).isZero();
 		assertThat(this.faults.count(CommandKind.INSPECT)).isZero();
 		held.release();
@@ -231,7 +229,7 @@ class DeadlockTests extends DeadlockFixture {
 		Caller waiter = caller("waiter", this.engine, lock("b"), lock("a"));
 		Lease outer = this.engine.acquire(lock("a"));
 		waiter.waits();
-		Thread.sleep(100);
+		this.clock.sleep(Duration.ofMillis(100));
 		this.engine.acquire(lock("a")).release();
 		outer.release();
 		assertThat(waiter.outcome()).isNull();
@@ -242,7 +240,7 @@ class DeadlockTests extends DeadlockFixture {
 		Caller holder = caller("holder", this.engine, lock("a"), lock("z"));
 		Caller waiter = caller("waiter", this.engine, lock("b"), lock("a"));
 		waiter.waits();
-		Thread.sleep(400);
+		this.clock.sleep(Duration.ofMillis(400));
 		assertThat(waiter.isDone()).isFalse();
 		holder.waits();
 		assertThat(holder.outcome()).isNull();
@@ -311,7 +309,7 @@ class DeadlockTests extends DeadlockFixture {
 	}
 
 	private void nothingIsLeft() {
-		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 		assertThat(deadlocks(this.engine).size()).isZero();
 	}
 

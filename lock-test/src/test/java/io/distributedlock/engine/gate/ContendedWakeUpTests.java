@@ -9,8 +9,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A contended lock wakes no thread only to notify listeners.
  */
-class ContendedWakeUpTests extends EngineFixture {
+class ContendedWakeUpTests extends VirtualTimeFixture {
 
 	private static LockRequest request(boolean fair) {
 		return stock().withFair(fair).withWaitTime(Duration.ofMinutes(1));
@@ -55,14 +55,14 @@ class ContendedWakeUpTests extends EngineFixture {
 				waiting.incrementAndGet();
 			}
 		};
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("other"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("other"));
 		LockEngine other = engine((builder) -> builder.store(store.store()).listener(listener));
 		this.engine.acquire(request(true));
 		onThread(() -> other.acquire(request(true)));
-		eventually().until(() -> waiting.get() == 1);
+		advanceUntil(() -> waiting.get() == 1);
 		store.otherwise((kind) -> (kind == CommandKind.ACQUIRE_IN_ORDER) ? Fault.holdBack() : Fault.none());
 		onThread(() -> other.acquire(request(true)));
-		eventually().untilAsserted(() -> assertThat(waiting).hasValue(2));
+		advanceUntil(() -> waiting.get() == 2);
 	}
 
 }

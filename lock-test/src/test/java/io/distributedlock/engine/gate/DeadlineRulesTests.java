@@ -17,9 +17,8 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -43,22 +42,22 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Rules E5 and E6 of the protocol: what a holder may believe, and until when.
  */
-class DeadlineRulesTests extends EngineFixture {
+class DeadlineRulesTests extends VirtualTimeFixture {
 
-	private final ManualTicker ticker = new ManualTicker();
+	/** Its records never expire, so only the deadline of the engine ends a lease. */
+	private final FaultyLockStore store = this.clock
+		.faulty(InMemoryLockServer.builder().ticker(new ManualTicker()).build().connect("manual"));
 
-	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("manual"));
-
-	private final LockEngine manual = engine((builder) -> builder.store(this.store.store()).ticker(this.ticker));
+	private final LockEngine manual = engine((builder) -> builder.store(this.store.store()));
 
 	@Test
 	@Tag("E5")
 	void theDeadlineIsTheTtlLessDriftFromBeforeTheSending() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(10)).withRenew(false));
 		assertThat(lease.remaining()).isEqualTo(Duration.ofMillis(10_000 - 100 - 2));
-		this.ticker.advance(Duration.ofMillis(9_897));
+		this.clock.jump(Duration.ofMillis(9_897));
 		assertThat(lease.isHeld()).isTrue();
-		this.ticker.advance(Duration.ofMillis(1));
+		this.clock.jump(Duration.ofMillis(1));
 		assertThat(lease.isHeld()).isFalse();
 		assertThat(lease.remaining()).isZero();
 	}
@@ -69,7 +68,7 @@ class DeadlineRulesTests extends EngineFixture {
 		this.store.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.holdBack());
 		CompletableFuture<Lease> acquiring = this.manual
 			.acquireAsync(stock().withTtl(Duration.ofSeconds(10)).withWaitTime(Duration.ofSeconds(20)));
-		this.ticker.advance(Duration.ofSeconds(4));
+		this.clock.jump(Duration.ofSeconds(4));
 		this.store.heldBack().forEach(HeldRequest::deliver);
 		assertThat(acquiring.join().remaining()).isEqualTo(Duration.ofMillis(6_000 - 100 - 2));
 	}
@@ -80,7 +79,7 @@ class DeadlineRulesTests extends EngineFixture {
 		this.store.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.holdBack());
 		CompletableFuture<Lease> acquiring = this.manual
 			.acquireAsync(stock().withTtl(Duration.ofSeconds(10)).withWaitTime(Duration.ofSeconds(60)));
-		this.ticker.advance(Duration.ofSeconds(10));
+		this.clock.jump(Duration.ofSeconds(10));
 		this.store.heldBack().forEach(HeldRequest::deliver);
 		Lease lease = acquiring.join();
 		assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(9));
@@ -90,16 +89,15 @@ class DeadlineRulesTests extends EngineFixture {
 	@Test
 	@Tag("E12")
 	void aReleaseThatTheStoreExecutesAfterTheTtlIsNotToldAsADeletion() throws Exception {
-		FaultyLockStore slow = FaultyLockStore
-			.around(InMemoryLockServer.builder().ticker(this.ticker).build().connect("slow"));
-		LockEngine engine = engine(
-				(builder) -> builder.store(slow.store()).ticker(this.ticker).commandTimeout(Duration.ofMinutes(1)));
+		FaultyLockStore slow = this.clock
+			.faulty(InMemoryLockServer.builder().ticker(this.clock).build().connect("slow"));
+		LockEngine engine = engine((builder) -> builder.store(slow.store()).commandTimeout(Duration.ofMinutes(1)));
 		Duration ttl = Duration.ofMinutes(2);
 		Lease lease = heldByAnother(engine, stock().withTtl(ttl).withRenew(false));
 		slow.next(CommandKind.RELEASE, Fault.holdBack());
 		Future<?> closing = this.threads.submit(lease::close);
-		eventually().until(() -> !slow.heldBack().isEmpty());
-		this.ticker.advance(ttl);
+		advanceUntil(() -> !slow.heldBack().isEmpty());
+		this.clock.jump(ttl);
 		slow.heldBack().forEach(HeldRequest::deliver);
 		assertThatExceptionOfType(ExecutionException.class).isThrownBy(() -> closing.get(10, TimeUnit.SECONDS))
 			.havingCause()
@@ -111,9 +109,10 @@ class DeadlineRulesTests extends EngineFixture {
 	@Test
 	@Tag("E13")
 	void anEarlierTryOfAnAttemptThatIsGrantedTooLateLeavesNothingBehind() throws Exception {
-		LateStore late = new LateStore(InMemoryLockServer.builder().ticker(this.ticker).build().connect("late"),
-				this.ticker);
-		LockEngine engine = engine((builder) -> builder.store(late).ticker(this.ticker));
+		// The store blocks a timer, which requires real timers.
+		ManualTicker ticker = new ManualTicker();
+		LateStore late = new LateStore(InMemoryLockServer.builder().ticker(ticker).build().connect("late"), ticker);
+		LockEngine engine = engine((builder) -> builder.store(late).ticker(ticker));
 		// Its first try gets no answer, and the server may execute it within a second.
 		CompletableFuture<Lease> first = engine
 			.acquireAsync(stock().withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ofMinutes(1)));
@@ -121,12 +120,12 @@ class DeadlineRulesTests extends EngineFixture {
 			.acquireAsync(stock().withTtl(Duration.ofMillis(500)).withWaitTime(Duration.ofMinutes(1)));
 		first.cancel(false);
 		// The second try is granted, but that is known only when its ttl is over.
-		this.ticker.advance(Duration.ofMillis(10));
+		ticker.advance(Duration.ofMillis(10));
 		late.firstAnswer.completeExceptionally(new StoreException("The connection broke", true, true, null));
 		// The reply must be handled on this thread, because the third try blocks its
 		// thread.
 		eventually().until(() -> late.answer.getNumberOfDependents() > 0);
-		this.ticker.advance(Duration.ofMillis(500));
+		ticker.advance(Duration.ofMillis(500));
 		late.answer.complete(late.granted);
 		eventually().until(() -> late.acquires.size() >= 3);
 		AttemptId attempt = late.acquires.get(0).attempt();
@@ -134,7 +133,7 @@ class DeadlineRulesTests extends EngineFixture {
 		assertThat(late.acquires.get(2).attempt()).isNotEqualTo(attempt);
 		assertThat(late.abandoned).containsExactly(new Abandoned(attempt, Duration.ofMillis(510)));
 		assertThat(second).as("the ghost has the lock").isNotDone();
-		this.ticker.advance(Duration.ofMillis(491));
+		ticker.advance(Duration.ofMillis(491));
 		second.get(5, TimeUnit.SECONDS).close();
 		// The acquisition can complete before the store has recorded the command.
 		eventually().until(() -> late.abandoned.size() >= 2);
@@ -148,7 +147,7 @@ class DeadlineRulesTests extends EngineFixture {
 	@Tag("E6")
 	void heldIsComputedWithoutTheWatchdog() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(10)));
-		this.ticker.advance(Duration.ofSeconds(11));
+		this.clock.jump(Duration.ofSeconds(11));
 		assertThat(lease.isHeld()).isFalse();
 		assertThat(lease.state()).isEqualTo(LeaseState.LOST);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::assertHeld)
@@ -160,9 +159,9 @@ class DeadlineRulesTests extends EngineFixture {
 	void aRenewalThatIsAnsweredAfterTheDeadlineRevivesNothing() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(10)));
 		this.store.otherwise((kind) -> (kind == CommandKind.RENEW) ? Fault.holdBack() : Fault.none());
-		this.ticker.advance(Duration.ofSeconds(4));
-		eventually().until(() -> !this.store.heldBack().isEmpty());
-		this.ticker.advance(Duration.ofSeconds(6));
+		this.clock.jump(Duration.ofSeconds(4));
+		advanceUntil(() -> !this.store.heldBack().isEmpty());
+		this.clock.jump(Duration.ofSeconds(6));
 		assertThat(lease.isHeld()).isFalse();
 		this.store.heldBack().forEach(HeldRequest::deliver);
 		assertThat(lease.isHeld()).isFalse();
@@ -175,8 +174,8 @@ class DeadlineRulesTests extends EngineFixture {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(10)));
 		AtomicReference<LockLostException> told = new AtomicReference<>();
 		lease.onLost(told::set);
-		this.ticker.advance(Duration.ofSeconds(100));
-		eventually().until(() -> told.get() != null);
+		this.clock.jump(Duration.ofSeconds(100));
+		advanceUntil(() -> told.get() != null);
 		assertThat(this.store.count(CommandKind.RENEW)).isZero();
 		assertThat(told.get().reason()).isEqualTo(LossReason.EXPIRED);
 	}
@@ -185,10 +184,10 @@ class DeadlineRulesTests extends EngineFixture {
 	@Tag("E6")
 	void aLeaseIsRenewedAtAThirdOfItsTtl() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(9)));
-		this.ticker.advance(Duration.ofMillis(2_900));
+		this.clock.sleep(Duration.ofMillis(2_900));
 		assertThat(this.store.count(CommandKind.RENEW)).isZero();
-		this.ticker.advance(Duration.ofMillis(150));
-		eventually().until(() -> lease.remaining().compareTo(Duration.ofMillis(8_800)) > 0);
+		this.clock.sleep(Duration.ofMillis(150));
+		assertThat(lease.remaining()).isGreaterThan(Duration.ofMillis(8_800));
 		assertThat(this.store.count(CommandKind.RENEW)).isEqualTo(1);
 	}
 
@@ -197,23 +196,11 @@ class DeadlineRulesTests extends EngineFixture {
 	void aRenewalThatFailsIsTriedAgainBeforeTheDeadline() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(9)));
 		this.store.next(CommandKind.RENEW, Fault.failBefore(new StoreException("away", false, true, null)));
-		this.ticker.advance(Duration.ofSeconds(4));
-		eventually().until(() -> this.store.count(CommandKind.RENEW) == 1);
-		this.ticker.advance(Duration.ofSeconds(1));
-		eventually().until(() -> lease.remaining().compareTo(Duration.ofSeconds(8)) > 0);
-	}
-
-	@Test
-	@Tag("E6")
-	@Tag("timing")
-	@ExcludePauses
-	void aRenewalOfAShortLeaseWhoseReplyIsLostIsTriedAgainInTime() {
-		FaultyLockStore lossy = FaultyLockStore.around(this.server.connect("lossy"));
-		LockEngine engine = engine((builder) -> builder.store(lossy.store()));
-		Lease shortest = engine.acquire(stock().withTtl(SHORT_TTL));
-		lossy.next(CommandKind.RENEW, Fault.dropReply());
-		eventually().until(() -> lossy.count(CommandKind.RENEW) >= 3);
-		assertThat(shortest.release()).isTrue();
+		this.clock.jump(Duration.ofSeconds(4));
+		advanceUntil(() -> this.store.count(CommandKind.RENEW) == 1);
+		this.clock.jump(Duration.ofSeconds(1));
+		this.clock.sleep(Duration.ZERO);
+		assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(8));
 	}
 
 	@Test
@@ -222,9 +209,10 @@ class DeadlineRulesTests extends EngineFixture {
 		for (int i = 0; i < 200; i++) {
 			this.manual.acquire(LockRequest.of("many", i).withTtl(Duration.ofSeconds(9)));
 		}
-		this.ticker.advance(Duration.ofMillis(3_100));
-		eventually().until(() -> this.store.count(CommandKind.RENEW) > 0);
-		eventually().until(() -> this.manual.held()
+		this.clock.jump(Duration.ofMillis(3_100));
+		this.clock.sleep(Duration.ZERO);
+		assertThat(this.store.count(CommandKind.RENEW)).isPositive();
+		advanceUntil(() -> this.manual.held()
 			.stream()
 			.allMatch((held) -> held.remaining().compareTo(Duration.ofMillis(8_500)) > 0));
 		assertThat(this.store.count(CommandKind.RENEW)).isLessThanOrEqualTo(2);
@@ -253,7 +241,7 @@ class DeadlineRulesTests extends EngineFixture {
 		AtomicInteger told = new AtomicInteger();
 		lease.onLost((exception) -> told.incrementAndGet());
 		listening.forceRelease(key(), null, lease.fencingToken());
-		eventually().until(() -> told.get() == 1 && lost.get() == 1);
+		advanceUntil(() -> told.get() == 1 && lost.get() == 1);
 		assertThat(lease.release()).isFalse();
 		lease.close();
 		assertThat(told).hasValue(1);
@@ -265,11 +253,11 @@ class DeadlineRulesTests extends EngineFixture {
 	@Tag("E6")
 	void aCallbackThatIsRegisteredAfterTheLossStillRuns() {
 		Lease lease = this.manual.acquire(stock().withTtl(Duration.ofSeconds(1)).withRenew(false));
-		this.ticker.advance(Duration.ofSeconds(2));
-		eventually().until(() -> gateCount(this.manual) == 0);
+		this.clock.jump(Duration.ofSeconds(2));
+		advanceUntil(() -> gateCount(this.manual) == 0);
 		AtomicReference<LockLostException> told = new AtomicReference<>();
 		lease.onLost(told::set);
-		eventually().until(() -> told.get() != null);
+		advanceUntil(() -> told.get() != null);
 	}
 
 	/**

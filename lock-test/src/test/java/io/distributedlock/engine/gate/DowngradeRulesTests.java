@@ -20,16 +20,14 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.DowngradeReply;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.InMemoryLockStore;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * A writer that closes its last lease to write and goes on reading lets other readers in.
  */
-class DowngradeRulesTests extends EngineFixture {
+class DowngradeRulesTests extends VirtualTimeFixture {
 
 	private static final Duration PATIENT = Duration.ofSeconds(10);
 
@@ -96,9 +94,9 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease reader = this.engine.acquire(readingToo());
 		Future<Lease> here = waitingThread(this.engine, reading().withWaitTime(PATIENT));
 		Future<Lease> there = waitingThread(this.other, reading().withWaitTime(PATIENT));
-		eventually().until(() -> queued() == 2);
+		advanceUntil(() -> queued() == 2);
 		Future<Lease> next = waitingThread(this.other, stock().withWaitTime(PATIENT));
-		eventually().until(() -> queued() == 3);
+		advanceUntil(() -> queued() == 3);
 		writer.close();
 		Lease read = here.get(10, TimeUnit.SECONDS);
 		Lease alsoRead = there.get(10, TimeUnit.SECONDS);
@@ -113,7 +111,7 @@ class DowngradeRulesTests extends EngineFixture {
 			.isGreaterThan(read.fencingToken())
 			.isGreaterThan(alsoRead.fencingToken());
 		written.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -121,7 +119,7 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease writer = this.engine.acquire(writing());
 		Lease reader = this.engine.acquire(readingToo());
 		Future<Lease> next = waitingThread(this.other, stock().withWaitTime(PATIENT));
-		eventually().until(() -> queued() == 1);
+		advanceUntil(() -> queued() == 1);
 		writer.close();
 		assertThat(reader.isHeld()).isTrue();
 		assertThat(canRead(this.engine, stock())).isFalse();
@@ -129,7 +127,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(next.isDone()).isFalse();
 		reader.close();
 		next.get(10, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -138,13 +136,13 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease reader = this.engine.acquire(readingToo());
 		Future<Lease> next = waitingThread(this.engine, stock().withWaitTime(PATIENT));
 		writer.close();
-		eventually().until(() -> queued() == 1);
+		advanceUntil(() -> queued() == 1);
 		assertThat(next.isDone()).isFalse();
 		assertThat(reader.isHeld()).isTrue();
 		reader.close();
 		next.get(10, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(this::storeIsEmpty);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -214,13 +212,12 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void theShareIsRenewedAsOne() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
 		writer.close();
 		this.faults.resetCounts();
-		eventually().until(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 5);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 5);
 		assertThat(this.faults.count(CommandKind.RENEW)).isZero();
 		assertThat(reader.isHeld()).isTrue();
 		reader.extend(Duration.ofSeconds(20));
@@ -230,18 +227,17 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void maxHoldCountsFromWhenTheWriterCame() {
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300)));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
 		AtomicReference<LockLostException> loss = new AtomicReference<>();
 		reader.onLost(loss::set);
 		writer.close();
-		eventually().untilAsserted(() -> assertThat(loss.get()).isNotNull());
+		advanceUntil(() -> loss.get() != null);
 		assertThat(loss.get().reason()).isEqualTo(LossReason.MAX_HOLD);
 		assertThat(reader.isHeld()).isFalse();
 		reader.release();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -277,7 +273,6 @@ class DowngradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aFailureThatWouldOnlyRepeatLeavesTheLockExclusiveAndRenewed() {
 		this.faults.next(CommandKind.DOWNGRADE,
 				Fault.failBefore(new StoreException("not permitted", false, false, null)));
@@ -286,28 +281,26 @@ class DowngradeRulesTests extends EngineFixture {
 		writer.close();
 		assertThat(canRead(this.other, stock())).isFalse();
 		this.faults.resetCounts();
-		eventually().until(() -> this.faults.count(CommandKind.RENEW) >= 4);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW) >= 4);
 		assertThat(reader.isHeld()).isTrue();
 		reader.close();
 		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	@Test
-	@ExcludePauses
 	void aDowngradeThatFailedIsTriedAgain() {
 		this.faults.next(CommandKind.DOWNGRADE, Fault.failBefore(new StoreException("refused", false, true, null)));
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
 		writer.close();
 		assertThat(reader.isHeld()).isTrue();
-		eventually().until(() -> canRead(this.other, stock()));
+		advanceUntil(() -> canRead(this.other, stock()));
 		assertThat(reader.isHeld()).isTrue();
 		reader.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@ExcludePauses
 	void nobodyOfThisJvmGetsInWhileTheOutcomeIsUnknown() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropReply() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -321,16 +314,14 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(canRead(this.other, stock())).isTrue();
 		assertThat(this.faults.count(CommandKind.RENEW_SHARED)).isZero();
 		this.faults.heal();
-		eventually().until(() -> this.faults.count(CommandKind.RENEW_SHARED) > 0);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW_SHARED) > 0);
 		assertThat(reader.isHeld()).isTrue();
 		assertThat(canRead(this.engine, stock())).isTrue();
 		reader.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void anUnknownDowngradeThatNeverSucceedsEndsTheLeaseAtItsDeadline() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropRequest() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
@@ -338,23 +329,23 @@ class DowngradeRulesTests extends EngineFixture {
 		AtomicReference<LockLostException> loss = new AtomicReference<>();
 		reader.onLost(loss::set);
 		writer.close();
-		eventually().untilAsserted(() -> assertThat(loss.get()).isNotNull());
+		advanceUntil(() -> loss.get() != null);
 		assertThat(loss.get().reason()).isEqualTo(LossReason.EXPIRED);
 		assertThat(reader.isHeld()).isFalse();
 		reader.release();
-		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(this::storeIsEmpty);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
-	@ExcludePauses
 	void aShareThatTheLostReaderMayHaveIsTakenAway() {
 		this.faults.otherwise((kind) -> (kind == CommandKind.DOWNGRADE) ? Fault.dropReply() : Fault.none());
 		Lease writer = this.engine.acquire(writing().withTtl(SHORT_TTL));
 		Lease reader = this.engine.acquire(readingToo().withTtl(SHORT_TTL));
 		writer.close();
-		eventually().until(() -> !reader.isHeld());
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(() -> !reader.isHeld());
+		// Sooner than the share would expire.
+		advanceUntil(this::storeIsEmpty, SHORT_TTL.dividedBy(2));
 		reader.release();
 	}
 
@@ -369,7 +360,7 @@ class DowngradeRulesTests extends EngineFixture {
 			assertThat(storeIsEmpty()).isTrue();
 			assertThat(stopped.join()).isTrue();
 		}
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -393,7 +384,7 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease reader = this.engine.acquire(readingToo().withTtl(Duration.ofSeconds(30)));
 		writer.releaseAsync();
 		assertThat(reader.release()).isTrue();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -408,25 +399,23 @@ class DowngradeRulesTests extends EngineFixture {
 		Lease written = next.get(10, TimeUnit.SECONDS);
 		assertThat(written.fencingToken()).isGreaterThan(reader.fencingToken());
 		written.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void aDowngradeWaitsForTheRenewalThatIsUnderWay() {
 		this.faults.next(CommandKind.RENEW, Fault.holdBack());
 		Lease writer = this.engine.acquire(writing().withTtl(Duration.ofSeconds(3)));
 		Lease reader = this.engine.acquire(readingToo().withTtl(Duration.ofSeconds(3)));
-		eventually().until(() -> !this.faults.heldBack().isEmpty());
+		advanceUntil(() -> !this.faults.heldBack().isEmpty());
 		CompletableFuture<Boolean> stopped = writer.releaseAsync().toCompletableFuture();
 		assertThat(stopped.join()).isTrue();
-		eventually().until(() -> canRead(this.other, stock()));
+		advanceUntil(() -> canRead(this.other, stock()));
 		// The renewal comes to the store after the share is there.
 		this.faults.heldBack().get(0).deliver();
 		assertThat(reader.isHeld()).isTrue();
 		reader.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -439,7 +428,7 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(reader.state()).isEqualTo(LeaseState.LOST);
 		reader.release();
 		assertThat(storeIsEmpty()).isTrue();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -452,9 +441,9 @@ class DowngradeRulesTests extends EngineFixture {
 		assertThat(this.engine.held()).singleElement()
 			.satisfies((held) -> assertThat(held.owner()).isEqualTo(this.owner.toString()));
 		assertThat(this.other.forceRelease(key(), null, seen.shares().get(0).token())).isTrue();
-		eventually().until(() -> reader.state() == LeaseState.LOST);
+		advanceUntil(() -> reader.state() == LeaseState.LOST);
 		reader.release();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -468,7 +457,7 @@ class DowngradeRulesTests extends EngineFixture {
 		Future<Lease> wantsToWrite = onThread(
 				() -> this.other.acquire(stock().withOwner(second).withWaitTime(Duration.ofSeconds(30))));
 		Future<Lease> wantsElsewhere = onThread(() -> this.engine.acquire(elsewhere.withOwner(this.owner)));
-		eventually().until(() -> wantsToWrite.isDone() || wantsElsewhere.isDone());
+		advanceUntil(() -> wantsToWrite.isDone() || wantsElsewhere.isDone());
 		Future<Lease> victim = wantsToWrite.isDone() ? wantsToWrite : wantsElsewhere;
 		assertThat(victim).failsWithin(Duration.ofSeconds(10))
 			.withThrowableOfType(ExecutionException.class)
@@ -476,7 +465,7 @@ class DowngradeRulesTests extends EngineFixture {
 		((victim == wantsToWrite) ? held : reader).release();
 		((victim == wantsToWrite) ? wantsElsewhere : wantsToWrite).get(10, TimeUnit.SECONDS).release();
 		((victim == wantsToWrite) ? reader : held).release();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	/** Returns how many JVMs and readers of JVMs wait in the store. */

@@ -14,12 +14,10 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Rule S4: strict order.
  */
-class FairRulesTests extends EngineFixture {
+class FairRulesTests extends VirtualTimeFixture {
 
 	private static LockRequest fair() {
 		return stock().withFair(true).withWaitTime(Duration.ofSeconds(10));
@@ -38,12 +36,10 @@ class FairRulesTests extends EngineFixture {
 	void callersOfAllJvmsAreServedInTheOrderInWhichTheyCame() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		assertThat(order(this.engine, other)).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void theOrderHoldsWhenAllSignalsAreLost() throws Exception {
 		this.faults.loseSignals(() -> true);
 		LockEngine other = engine(
@@ -65,13 +61,13 @@ class FairRulesTests extends EngineFixture {
 				return null;
 			}));
 			// A caller has its place once the store knows it, not when it starts to wait.
-			eventually().until(() -> one.find(key(), null).orElseThrow().queue().size() > number);
+			advanceUntil(() -> one.find(key(), null).orElseThrow().queue().size() > number);
 		}
 		holder.close();
 		for (Future<?> caller : callers) {
 			caller.get(20, TimeUnit.SECONDS);
 		}
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 		return List.copyOf(served);
 	}
 
@@ -86,7 +82,7 @@ class FairRulesTests extends EngineFixture {
 		assertThat(this.faults.count(CommandKind.RELEASE_IN_ORDER)).isOne();
 		assertThat(this.faults.count(CommandKind.ACQUIRE_IN_ORDER)).isZero();
 		lease.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -99,12 +95,12 @@ class FairRulesTests extends EngineFixture {
 		assertThat(this.faults.count(CommandKind.ACQUIRE_IN_ORDER)).isOne();
 		this.faults.heldBack().get(0).deliver();
 		Lease first = callers.get(0).get(5, TimeUnit.SECONDS);
-		eventually().until(() -> this.faults.count(CommandKind.ACQUIRE_IN_ORDER) == 2);
+		advanceUntil(() -> this.faults.count(CommandKind.ACQUIRE_IN_ORDER) == 2);
 		first.releaseAsync();
 		for (CompletableFuture<Lease> caller : callers.subList(1, 4)) {
 			caller.get(5, TimeUnit.SECONDS).releaseAsync().toCompletableFuture().get();
 		}
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -112,13 +108,13 @@ class FairRulesTests extends EngineFixture {
 		LockEngine other = otherJvm("jvm-2");
 		Lease holder = heldByAnother(other, fair());
 		CompletableFuture<Lease> gone = this.engine.acquireAsync(fair());
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		Future<Lease> stays = waitingThread(other, fair());
 		gone.cancel(true);
-		eventually().until(() -> waiters(this.engine) == 0);
+		advanceUntil(() -> waiters(this.engine) == 0);
 		holder.close();
 		stays.get(5, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -144,8 +140,8 @@ class FairRulesTests extends EngineFixture {
 			.matches((refused) -> refused.reason() == Reason.TIMED_OUT)
 			.withMessageContaining("jvm-2");
 		holder.close();
-		eventually().until(() -> gateCount(this.engine) == 0);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(() -> gateCount(this.engine) == 0);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -155,7 +151,7 @@ class FairRulesTests extends EngineFixture {
 		Future<Boolean> interrupted = onThread(() -> {
 			Thread thread = Thread.currentThread();
 			onThread(() -> {
-				eventually().until(() -> waiters(this.engine) == 1);
+				advanceUntil(() -> waiters(this.engine) == 1);
 				thread.interrupt();
 				return null;
 			});
@@ -165,7 +161,7 @@ class FairRulesTests extends EngineFixture {
 		});
 		assertThat(interrupted.get(10, TimeUnit.SECONDS)).isTrue();
 		holder.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -186,49 +182,44 @@ class FairRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aLeaseWhoseRenewalsAreRefusedIsLostAndTheNextIsServed() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withTtl(SHORT_TTL));
 		Future<Lease> next = waitingThread(this.engine, fair());
 		assertThat(otherJvm("operator").forceRelease(key(), null, holder.fencingToken())).isTrue();
-		eventually().until(() -> holder.state() == LeaseState.LOST);
+		advanceUntil(() -> holder.state() == LeaseState.LOST);
 		next.get(5, TimeUnit.SECONDS).close();
 		holder.release();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void aReleaseWithoutAnAnswerIsRepeatedAndTheNextIsServed() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withTtl(SHORT_TTL));
 		Future<Lease> next = waitingThread(this.engine, fair());
 		this.faults.next(CommandKind.RELEASE_IN_ORDER, Fault.dropReply());
 		assertThat(holder.release()).isTrue();
 		next.get(5, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@ExcludePauses
 	void anOutageIsToldAsSuch() {
 		this.faults.otherwise((kind) -> Fault.dropRequest());
 		assertThatExceptionOfType(LockStoreException.class)
 			.isThrownBy(() -> this.engine.acquire(fair().withTtl(SHORT_TTL).withWaitTime(Duration.ofMillis(150))));
 		this.faults.heal();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 		this.engine.acquire(fair()).close();
 	}
 
 	@Test
-	@ExcludePauses
 	void aMinHoldKeepsTheLockFromTheNext() throws Exception {
 		Lease holder = heldByAnother(this.engine, fair().withMinHold(Duration.ofMillis(1500)));
 		Future<Lease> next = waitingThread(this.engine, fair());
 		long start = this.clock.nanoTime();
 		holder.close();
 		next.get(5, TimeUnit.SECONDS).close();
-		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThan(Duration.ofMillis(200));
+		assertThat(since(start)).isGreaterThan(Duration.ofMillis(200));
 	}
 
 }

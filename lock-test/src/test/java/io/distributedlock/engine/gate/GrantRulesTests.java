@@ -2,9 +2,7 @@ package io.distributedlock.engine.gate;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -13,9 +11,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -30,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
  * Rules E1 to E3, E7 and E8 of the protocol: what a grant serves, how it ends, and how
  * the lock goes from hand to hand in one JVM.
  */
-class GrantRulesTests extends EngineFixture {
+class GrantRulesTests extends VirtualTimeFixture {
 
 	@Test
 	@Tag("E1")
@@ -67,12 +64,11 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E3")
-	@ExcludePauses
 	void whenTheStoreForgetsTheGrantAllItsLeasesAreLostAndANewCallerMayHoldTheKey() {
 		Lease outer = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		Lease nested = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		this.engine.forceRelease(key(), null, outer.fencingToken());
-		eventually().until(() -> outer.state() == LeaseState.LOST && nested.state() == LeaseState.LOST);
+		advanceUntil(() -> outer.state() == LeaseState.LOST && nested.state() == LeaseState.LOST);
 		try (Lease next = otherJvm("jvm-2").acquire(stock())) {
 			assertThat(next.fencingToken()).isGreaterThan(outer.fencingToken());
 		}
@@ -119,14 +115,14 @@ class GrantRulesTests extends EngineFixture {
 	@Test
 	@Tag("E7")
 	void callersOfOneJvmHandTheLockToEachOtherInOrderWithoutAskingTheStore() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("unhurried"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("unhurried"));
 		LockEngine unhurried = engine((builder) -> builder.store(store.store()).handoff(64, Duration.ofMinutes(1)));
 		Lease first = heldByAnother(unhurried, stock());
 		List<Future<Lease>> waiting = new ArrayList<>();
 		for (int i = 0; i < 5; i++) {
 			waiting.add(waitingThread(unhurried, stock()));
 		}
-		eventually().until(() -> store.count(CommandKind.EXTEND) > 0);
+		advanceUntil(() -> store.count(CommandKind.EXTEND) > 0);
 		store.resetCounts();
 		Lease current = first;
 		for (Future<Lease> next : waiting) {
@@ -141,11 +137,11 @@ class GrantRulesTests extends EngineFixture {
 	@Test
 	@Tag("E7")
 	void aCallerWithAnotherTtlStartsOnlyAfterTheStoreHasArmedTheGrantWithIt() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("unhurried"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("unhurried"));
 		LockEngine unhurried = engine((builder) -> builder.store(store.store()).handoff(64, Duration.ofMinutes(1)));
 		Lease first = heldByAnother(unhurried, stock().withTtl(Duration.ofSeconds(10)));
 		Future<Lease> waiting = waitingThread(unhurried, stock().withTtl(Duration.ofSeconds(20)).withRenew(false));
-		eventually().until(() -> store.count(CommandKind.EXTEND) > 0);
+		advanceUntil(() -> store.count(CommandKind.EXTEND) > 0);
 		store.resetCounts();
 		first.close();
 		Lease next = waiting.get(5, TimeUnit.SECONDS);
@@ -158,7 +154,6 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
-	@ExcludePauses
 	void aReArmingWithoutAnAnswerEndsTheGrantAndTheCallerGetsANewOne() throws Exception {
 		Lease first = heldByAnother(this.engine, stock().withTtl(Duration.ofMillis(1800)));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(Duration.ofSeconds(2)));
@@ -172,14 +167,13 @@ class GrantRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E7")
-	@ExcludePauses
 	void theWatchdogDoesNotRenewALeaseThatDoesNotWantItAlsoAfterOneThatDid() throws Exception {
 		Lease first = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withTtl(SHORT_TTL).withRenew(false));
 		first.close();
 		Lease next = waiting.get(5, TimeUnit.SECONDS);
 		this.faults.resetCounts();
-		eventually().until(() -> !next.isHeld());
+		advanceUntil(() -> !next.isHeld());
 		assertThat(this.faults.count(CommandKind.RENEW)).isZero();
 		assertThat(next.state()).isEqualTo(LeaseState.LOST);
 	}
@@ -187,7 +181,7 @@ class GrantRulesTests extends EngineFixture {
 	@Test
 	@Tag("E8")
 	void aLoneCallerTakesOneTokenAndACrowdTakesABlock() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("unhurried"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("unhurried"));
 		// So long a turn that its half is not a second reason to ask.
 		LockEngine unhurried = engine((builder) -> builder.store(store.store()).handoff(64, Duration.ofMinutes(1)));
 		try (Lease lone = unhurried.acquire(stock())) {
@@ -196,7 +190,7 @@ class GrantRulesTests extends EngineFixture {
 			for (int i = 0; i < 3; i++) {
 				waitingThread(unhurried, stock());
 			}
-			eventually().until(() -> unhurried.find(key(), null)
+			advanceUntil(() -> unhurried.find(key(), null)
 				.filter((stored) -> stored.lastToken() >= lone.fencingToken() + 64)
 				.isPresent());
 			assertThat(store.count(CommandKind.EXTEND)).isEqualTo(1);
@@ -211,48 +205,36 @@ class GrantRulesTests extends EngineFixture {
 		for (int i = 0; i < 3; i++) {
 			waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(10)));
 		}
-		eventually().until(() -> this.engine.waiting().stream().anyMatch((waited) -> waited.waiters() == 3));
+		advanceUntil(() -> this.engine.waiting().stream().anyMatch((waited) -> waited.waiters() == 3));
 		elsewhere.close();
-		eventually().until(() -> this.engine.find(key(), null)
+		advanceUntil(() -> this.engine.find(key(), null)
 			.filter((stored) -> stored.lastToken() - stored.firstToken() == 3 * 8 - 1)
 			.isPresent());
 	}
 
 	@Test
 	@Tag("E8")
-	@Tag("timing")
-	@ExcludePauses
 	void whileAnotherJvmWaitsTheTurnEndsWithTheBlockOrItsTime() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
-		Set<Thread> hammering = new HashSet<>();
-		CountDownLatch stop = new CountDownLatch(1);
 		for (int i = 0; i < 4; i++) {
-			Thread thread = new Thread(() -> {
-				while (stop.getCount() > 0) {
-					this.engine.acquire(stock().withWaitTime(Duration.ofSeconds(10))).close();
+			onThread(() -> {
+				while (true) {
+					this.engine.executeWithoutResult(stock().withWaitTime(Duration.ofSeconds(10)),
+							(lease) -> this.clock.sleep(Duration.ofMillis(1)));
 				}
 			});
-			hammering.add(thread);
-			thread.start();
 		}
-		try {
-			for (int i = 0; i < 20; i++) {
-				assertThatNoException()
-					.isThrownBy(() -> other.acquire(stock().withWaitTime(Duration.ofMillis(500))).close());
-			}
-		}
-		finally {
-			stop.countDown();
-			for (Thread thread : hammering) {
-				thread.join();
-			}
+		advanceUntil(() -> waiters(this.engine) == 3);
+		for (int i = 0; i < 20; i++) {
+			assertThatNoException()
+				.isThrownBy(() -> other.acquire(stock().withWaitTime(Duration.ofMillis(500))).close());
 		}
 	}
 
 	@Test
 	@Tag("E8")
 	void aReleaseWithCallersLeftAsksForTheNextGrantInTheSameCommandBehindOtherJvms() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("single"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("single"));
 		LockEngine single = engine((builder) -> builder.store(store.store()).handoff(1, Duration.ofSeconds(1)));
 		Lease alone = heldByAnother(single, stock());
 		Future<Lease> next = waitingThread(single, stock());
@@ -262,7 +244,7 @@ class GrantRulesTests extends EngineFixture {
 		assertThat(store.count(CommandKind.RELEASE_AND_ENQUEUE)).isEqualTo(1);
 		assertThat(store.count(CommandKind.ACQUIRE_OR_ENQUEUE)).isZero();
 		Future<Lease> elsewhere = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(10)));
-		eventually().until(() -> single.find(key(), null).orElseThrow().queue().size() == 1);
+		advanceUntil(() -> single.find(key(), null).orElseThrow().queue().size() == 1);
 		Future<Lease> last = waitingThread(single, stock().withWaitTime(Duration.ofSeconds(10)));
 		held.close();
 		Lease served = elsewhere.get(5, TimeUnit.SECONDS);

@@ -7,13 +7,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.Tag;
@@ -24,11 +22,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * How long a JVM keeps a lock among its own callers depends on who else wants it.
  */
-class HandoffBoundsTests extends EngineFixture {
+class HandoffBoundsTests extends VirtualTimeFixture {
 
 	private static final LockRequest PATIENT = stock().withWaitTime(Duration.ofSeconds(20));
 
-	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("hot"));
+	private final FaultyLockStore store = this.clock.faulty(this.server.connect("hot"));
 
 	private final AtomicLong leases = new AtomicLong();
 
@@ -41,9 +39,7 @@ class HandoffBoundsTests extends EngineFixture {
 				while (!this.stop.get()) {
 					try (Lease lease = engine.acquire(PATIENT)) {
 						this.leases.incrementAndGet();
-						if (!hold.isZero()) {
-							LockSupport.parkNanos(hold.toNanos());
-						}
+						this.clock.sleep(hold);
 						assertThat(lease.isHeld()).isTrue();
 					}
 				}
@@ -62,11 +58,10 @@ class HandoffBoundsTests extends EngineFixture {
 
 	@Test
 	@Tag("E8")
-	@Tag("timing")
 	void blocksGrowAndTheTurnGoesOnWhileNoOtherJvmWaits() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(4, Duration.ofMinutes(1)));
-		List<Future<?>> callers = hammer(hot, Duration.ZERO);
-		eventually().atMost(Duration.ofSeconds(60)).until(() -> this.leases.get() > 20_000);
+		List<Future<?>> callers = hammer(hot, Duration.ofNanos(100_000));
+		advanceUntil(() -> this.leases.get() > 20_000);
 		long leases = this.leases.get();
 		long asked = this.store.count(CommandKind.EXTEND);
 		end(callers);
@@ -76,14 +71,12 @@ class HandoffBoundsTests extends EngineFixture {
 
 	@Test
 	@Tag("E8")
-	@Tag("timing")
-	@ExcludePauses
 	void aJvmThatComesWaitsForTheTimeOfTheTurnAtMostHoweverLargeTheBlockIs() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(64, Duration.ofMillis(200)));
 		LockEngine other = otherJvm("visitor");
 		List<Future<?>> callers = hammer(hot, Duration.ofMillis(1));
 		// By then a block would be worth half a second of holds.
-		eventually().until(() -> this.store.count(CommandKind.EXTEND) >= 6);
+		advanceUntil(() -> this.store.count(CommandKind.EXTEND) >= 6);
 		List<Long> waits = new ArrayList<>();
 		for (int i = 0; i < 5; i++) {
 			long start = this.clock.nanoTime();
@@ -99,8 +92,8 @@ class HandoffBoundsTests extends EngineFixture {
 	@Tag("E8")
 	void oneLeaseMeansNoHandoffAlsoAlone() throws Exception {
 		LockEngine hot = engine((builder) -> builder.store(this.store.store()).handoff(1, Duration.ofMinutes(1)));
-		List<Future<?>> callers = hammer(hot, Duration.ZERO);
-		eventually().until(() -> this.leases.get() > 500);
+		List<Future<?>> callers = hammer(hot, Duration.ofNanos(100_000));
+		advanceUntil(() -> this.leases.get() > 500);
 		end(callers);
 		assertThat(this.store.count(CommandKind.EXTEND)).isZero();
 		assertThat(hot.statistics().get(0).localHandoffs()).isZero();

@@ -19,9 +19,8 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -37,11 +36,19 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
  * Rules E7 (max-hold), E10, E11 and E12 of the protocol: how long a lock is kept, who may
  * enter again, and how it is given back.
  */
-class HoldRulesTests extends EngineFixture {
+class HoldRulesTests extends VirtualTimeFixture {
+
+	@Test
+	@Tag("E6")
+	void aRenewalOfAShortLeaseWhoseReplyIsLostIsTriedAgainInTime() {
+		Lease shortest = this.engine.acquire(stock().withTtl(SHORT_TTL));
+		this.faults.next(CommandKind.RENEW, Fault.dropReply());
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW) >= 3);
+		assertThat(shortest.release()).isTrue();
+	}
 
 	@Test
 	@Tag("E7")
-	@ExcludePauses
 	void afterItsMaxHoldALeaseIsRenewedNoMoreAndLost() {
 		AtomicInteger warned = new AtomicInteger();
 		LockEngine listening = engine(
@@ -55,33 +62,30 @@ class HoldRulesTests extends EngineFixture {
 				}));
 		long start = this.clock.nanoTime();
 		Lease lease = listening.acquire(stock().withTtl(SHORT_TTL).withMaxHold(Duration.ofSeconds(1)));
-		eventually().until(() -> lease.state() == LeaseState.LOST);
-		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isBetween(Duration.ofSeconds(1),
-				Duration.ofSeconds(5));
+		advanceUntil(() -> lease.state() == LeaseState.LOST);
+		assertThat(since(start)).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(5));
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::close)
 			.withMessageContaining("maxHold")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.MAX_HOLD));
-		eventually().until(() -> warned.get() == 1);
+		advanceUntil(() -> warned.get() == 1);
 	}
 
 	@Test
 	@Tag("E7")
-	@ExcludePauses
 	void maxHoldCountsForEachLeaseFromItsOwnStart() throws Exception {
 		LockRequest request = stock().withTtl(SHORT_TTL).withMaxHold(Duration.ofSeconds(3));
 		Lease first = heldByAnother(this.engine, request);
 		Future<Lease> waiting = waitingThread(this.engine, request);
-		eventually().until(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(2200)) > 0);
+		advanceUntil(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(2200)) > 0);
 		first.close();
 		Lease second = waiting.get(5, TimeUnit.SECONDS);
 		// Together, that is more than the max-hold and a ttl.
-		eventually().until(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(1900)) > 0);
+		advanceUntil(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(1900)) > 0);
 		assertThat(second.release()).isTrue();
 	}
 
 	@Test
 	@Tag("E10")
-	@ExcludePauses
 	void aMinHoldKeepsTheKeyTakenAfterTheRelease() {
 		LockEngine other = otherJvm("jvm-2");
 		Lease lease = this.engine.acquire(stock().withMinHold(Duration.ofSeconds(2)));
@@ -98,7 +102,6 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E10")
-	@ExcludePauses
 	void whileCoolingTheSameOwnerMayNotReEnterAndWaitersAreServedAfterwards() throws Exception {
 		this.engine.acquire(stock().withMinHold(Duration.ofSeconds(2))).close();
 		assertThatExceptionOfType(LockNotAcquiredException.class)
@@ -107,8 +110,8 @@ class HoldRulesTests extends EngineFixture {
 			.withMessageContaining("kept after its release for another ");
 		long start = this.clock.nanoTime();
 		this.engine.acquire(stock()).close();
-		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
-		eventually().until(() -> gateCount(this.engine) == 0);
+		assertThat(since(start)).isGreaterThan(Duration.ofMillis(300));
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -123,7 +126,7 @@ class HoldRulesTests extends EngineFixture {
 	@Tag("E10")
 	void aMinHoldThatIsOverFreesTheKeyAtOnce() {
 		Lease lease = this.engine.acquire(stock().withMinHold(Duration.ofMillis(50)));
-		eventually().until(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(60)) > 0);
+		advanceUntil(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(60)) > 0);
 		lease.close();
 		assertThat(storeIsEmpty()).isTrue();
 	}
@@ -221,7 +224,7 @@ class HoldRulesTests extends EngineFixture {
 		LockOwner owner = LockOwner.create("flow");
 		Lease outer = this.engine.acquire(stock().withOwner(owner));
 		Future<Boolean> stopping = onThread(() -> this.engine.stop(Duration.ofSeconds(5)));
-		eventually().until(() -> !this.engine.isRunning());
+		advanceUntil(() -> !this.engine.isRunning());
 		this.engine.acquire(stock().withOwner(owner)).close();
 		this.engine.acquireAsync(stock().withOwner(owner)).get(5, TimeUnit.SECONDS).close();
 		outer.close();
@@ -230,7 +233,6 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@ExcludePauses
 	void aNestedLeaseCanLengthenTheTtlButNeverShortenIt() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofSeconds(5)));
 		Lease shorter = this.engine.acquire(stock().withTtl(Duration.ofSeconds(1)));
@@ -255,15 +257,14 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@ExcludePauses
 	void anExtensionIsAFloorThatRenewalsDoNotShorten() {
 		Lease lease = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		lease.extend(Duration.ofSeconds(5));
 		assertThat(lease.remaining()).isGreaterThan(Duration.ofMillis(4_900));
 		long extended = this.clock.nanoTime();
 		long renewals = this.faults.count(CommandKind.RENEW);
-		eventually().until(() -> this.faults.count(CommandKind.RENEW) > renewals);
-		Duration since = Duration.ofNanos(this.clock.nanoTime() - extended);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW) > renewals);
+		Duration since = since(extended);
 		assertThat(lease.remaining().plus(since)).isGreaterThan(Duration.ofMillis(4_900));
 		assertThat(this.engine.find(key(), null))
 			.hasValueSatisfying((stored) -> assertThat(stored.remaining()).isGreaterThanOrEqualTo(lease.remaining()));
@@ -284,11 +285,10 @@ class HoldRulesTests extends EngineFixture {
 	@Test
 	@Tag("E5")
 	@Tag("E11")
-	@ExcludePauses
 	void aRenewalThatIsExecutedAfterALongerExtensionDoesNotEndTheLockBeforeTheLease() {
 		Lease lease = this.engine.acquire(stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.holdBack());
-		eventually().until(() -> !this.faults.heldBack().isEmpty());
+		advanceUntil(() -> !this.faults.heldBack().isEmpty());
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> lease.extend(Duration.ofSeconds(60)))
 			.withMessageContaining("may still be executed");
 		this.faults.heldBack().get(0).deliver();
@@ -300,11 +300,10 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@ExcludePauses
 	void aRenewalThatCertainlyWasNotExecutedDoesNotPreventAnExtension() {
 		Lease lease = this.engine.acquire(stock().withTtl(Duration.ofSeconds(2)));
 		this.faults.next(CommandKind.RENEW, Fault.failBefore(new StoreException("away", false, true, null)));
-		eventually().until(() -> this.faults.count(CommandKind.RENEW) > 0);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW) > 0);
 		lease.extend(Duration.ofSeconds(60));
 		assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(50));
 		lease.close();
@@ -337,12 +336,10 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E12")
-	@Tag("timing")
-	@ExcludePauses
 	void aReleaseWithoutAnAnswerIsReportedAndRepeatedButNeverThrown() {
 		AtomicReference<Throwable> unconfirmed = new AtomicReference<>();
 		AtomicInteger released = new AtomicInteger();
-		FaultyLockStore faulty = FaultyLockStore.around(this.server.connect("faulty"));
+		FaultyLockStore faulty = this.clock.faulty(this.server.connect("faulty"));
 		LockEngine listening = engine((builder) -> builder.store(faulty.store()).listener(new LockListener() {
 
 			@Override
@@ -356,28 +353,26 @@ class HoldRulesTests extends EngineFixture {
 			}
 
 		}));
-		Lease lease = listening.acquire(stock().withTtl(Duration.ofSeconds(3)));
+		Lease lease = listening.acquire(stock().withTtl(Duration.ofSeconds(30)));
 		faulty.next(CommandKind.RELEASE, Fault.dropRequest());
 		faulty.next(CommandKind.ABANDON, Fault.dropRequest());
 		lease.close();
 		assertThat(lease.state()).isEqualTo(LeaseState.RELEASED);
 		assertThat(unconfirmed.get()).hasMessageContaining("No reply");
 		assertThat(released).hasValue(1);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
 	@Tag("E12")
-	@Tag("timing")
-	@ExcludePauses
 	void aReleaseWithoutAnAnswerDoesNotStopTheNextLocalCaller() throws Exception {
-		Lease lease = heldByAnother(this.engine, stock().withTtl(Duration.ofSeconds(3)));
+		Lease lease = heldByAnother(this.engine, stock().withTtl(Duration.ofSeconds(30)));
 		this.faults.next(CommandKind.RELEASE, Fault.dropReply());
 		Future<Boolean> release = onThread(lease::release);
 		Future<Lease> next = onThread(() -> this.engine.acquire(stock()));
 		assertThat(release.get(5, TimeUnit.SECONDS)).isTrue();
 		next.get(5, TimeUnit.SECONDS).close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -385,7 +380,7 @@ class HoldRulesTests extends EngineFixture {
 	void workThatThrowsKeepsItsExceptionAndCarriesTheLoss() {
 		assertThatIllegalStateException().isThrownBy(() -> this.engine.execute(stock(), (lease) -> {
 			this.engine.forceRelease(key(), null, lease.fencingToken());
-			eventually().until(() -> !lease.isHeld());
+			advanceUntil(() -> !lease.isHeld());
 			throw new IllegalStateException("the work's own");
 		}))
 			.withMessage("the work's own")
@@ -395,23 +390,20 @@ class HoldRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@ExcludePauses
 	void afterAnExtensionIsOverTheLeaseIsRenewedByItsOwnTtlAgain() {
 		Lease lease = this.engine.acquire(stock().withTtl(SHORT_TTL));
 		lease.extend(Duration.ofSeconds(2));
-		long start = this.clock.nanoTime();
-		eventually().until(() -> Duration.ofNanos(this.clock.nanoTime() - start).compareTo(Duration.ofSeconds(4)) > 0);
+		this.clock.sleep(Duration.ofSeconds(4));
 		assertThat(lease.release()).isTrue();
 	}
 
 	@Test
-	@ExcludePauses
 	void aLeaseOfAThreadThatHasEndedIsNotRenewedForEverAndTheLossSaysWhy() throws Exception {
 		AtomicReference<Lease> leaked = new AtomicReference<>();
-		Thread careless = new Thread(() -> leaked.set(this.engine.acquire(stock().withTtl(SHORT_TTL))));
+		Thread careless = this.clock.newThread(() -> leaked.set(this.engine.acquire(stock().withTtl(SHORT_TTL))));
 		careless.start();
 		careless.join();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> leaked.get().assertHeld())
 			.withMessageContaining("try-with-resources")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.OWNER_GONE));
@@ -419,7 +411,6 @@ class HoldRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aShutdownRefusesNewCallersRenewsHoldersAndWaitsForThem() throws Exception {
 		Lease held = heldByAnother(this.engine, stock().withTtl(SHORT_TTL));
 		Future<Lease> waiting = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(20)));
@@ -427,11 +418,11 @@ class HoldRulesTests extends EngineFixture {
 		assertThat(waiting).failsWithin(Duration.ofSeconds(5))
 			.withThrowableThat()
 			.withMessageContaining("shutting down");
-		eventually().until(() -> !this.engine.isRunning());
+		advanceUntil(() -> !this.engine.isRunning());
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(LockRequest.of("other")))
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LockNotAcquiredException.Reason.SHUTTING_DOWN));
-		eventually().until(() -> this.faults.count(CommandKind.RENEW) >= 2);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW) >= 2);
 		assertThat(stopping).isNotDone();
 		assertThat(held.release()).isTrue();
 		assertThat(stopping.get(5, TimeUnit.SECONDS)).isTrue();

@@ -10,9 +10,8 @@ import io.distributedlock.LeaseState;
 import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
  * ttl from acquisition is over, if the work ended normally.
  */
 @Tag("E10")
-class KeepRulesTests extends EngineFixture {
+class KeepRulesTests extends VirtualTimeFixture {
 
 	private static final Duration TTL = Duration.ofMillis(900);
 
@@ -39,7 +38,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void afterANormalEndTheKeyIsRefusedToAllUntilTheTtlFromAcquisitionIsOver() {
 		LockEngine other = otherJvm("jvm-2");
 		long start = this.clock.nanoTime();
@@ -52,11 +50,10 @@ class KeepRulesTests extends EngineFixture {
 		assertThat(other.tryAcquire(oneTry())).isEmpty();
 		other.acquire(stock().withWaitTime(Duration.ofSeconds(5))).close();
 		assertThat(since(start)).isGreaterThanOrEqualTo(TTL.minusMillis(20)).isLessThan(Duration.ofSeconds(4));
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@ExcludePauses
 	void afterAnExceptionTheKeyIsFreeAtOnce() {
 		assertThatIllegalStateException().isThrownBy(() -> this.engine.executeWithoutResult(once(), (lease) -> {
 			throw new IllegalStateException("the work's own");
@@ -66,7 +63,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void whoAcquiresALeaseDecidesHimselfWhetherToKeep() {
 		this.engine.acquire(once()).close();
 		assertThat(storeIsEmpty()).isTrue();
@@ -79,7 +75,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void whatANestedLeaseKeepsStaysTakenAfterTheOuterOneToo() {
 		Lease outer = this.engine.acquire(stock().withTtl(TTL));
 		this.engine.executeWithoutResult(once(), (lease) -> assertThat(outer.isHeld()).isTrue());
@@ -93,19 +88,18 @@ class KeepRulesTests extends EngineFixture {
 	void aLockThatWasLostIsNotKept() {
 		Lease lease = this.engine.acquire(stock());
 		this.engine.forceRelease(key(), null, lease.fencingToken());
-		eventually().until(() -> lease.state() == LeaseState.LOST);
+		advanceUntil(() -> lease.state() == LeaseState.LOST);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::keep);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::close);
 		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	@Test
-	@ExcludePauses
 	void workUnderALockThatWasLostIsNotReportedAsKept() {
 		assertThatExceptionOfType(LockLostException.class)
 			.isThrownBy(() -> this.engine.executeWithoutResult(once().withTtl(Duration.ofSeconds(30)), (lease) -> {
 				this.engine.forceRelease(key(), null, lease.fencingToken());
-				eventually().until(() -> !lease.isHeld());
+				advanceUntil(() -> !lease.isHeld());
 			}));
 		otherJvm("jvm-2").acquire(oneTry()).close();
 	}
@@ -131,7 +125,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void anAsynchronousReleaseKeepsToo() throws Exception {
 		Lease lease = this.engine.acquireAsync(stock().withTtl(TTL)).get(5, TimeUnit.SECONDS);
 		lease.keep();
@@ -153,26 +146,23 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void theTimeCountsFromAcquisitionAlsoAfterARenewal() {
 		long start = this.clock.nanoTime();
 		this.engine.executeWithoutResult(stock().withTtl(Duration.ofSeconds(3)).withKeep(true),
-				(lease) -> eventually().until(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0));
+				(lease) -> advanceUntil(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0));
 		// The clock of the test starts a moment before the acquisition.
 		assertThat(remaining()).isLessThanOrEqualTo(Duration.ofMillis(1700));
 	}
 
 	@Test
-	@ExcludePauses
 	void workThatTookLongerThanTheTtlKeepsNothing() {
 		long start = this.clock.nanoTime();
 		this.engine.executeWithoutResult(once(),
-				(lease) -> eventually().until(() -> since(start).compareTo(TTL.plusMillis(100)) > 0));
+				(lease) -> advanceUntil(() -> since(start).compareTo(TTL.plusMillis(100)) > 0));
 		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	@Test
-	@ExcludePauses
 	void theWindowMayBeLongerThanTheTtl() {
 		LockRequest payment = stock().withTtl(TTL).withKeepFor(Duration.ofMinutes(10));
 		this.engine.executeWithoutResult(payment, (lease) -> assertThat(lease.remaining()).isLessThan(TTL));
@@ -181,7 +171,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void theWindowMayBeShorterThanTheTtl() {
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
 		});
@@ -189,7 +178,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
 	void afterACrashOthersCanTryAgainWhenTheTtlIsOver() throws Exception {
 		LockEngine other = otherJvm("jvm-2");
 		LockRequest payment = stock().withTtl(TTL).withKeepFor(Duration.ofMinutes(10));
@@ -198,7 +186,7 @@ class KeepRulesTests extends EngineFixture {
 			never.await();
 			return "done";
 		}));
-		eventually().until(() -> this.server.size() == 1);
+		advanceUntil(() -> this.server.size() == 1);
 		// From now on the first JVM is as good as dead.
 		this.faults.otherwise((kind) -> Fault.dropRequest());
 		long start = this.clock.nanoTime();
@@ -207,7 +195,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aNestedLeaseBringsItsOwnWindow() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(1)));
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
@@ -217,7 +204,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aNestedLeaseShortensNoWindow() {
 		this.engine.executeWithoutResult(stock().withTtl(Duration.ofMinutes(1)).withKeep(true),
 				(lease) -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (nested) -> {
@@ -226,7 +212,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void whatANestedLeaseAsksForDoesNotShortenTheWindowOfWhoKeepsByHand() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(10)));
 		this.engine.executeWithoutResult(stock().withKeep(true).withTtl(Duration.ofSeconds(5)), (lease) -> {
@@ -237,7 +222,6 @@ class KeepRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void workThatFailedIsNotKeptForItsWindowBecauseANestedOneWasDone() {
 		assertThatIllegalStateException()
 			.isThrownBy(() -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofDays(1)), (lease) -> {
@@ -257,10 +241,6 @@ class KeepRulesTests extends EngineFixture {
 
 	private Duration remaining() {
 		return this.engine.find(key(), null).orElseThrow().remaining();
-	}
-
-	private Duration since(long start) {
-		return Duration.ofNanos(this.clock.nanoTime() - start);
 	}
 
 }

@@ -8,9 +8,8 @@ import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -27,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * the rest.
  */
 @Tag("E10")
-class KeptKeysTests extends EngineFixture {
+class KeptKeysTests extends VirtualTimeFixture {
 
 	private static final Duration WINDOW = Duration.ofMinutes(30);
 
@@ -68,20 +67,18 @@ class KeptKeysTests extends EngineFixture {
 	void callerThatWaitsAcquiresTheKeyWhenItsPeriodEnds() throws Exception {
 		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofMillis(200)), Lease::fencingToken);
 		assertThat(this.engine.acquireAsync(stock().withWaitTime(WINDOW)).get(10, TimeUnit.SECONDS).release()).isTrue();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
-	@ExcludePauses
 	void unconfirmedKeepIsNotRetriedAfterTheLockHasExpired() {
 		StoreException outage = new StoreException("No route.", false, true, null);
 		this.faults.otherwise((kind) -> (kind == CommandKind.RELEASE) ? Fault.failBefore(outage) : Fault.none());
 		this.engine.executeWithoutResult(stock().withTtl(SHORT_TTL).withKeepFor(WINDOW), Lease::fencingToken);
-		eventually().during(Duration.ofMillis(1200)).until(() -> {
-			long retries = this.faults.count(CommandKind.RELEASE);
-			this.faults.resetCounts();
-			return retries == 0;
-		});
+		this.clock.sleep(SHORT_TTL.multipliedBy(3));
+		this.faults.resetCounts();
+		this.clock.sleep(Duration.ofSeconds(10));
+		assertThat(this.faults.count(CommandKind.RELEASE)).isZero();
 	}
 
 	private static LockRequest payment(int id) {

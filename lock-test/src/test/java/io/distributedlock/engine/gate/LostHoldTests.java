@@ -19,9 +19,8 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * whatever its owner does.
  */
 @Tag("E11")
-class LostHoldTests extends EngineFixture {
+class LostHoldTests extends VirtualTimeFixture {
 
 	private static final LockRequest ONCE = stock().withWaitTime(Duration.ZERO);
 
@@ -44,7 +43,7 @@ class LostHoldTests extends EngineFixture {
 
 	private void force(Lease lease) {
 		assertThat(this.other.forceRelease(key(), null, lease.fencingToken())).isTrue();
-		eventually().until(() -> lease.state() == LeaseState.LOST);
+		advanceUntil(() -> lease.state() == LeaseState.LOST);
 	}
 
 	private static Stream<Named<BiConsumer<LockEngine, LockRequest>>> waysToAcquire() {
@@ -95,7 +94,7 @@ class LostHoldTests extends EngineFixture {
 				.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.FORCE_RELEASED));
 		}
 		assertThat(LockContext.leases()).containsExactly(lost);
-		eventually().until(() -> storeIsEmpty() && gateCount(this.engine) == 0);
+		advanceUntil(() -> storeIsEmpty() && gateCount(this.engine) == 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lost::close);
 		way.accept(this.engine, stock());
 	}
@@ -110,9 +109,7 @@ class LostHoldTests extends EngineFixture {
 	@MethodSource("kinds")
 	void aLeaseWhoseTimeIsOverIsLostBeforeAnybodySaysSo(LockRequest kind) {
 		Lease lost = this.engine.acquire(kind.withTtl(Duration.ofMillis(500)).withRenew(false));
-		while (lost.isHeld()) {
-			Thread.onSpinWait();
-		}
+		this.clock.jump(lost.remaining());
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> this.engine.acquire(kind))
 			.withMessageContaining("Renewal is disabled, so the lease expires after 500ms")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(LossReason.EXPIRED));
@@ -157,7 +154,7 @@ class LostHoldTests extends EngineFixture {
 		Lease others = this.other.acquire(stock());
 		CompletableFuture<Lease> plain = this.engine.acquireAsync(patient);
 		CompletableFuture<Lease> inOrder = this.engine.acquireAsync(patient.withFair(true));
-		eventually().until(() -> waiters(this.engine) == 2);
+		advanceUntil(() -> waiters(this.engine) == 2);
 		others.close();
 		Lease first = (Lease) CompletableFuture.anyOf(plain, inOrder).get(10, TimeUnit.SECONDS);
 		CompletableFuture<Lease> second = plain.isDone() ? inOrder : plain;
@@ -166,7 +163,7 @@ class LostHoldTests extends EngineFixture {
 			.withThrowableThat()
 			.withCauseInstanceOf(LockLostException.class);
 		assertThat(flow.leases()).containsExactly(first);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 		first.release();
 		this.engine.acquire(patient).close();
 	}
@@ -182,11 +179,10 @@ class LostHoldTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void pastItsMaxHoldAHoldTakesNobodyInButCanStillBeGivenBack() {
 		Lease outer = this.engine.acquire(stock().withMaxHold(Duration.ofMillis(50)));
 		this.engine.acquire(stock()).close();
-		eventually().until(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(50)) > 0);
+		advanceUntil(() -> this.engine.held().get(0).held().compareTo(Duration.ofMillis(50)) > 0);
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> this.engine.acquire(stock()))
 			.withMessageContaining("no longer renewed")
 			.withMessageContaining("Increase maxHold")
@@ -217,7 +213,7 @@ class LostHoldTests extends EngineFixture {
 		LockEngine pausing = engine((builder) -> builder.store(this.server.connect("pausing")).beforeWork((lease) -> {
 			lease.onLost((loss) -> told.set(true));
 			force(lease);
-			eventually().untilTrue(told);
+			advanceUntil(told::get);
 		}));
 		Lock lock = pausing.asLock(stock());
 		lock.lock();
@@ -233,9 +229,9 @@ class LostHoldTests extends EngineFixture {
 		LockRequest patient = stock().withWaitTime(Duration.ofSeconds(20));
 		Lease others = this.other.acquire(stock().withOwner(LockOwner.create("others")));
 		CompletableFuture<Lease> inOrder = this.engine.acquireAsync(explicit(patient).withFair(true));
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		Future<Lease> losing = onThread(() -> {
-			eventually().until(() -> waiters(this.engine) == 2);
+			advanceUntil(() -> waiters(this.engine) == 2);
 			others.close();
 			Lease first = inOrder.get(10, TimeUnit.SECONDS);
 			force(first);

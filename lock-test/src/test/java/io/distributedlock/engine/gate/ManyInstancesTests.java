@@ -13,8 +13,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.FaultyLockStore;
@@ -22,7 +22,6 @@ import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,19 +29,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests of long queues for one key. The engines' clock advances only when a test moves
- * it, and the store's clock stands still.
+ * Tests of long queues for one key. The store's clock stands still.
  */
 @Tag("E8")
-@Timeout(120)
-class ManyInstancesTests extends EngineFixture {
+class ManyInstancesTests extends VirtualTimeFixture {
 
 	private static final int TARGET_ROUND_MILLIS = 150;
 
 	/** An eighth of 50 ms, rounded up to whole critical sections of 1 ms. */
 	private static final int SHORTEST_SLICE_MILLIS = 7;
-
-	private final ManualTicker time = new ManualTicker();
 
 	private final InMemoryLockServer records = InMemoryLockServer.builder()
 		.ticker(new ManualTicker())
@@ -100,10 +95,10 @@ class ManyInstancesTests extends EngineFixture {
 		awaitQueue(1);
 		CompletableFuture<Lease> writing = instance("writer").acquireAsync(request());
 		awaitQueue(2);
-		this.time.advance(Duration.ofMillis(TARGET_ROUND_MILLIS));
+		this.clock.sleep(Duration.ofMillis(TARGET_ROUND_MILLIS));
 		first.close();
 		Lease reader = reading.get();
-		this.time.advance(Duration.ofMillis(SHORTEST_SLICE_MILLIS));
+		this.clock.sleep(Duration.ofMillis(SHORTEST_SLICE_MILLIS));
 		CompletableFuture<Lease> lateReader = readers.acquireAsync(request().withMode(LockMode.READ));
 		awaitQueue(2);
 		reader.close();
@@ -115,22 +110,19 @@ class ManyInstancesTests extends EngineFixture {
 
 	@Test
 	void oneCommandRefreshesAllFairCallersOfAnInstance() {
-		FaultyLockStore store = FaultyLockStore.around(this.records.connect("fair"));
-		LockEngine waiting = instance(store.store(), Duration.ofMillis(400));
+		FaultyLockStore store = this.clock.faulty(this.records.connect("fair"));
+		LockEngine waiting = instance(store.store());
 		this.observer.acquire(request());
 		for (int callers = 1; callers <= 10; callers++) {
 			waiting.acquireAsync(request().withFair(true));
 			awaitQueue(callers);
-			this.time.advance(Duration.ofMillis(25));
+			this.clock.sleep(Duration.ofMillis(25));
 		}
 		long before = store.count(CommandKind.ACQUIRE_IN_ORDER);
-		long start = this.time.nanoTime();
-		eventually().atMost(Duration.ofSeconds(60)).until(() -> {
-			this.time.advance(Duration.ofMillis(2));
-			return store.count(CommandKind.ACQUIRE_IN_ORDER) >= before + 5;
-		});
-		// A re-check interval is at least 300 ms. A slow timer only lengthens it.
-		assertThat(Duration.ofNanos(this.time.nanoTime() - start)).isGreaterThan(Duration.ofMillis(4 * 300));
+		long start = this.clock.nanoTime();
+		advanceUntil(() -> store.count(CommandKind.ACQUIRE_IN_ORDER) >= before + 5);
+		// A re-check interval is at least 300 ms.
+		assertThat(Duration.ofNanos(this.clock.nanoTime() - start)).isGreaterThan(Duration.ofMillis(4 * 300));
 	}
 
 	/** Each caller holds the lock for 1 ms, and immediately requests it again. */
@@ -146,9 +138,10 @@ class ManyInstancesTests extends EngineFixture {
 		start.close();
 		List<Call> calls = new ArrayList<>();
 		while (calls.size() < leases) {
+			advanceUntil(() -> !this.granted.isEmpty());
 			Call call = this.granted.take();
 			calls.add(call);
-			this.time.advance(Duration.ofMillis(1));
+			this.clock.jump(Duration.ofMillis(1));
 			call(call.instance());
 			call.lease().close();
 		}
@@ -156,27 +149,23 @@ class ManyInstancesTests extends EngineFixture {
 	}
 
 	private void call(LockEngine instance) {
-		long start = this.time.nanoTime();
+		long start = this.clock.nanoTime();
 		instance.acquireAsync(request())
 			.thenAccept((lease) -> this.granted
-				.add(new Call(instance, lease, TimeUnit.NANOSECONDS.toMillis(this.time.nanoTime() - start))));
+				.add(new Call(instance, lease, TimeUnit.NANOSECONDS.toMillis(this.clock.nanoTime() - start))));
 	}
 
 	private void awaitQueue(int length) {
-		eventually().until(() -> this.observer.find(key(), null).orElseThrow().queue().size() == length);
+		advanceUntil(() -> this.observer.find(key(), null).orElseThrow().queue().size() == length);
 	}
 
 	private LockEngine instance(String name) {
-		// Re-checks run in real time, so one could span several steps of the clock.
-		return instance(this.records.connect(name), Duration.ofMinutes(10));
+		return instance(this.records.connect(name));
 	}
 
-	private LockEngine instance(LockStore store, Duration recheck) {
-		return engine((builder) -> builder.store(store)
-			.ticker(this.time)
-			.recheck(recheck)
-			.commandTimeout(Duration.ofSeconds(30))
-			.deadlockDetection(false));
+	private LockEngine instance(LockStore store) {
+		return engine(
+				(builder) -> builder.store(store).commandTimeout(Duration.ofSeconds(30)).deadlockDetection(false));
 	}
 
 	private static LockRequest request() {

@@ -21,8 +21,8 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
 import io.distributedlock.OnOutage;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
@@ -30,7 +30,6 @@ import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.HeldRequest;
 import io.distributedlock.test.InMemoryLockServer;
-import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +43,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Rule E20: many waiting callers cannot overload the store.
  */
 @Tag("E20")
-class ManyWaitersTests extends EngineFixture {
+class ManyWaitersTests extends VirtualTimeFixture {
 
 	private static final int ALL_SLOTS = CommandBudget.IMMEDIATE_SLOTS + CommandBudget.BACKGROUND_SLOTS;
 
@@ -55,7 +54,7 @@ class ManyWaitersTests extends EngineFixture {
 	private static final Set<CommandKind> OF_WAITERS = Set.of(CommandKind.ACQUIRE_OR_ENQUEUE,
 			CommandKind.ACQUIRE_SHARED, CommandKind.ACQUIRE_IN_ORDER);
 
-	private final FaultyLockStore slow = FaultyLockStore.around(this.server.connect("slow"));
+	private final FaultyLockStore slow = this.clock.faulty(this.server.connect("slow"));
 
 	private final LockEngine locks = engine((builder) -> builder.store(this.slow.store()).commandTimeout(LONG));
 
@@ -68,7 +67,7 @@ class ManyWaitersTests extends EngineFixture {
 		assertThat(this.locks.acquire(stock().withWaitTime(Duration.ZERO)).release()).isTrue();
 		deliverAll();
 		callers.forEach((caller) -> assertThat(lease(caller).release()).isTrue());
-		eventually().until(() -> gateCount(this.locks) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.locks) == 0 && storeIsEmpty());
 	}
 
 	@ParameterizedTest
@@ -92,9 +91,7 @@ class ManyWaitersTests extends EngineFixture {
 		start(Kind.EXCLUSIVE, ALL_SLOTS + 400);
 		assertInFlight(ALL_SLOTS);
 		List.copyOf(this.slow.heldBack()).subList(0, CommandBudget.IMMEDIATE_SLOTS).forEach(HeldRequest::deliver);
-		eventually().during(Duration.ofMillis(100))
-			.until(() -> this.slow.heldBack().size() == ALL_SLOTS + CommandBudget.IMMEDIATE_SLOTS
-					- CommandBudget.RESERVED_SLOTS);
+		assertInFlight(ALL_SLOTS + CommandBudget.IMMEDIATE_SLOTS - CommandBudget.RESERVED_SLOTS);
 	}
 
 	@Test
@@ -104,7 +101,7 @@ class ManyWaitersTests extends EngineFixture {
 		assertInFlight(ALL_SLOTS);
 		CompletableFuture<Lease> urgent = this.locks.acquireAsync(stock().withWaitTime(Duration.ofSeconds(9)));
 		this.slow.heldBack().get(ALL_SLOTS - 1).deliver();
-		eventually().until(() -> this.slow.heldBack().size() == ALL_SLOTS + 1);
+		advanceUntil(() -> this.slow.heldBack().size() == ALL_SLOTS + 1);
 		this.slow.heldBack().get(ALL_SLOTS).deliver();
 		assertThat(lease(urgent).release()).isTrue();
 	}
@@ -120,7 +117,7 @@ class ManyWaitersTests extends EngineFixture {
 			.withMessageContaining("'stock:42'")
 			.withMessageContaining("was busy with the requests of other callers")
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(Reason.PREDICTED_TIMEOUT));
-		eventually().until(() -> gateCount(this.locks) == ALL_SLOTS);
+		advanceUntil(() -> gateCount(this.locks) == ALL_SLOTS);
 	}
 
 	@ParameterizedTest
@@ -156,7 +153,7 @@ class ManyWaitersTests extends EngineFixture {
 		assertInFlight(ALL_SLOTS - CommandBudget.RESERVED_SLOTS);
 		assertThat(this.locks.acquire(stock()).release()).isTrue();
 		deliverAll();
-		eventually().until(() -> gateCount(this.locks) == 0);
+		advanceUntil(() -> gateCount(this.locks) == 0);
 		held.forEach(Lease::release);
 		assertThat(storeIsEmpty()).isTrue();
 	}
@@ -184,11 +181,11 @@ class ManyWaitersTests extends EngineFixture {
 	@ParameterizedTest
 	@EnumSource
 	void callerAboveTheLimitSendsNothingToABusyStore(Kind kind) {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("limited"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("limited"));
 		LockEngine limited = engine((builder) -> builder.store(store.store()).commandTimeout(LONG).maxWaiters(600));
 		store.otherwise((command) -> Fault.holdBack());
 		IntStream.range(0, 600).forEach((id) -> limited.acquireAsync(order(id)));
-		eventually().until(() -> store.count() == ALL_SLOTS);
+		advanceUntil(() -> store.count() == ALL_SLOTS);
 		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> limited.acquire(kind.of(stock())))
 			.withMessageContaining("limit of 600 waiting callers");
 		assertThat(store.count()).isEqualTo(ALL_SLOTS);
@@ -197,8 +194,8 @@ class ManyWaitersTests extends EngineFixture {
 
 	@Test
 	void fairCallersKeepTheirOrderBeyondThePlacesInTheStore() {
-		InMemoryLockServer patient = InMemoryLockServer.builder().queueEntryTtl(LONG).build();
-		FaultyLockStore store = FaultyLockStore.around(patient.connect("fair"));
+		InMemoryLockServer patient = InMemoryLockServer.builder().ticker(this.clock).queueEntryTtl(LONG).build();
+		FaultyLockStore store = this.clock.faulty(patient.connect("fair"));
 		LockEngine fair = engine((builder) -> builder.store(store.store()).commandTimeout(LONG));
 		store.next(CommandKind.ACQUIRE_IN_ORDER, Fault.holdBack());
 		ConcurrentLinkedQueue<Integer> served = new ConcurrentLinkedQueue<>();
@@ -208,7 +205,7 @@ class ManyWaitersTests extends EngineFixture {
 			lease.releaseAsync();
 		}));
 		store.heldBack().get(0).deliver();
-		eventually().atMost(Duration.ofMinutes(1)).until(() -> served.size() == arrivals.size());
+		advanceUntil(() -> served.size() == arrivals.size());
 		assertThat(served).containsExactlyElementsOf(arrivals);
 	}
 
@@ -219,16 +216,17 @@ class ManyWaitersTests extends EngineFixture {
 		List<CompletableFuture<Lease>> callers = IntStream.range(0, 1500)
 			.mapToObj((id) -> this.locks.acquireAsync(kind.of(order(0))))
 			.toList();
-		eventually().untilAsserted(() -> assertThat(places()).isBetween(AskSchedule.PLACES, 1100));
+		advanceUntil(() -> places() >= AskSchedule.PLACES);
+		assertThat(places()).isLessThanOrEqualTo(1100);
 		assertThat(waiters(this.locks)).isEqualTo(1500);
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.locks.acquire(kind.of(order(0)).withWaitTime(Duration.ofMillis(20))))
 			.satisfies((ex) -> assertThat(ex.reason()).isEqualTo(Reason.TIMED_OUT));
 		callers.subList(0, 1499).forEach((caller) -> caller.cancel(false));
-		eventually().until(() -> places() == 1);
+		advanceUntil(() -> places() == 1);
 		held.release();
 		assertThat(lease(callers.get(1499)).release()).isTrue();
-		eventually().until(() -> gateCount(this.locks) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.locks) == 0 && storeIsEmpty());
 	}
 
 	private int places() {
@@ -268,15 +266,14 @@ class ManyWaitersTests extends EngineFixture {
 		List<CompletableFuture<MultiLease>> callers = IntStream.range(0, 1000)
 			.mapToObj((id) -> this.locks.acquireAllAsync(List.of(order(2 * id), order(2 * id + 1))))
 			.toList();
-		eventually().during(Duration.ofMillis(100))
-			.untilAsserted(() -> assertThat(this.slow.heldBack().size()).isBetween(ALL_SLOTS, ALL_SLOTS + 32));
+		this.clock.sleep(Duration.ofMillis(100));
+		assertThat(this.slow.heldBack().size()).isBetween(ALL_SLOTS, ALL_SLOTS + 32);
 		deliverAll();
-		callers.forEach((caller) -> assertThat(caller.orTimeout(20, TimeUnit.SECONDS).join().leases()).hasSize(2));
+		callers.forEach((caller) -> assertThat(lease(caller).leases()).hasSize(2));
 	}
 
 	@ParameterizedTest
 	@EnumSource(names = { "FAIR", "PERMIT" })
-	@Tag("timing")
 	void callerThatReceivedItsPlaceLateIsToldOfAnOutage(Kind kind) {
 		holdBack(OF_WAITERS);
 		List<CompletableFuture<Lease>> first = IntStream.range(0, 1100)
@@ -290,7 +287,7 @@ class ManyWaitersTests extends EngineFixture {
 
 	@Test
 	void localFallbackNeedsNoSlotDuringAnOutage() {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("degrading"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("degrading"));
 		LockEngine degrading = engine((builder) -> builder.store(store.store())
 			.commandTimeout(LONG)
 			.policies((name) -> new LockPolicy(null, name.equals("stock") ? OnOutage.LOCAL : OnOutage.FAIL)));
@@ -298,16 +295,16 @@ class ManyWaitersTests extends EngineFixture {
 		degrading.acquire(stock()).release();
 		store.otherwise((command) -> Fault.holdBack());
 		IntStream.range(0, ALL_SLOTS + 10).forEach((id) -> degrading.acquireAsync(order(id)));
-		eventually().until(() -> store.heldBack().size() == ALL_SLOTS);
+		advanceUntil(() -> store.heldBack().size() == ALL_SLOTS);
 		store.otherwise((command) -> Fault.failBefore(NO_ROUTE));
 		assertThat(degrading.acquire(stock()).isDegraded()).isTrue();
 	}
 
 	@Test
 	void cleanUpThatWaitedLongerThanTheTtlIsDropped() {
-		ManualTicker ticker = new ManualTicker();
+		// The held commands must not time out when the clock jumps.
 		FaultyLockStore store = FaultyLockStore.around(this.server.connect("hanging"));
-		LockEngine hanging = engine((builder) -> builder.store(store.store()).commandTimeout(LONG).ticker(ticker));
+		LockEngine hanging = engine((builder) -> builder.store(store.store()).commandTimeout(LONG));
 		holdInAnotherInstance(1000);
 		List<CompletableFuture<Lease>> callers = IntStream.range(0, 1000)
 			.mapToObj((id) -> hanging.acquireAsync(order(id)))
@@ -315,10 +312,10 @@ class ManyWaitersTests extends EngineFixture {
 		store.otherwise((command) -> (command == CommandKind.ABANDON) ? Fault.holdBack() : Fault.none());
 		callers.forEach((caller) -> caller.cancel(false));
 		int sent = ALL_SLOTS - CommandBudget.RESERVED_SLOTS;
-		eventually().until(() -> store.heldBack().size() == sent);
-		ticker.advance(LONG.multipliedBy(2));
+		advanceUntil(() -> store.heldBack().size() == sent);
+		this.clock.jump(LONG.multipliedBy(2));
 		store.heldBack().get(sent - 1).deliver();
-		eventually().until(() -> gateCount(hanging) == sent - 1);
+		advanceUntil(() -> gateCount(hanging) == sent - 1);
 	}
 
 	private void beginOutage() {
@@ -331,8 +328,11 @@ class ManyWaitersTests extends EngineFixture {
 		return LockRequest.of("order", id).withTtl(LONG).withWaitTime(LONG);
 	}
 
-	private static Lease lease(CompletableFuture<Lease> caller) {
-		return caller.orTimeout(20, TimeUnit.SECONDS).join();
+	private <T> T lease(CompletableFuture<T> caller) {
+		if (!caller.isDone()) {
+			advanceUntil(caller::isDone);
+		}
+		return caller.join();
 	}
 
 	private List<CompletableFuture<Lease>> start(Kind kind, int callers) {
@@ -352,8 +352,9 @@ class ManyWaitersTests extends EngineFixture {
 	}
 
 	private void assertInFlight(int commands) {
-		eventually().during(Duration.ofMillis(100))
-			.untilAsserted(() -> assertThat(this.slow.heldBack().size()).isEqualTo(commands));
+		advanceUntil(() -> this.slow.heldBack().size() >= commands);
+		this.clock.sleep(Duration.ofMillis(100));
+		assertThat(this.slow.heldBack().size()).isEqualTo(commands);
 	}
 
 	private void deliverAll() {

@@ -16,8 +16,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
+import io.distributedlock.engine.VirtualTimeFixture;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Nested owners (rule E19).
  */
-class NestedOwnerRulesTests extends EngineFixture {
+class NestedOwnerRulesTests extends VirtualTimeFixture {
 
 	private static final Duration WAIT = Duration.ofSeconds(10);
 
@@ -52,7 +51,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 		first.close();
 		second.join().close();
 		outer.close();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -98,7 +97,6 @@ class NestedOwnerRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void lockOfAChildIsRenewedAfterTheThreadOfItsParentHasEnded() throws Exception {
 		LockRequest request = STOCK.withTtl(SHORT_TTL).asWork();
 		Lease inner = onThread(() -> {
@@ -106,8 +104,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 				return acquire(outer.owner().forCall("child"), request);
 			}
 		}).get();
-		long start = this.clock.nanoTime();
-		eventually().until(() -> this.clock.nanoTime() - start > SHORT_TTL.plusMillis(300).toNanos());
+		this.clock.sleep(SHORT_TTL.plusMillis(300));
 		assertThat(inner.isHeld()).isTrue();
 	}
 
@@ -125,12 +122,12 @@ class NestedOwnerRulesTests extends EngineFixture {
 	@Test
 	void keyThatASiblingKeepsIsUnavailableUntilThePeriodExpires() {
 		acquire(this.parent, STOCK);
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		try (Lease first = acquire(child(), STOCK.withKeepFor(Duration.ofMillis(300)))) {
 			first.keep();
 		}
 		acquire(child(), STOCK);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(300));
+		assertThat(since(start)).isGreaterThanOrEqualTo(Duration.ofMillis(300));
 	}
 
 	@Test
@@ -174,7 +171,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 		Lease inner = acquire(child(), READ);
 		outer.close();
 		CompletableFuture<Lease> writer = otherJvm("jvm-2").acquireAsync(STOCK);
-		eventually().until(() -> !isAvailable(LockOwner.create("other"), READ));
+		advanceUntil(() -> !isAvailable(LockOwner.create("other"), READ));
 		assertThat(isAvailable(this.parent, READ)).isFalse();
 		inner.close();
 		assertThat(writer).succeedsWithin(WAIT);
@@ -190,7 +187,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 		inner.close();
 		assertThat(later.isHeld()).isTrue();
 		later.close();
-		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -211,7 +208,7 @@ class NestedOwnerRulesTests extends EngineFixture {
 		MultiLease first = as(this.parent, () -> this.engine.acquireAllAsync(List.of(ORDER, STOCK))).join();
 		CompletableFuture<MultiLease> second = as(this.parent,
 				() -> this.engine.acquireAllAsync(List.of(STOCK, ORDER)));
-		eventually().until(() -> waiters(this.engine) == 1);
+		advanceUntil(() -> waiters(this.engine) == 1);
 		first.close();
 		MultiLease leases = second.join();
 		CompletableFuture<Lease> third = as(this.parent, () -> this.engine.acquireAsync(STOCK));
@@ -294,7 +291,8 @@ class NestedOwnerRulesTests extends EngineFixture {
 		acquire(this.parent, STOCK);
 		Lease first = acquire(child(), STOCK);
 		List<CompletableFuture<Lease>> others = List.of(waiting(child(), STOCK), waiting(child(), STOCK));
-		eventually().during(Duration.ofMillis(300)).until(() -> others.stream().noneMatch(Future::isDone));
+		this.clock.sleep(Duration.ofMillis(300));
+		assertThat(others).noneMatch(Future::isDone);
 		first.close();
 		others.forEach((other) -> other.join().close());
 	}

@@ -11,9 +11,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.InMemoryLockStore;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Locks that a number of callers may hold at once.
  */
-class PermitRulesTests extends EngineFixture {
+class PermitRulesTests extends VirtualTimeFixture {
 
 	private static LockRequest permit() {
 		return stock().withPermits(3).withWaitTime(Duration.ofSeconds(10));
@@ -41,7 +40,7 @@ class PermitRulesTests extends EngineFixture {
 				for (int j = 0; j < 10; j++) {
 					Lease lease = jvm.acquire(permit());
 					most.accumulateAndGet(in.incrementAndGet(), Math::max);
-					Thread.sleep(1);
+					this.clock.sleep(Duration.ofMillis(1));
 					in.decrementAndGet();
 					lease.close();
 				}
@@ -52,8 +51,8 @@ class PermitRulesTests extends EngineFixture {
 			caller.get(60, TimeUnit.SECONDS);
 		}
 		assertThat(most).hasValue(3);
-		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(this::storeIsEmpty);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -81,18 +80,16 @@ class PermitRulesTests extends EngineFixture {
 			heldByAnother(dead, permit().withTtl(SHORT_TTL));
 		}
 		dying.close();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		this.engine.acquire(permit()).close();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(SHORT_TTL.plusSeconds(4));
+		assertThat(since(start)).isLessThan(SHORT_TTL.plusSeconds(4));
 	}
 
 	@Test
-	@ExcludePauses
 	void permitsAreRenewed() throws Exception {
 		Lease first = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, permit().withTtl(SHORT_TTL));
-		long start = this.clock.nanoTime();
-		eventually().until(() -> this.clock.nanoTime() - start > SHORT_TTL.multipliedBy(2).toNanos());
+		this.clock.sleep(SHORT_TTL.multipliedBy(2));
 		assertThat(first.isHeld() && second.isHeld()).isTrue();
 		first.close();
 		second.close();
@@ -111,7 +108,6 @@ class PermitRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aMinHoldKeepsThePermitTaken() throws Exception {
 		LockRequest two = stock().withPermits(2).withWaitTime(Duration.ofSeconds(5));
 		Lease kept = heldByAnother(this.engine, two.withMinHold(Duration.ofMillis(1500)));
@@ -121,7 +117,7 @@ class PermitRulesTests extends EngineFixture {
 		this.engine.acquire(two).close();
 		assertThat(other.isHeld()).isTrue();
 		other.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -150,11 +146,11 @@ class PermitRulesTests extends EngineFixture {
 		Lease first = heldByAnother(this.engine, permit());
 		Lease second = heldByAnother(this.engine, permit());
 		assertThat(otherJvm("operator").forceRelease(key(), null, first.fencingToken())).isTrue();
-		eventually().until(() -> first.state() == LeaseState.LOST);
+		advanceUntil(() -> first.state() == LeaseState.LOST);
 		assertThat(second.isHeld()).isTrue();
 		first.release();
 		second.close();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 }

@@ -20,17 +20,13 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LossReason;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
-import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.ForwardingLockStore;
 import io.distributedlock.test.InMemoryLockStore;
-import io.distributedlock.test.ManualTicker;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Rule S3: readers.
  */
-class ReaderRulesTests extends EngineFixture {
+class ReaderRulesTests extends VirtualTimeFixture {
 
 	private static LockRequest reading() {
 		return stock().withMode(LockMode.READ);
@@ -98,12 +94,10 @@ class ReaderRulesTests extends EngineFixture {
 		assertThat(readers).allMatch(Lease::isHeld);
 		assertThat(readers).allMatch((reader) -> reader.fencingToken() >= writer.fencingToken());
 		readers.forEach(Lease::close);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void aWaitingWriterIsNotStarvedByReadersThatComeAgainAndAgain() throws Exception {
 		AtomicBoolean stop = new AtomicBoolean();
 		List<Future<Integer>> readers = new ArrayList<>();
@@ -115,7 +109,7 @@ class ReaderRulesTests extends EngineFixture {
 				while (!stop.get()) {
 					Lease lease = jvm.acquire(reading().withWaitTime(Duration.ofSeconds(10)));
 					reading.countDown();
-					Thread.sleep(1);
+					this.clock.sleep(Duration.ofMillis(1));
 					lease.close();
 					reads++;
 				}
@@ -132,7 +126,7 @@ class ReaderRulesTests extends EngineFixture {
 		for (Future<Integer> reader : readers) {
 			assertThat(reader.get(10, TimeUnit.SECONDS)).isPositive();
 		}
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -196,15 +190,14 @@ class ReaderRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void aReaderThatStaysTooLongLosesItsLeaseAndTheOthersKeepTheirs() throws Exception {
 		LockRequest brief = reading().withTtl(SHORT_TTL).withMaxHold(Duration.ofMillis(300));
 		Lease first = heldByAnother(this.engine, brief);
 		AtomicReference<LockLostException> loss = new AtomicReference<>();
 		first.onLost(loss::set);
 		Lease second = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
-		eventually().until(() -> first.state() == LeaseState.LOST);
-		eventually().untilAsserted(() -> assertThat(loss.get()).isNotNull());
+		advanceUntil(() -> first.state() == LeaseState.LOST);
+		advanceUntil(() -> loss.get() != null);
 		assertThat(loss.get().reason()).isEqualTo(LossReason.MAX_HOLD);
 		assertThat(first.isHeld()).isFalse();
 		assertThat(second.isHeld()).isTrue();
@@ -216,46 +209,41 @@ class ReaderRulesTests extends EngineFixture {
 
 	@Test
 	void whatAReaderHasExtendedBeyondItsMaxHoldLastsAlsoWhenOthersComeAndGo() throws Exception {
-		ManualTicker ticker = new ManualTicker();
-		FaultyLockStore counted = FaultyLockStore.around(this.server.connect("slow"));
-		LockEngine slow = engine((builder) -> builder.store(counted.store()).ticker(ticker));
 		LockRequest request = reading().withTtl(Duration.ofSeconds(9));
-		Lease extended = heldByAnother(slow, request.withMaxHold(Duration.ofSeconds(10)));
-		Lease other = heldByAnother(slow, request);
+		Lease extended = heldByAnother(this.engine, request.withMaxHold(Duration.ofSeconds(10)));
+		Lease other = heldByAnother(this.engine, request);
 		extended.extend(Duration.ofSeconds(60));
 		// Past the max-hold of the first, so that the room is renewed for the other
 		// alone.
-		ticker.advance(Duration.ofSeconds(25));
-		eventually().until(() -> counted.count(CommandKind.RENEW_SHARED) >= 2);
+		this.clock.jump(Duration.ofSeconds(25));
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 2);
 		other.close();
-		ticker.advance(Duration.ofSeconds(30));
+		this.clock.jump(Duration.ofSeconds(30));
 		assertThat(extended.isHeld()).isTrue();
 		extended.close();
 	}
 
 	@Test
-	@ExcludePauses
 	void aRoomIsRenewedOnceForAllAndAsLongAsAnybodyIsIn() throws Exception {
 		Lease first = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease second = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
-		eventually().until(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 2);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 2);
 		first.close();
 		this.faults.resetCounts();
-		eventually().until(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 4);
+		advanceUntil(() -> this.faults.count(CommandKind.RENEW_SHARED) >= 4);
 		assertThat(second.isHeld()).isTrue();
 		second.close();
 	}
 
 	@Test
-	@ExcludePauses
 	void aReaderThatIsNotRenewedEndsAfterItsTtlWhateverOthersDo() throws Exception {
 		Lease renewed = heldByAnother(this.engine, reading().withTtl(SHORT_TTL));
 		Lease single = heldByAnother(this.engine, reading().withTtl(SHORT_TTL).withRenew(false));
-		eventually().until(() -> single.state() == LeaseState.LOST);
+		advanceUntil(() -> single.state() == LeaseState.LOST);
 		assertThat(renewed.isHeld()).isTrue();
 		single.release();
 		renewed.close();
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
@@ -263,11 +251,11 @@ class ReaderRulesTests extends EngineFixture {
 		Lease first = heldByAnother(this.engine, reading());
 		Lease second = heldByAnother(this.engine, reading());
 		assertThat(otherJvm("operator").forceRelease(key(), null, first.fencingToken())).isTrue();
-		eventually().until(() -> first.state() == LeaseState.LOST && second.state() == LeaseState.LOST);
+		advanceUntil(() -> first.state() == LeaseState.LOST && second.state() == LeaseState.LOST);
 		assertThat(first.isHeld()).isFalse();
 		first.release();
 		second.release();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -276,18 +264,17 @@ class ReaderRulesTests extends EngineFixture {
 		LockEngine dead = engine((builder) -> builder.store(dying));
 		heldByAnother(dead, reading().withTtl(SHORT_TTL));
 		dying.close();
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		this.engine.acquire(stock().withWaitTime(Duration.ofSeconds(15))).close();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(SHORT_TTL.plusSeconds(4));
+		assertThat(since(start)).isLessThan(SHORT_TTL.plusSeconds(4));
 	}
 
 	@Test
-	@ExcludePauses
 	void aReaderWhoseAnswerIsLostLeavesNothingBehind() {
 		this.faults.next(CommandKind.ACQUIRE_SHARED, Fault.dropReply());
-		assertThatExceptionOfType(LockStoreException.class)
-			.isThrownBy(() -> this.engine.acquire(reading().withTtl(SHORT_TTL).withWaitTime(Duration.ZERO)));
-		eventually().until(this::storeIsEmpty);
+		assertThatExceptionOfType(LockStoreException.class).isThrownBy(
+				() -> this.engine.acquire(reading().withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ZERO)));
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test

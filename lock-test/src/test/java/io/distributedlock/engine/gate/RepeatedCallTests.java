@@ -12,8 +12,8 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
  * Tests for the rejection of a repeated call (rule E10).
  */
 @Tag("E10")
-class RepeatedCallTests extends EngineFixture {
+class RepeatedCallTests extends VirtualTimeFixture {
 
 	private static final Duration LONG = Duration.ofMinutes(5);
 
@@ -78,11 +78,11 @@ class RepeatedCallTests extends EngineFixture {
 			assertThatIllegalStateException().isThrownBy(() -> this.engine.executeWithoutResult(ONCE, (lease) -> {
 				throw new IllegalStateException("Declined");
 			}));
-			long start = System.nanoTime();
+			long start = this.clock.nanoTime();
 			Duration period = Duration.ofMillis(200);
 			run(this.engine, TRY.withKeepFor(period));
 			run(this.engine, ONCE.withWaitTime(LONG));
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(period);
+			assertThat(since(start)).isGreaterThanOrEqualTo(period);
 		});
 		assertThat(this.runs).hasValue(2);
 	}
@@ -97,7 +97,7 @@ class RepeatedCallTests extends EngineFixture {
 		LockOwner owner = LockOwner.create("first");
 		Future<MultiLease> first = onThread(
 				() -> this.engine.acquireAll(requests.stream().map((request) -> request.withOwner(owner)).toList()));
-		eventually().until(() -> this.engine.waiting().stream().anyMatch((waited) -> waited.key().equals(key())));
+		advanceUntil(() -> this.engine.waiting().stream().anyMatch((waited) -> waited.key().equals(key())));
 		for (LockEngine duplicate : List.of(this.engine, other)) {
 			assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> duplicate.acquireAll(requests))
 				.matches((ex) -> ex.reason() == Reason.BUSY && check.key().equals(ex.key()));

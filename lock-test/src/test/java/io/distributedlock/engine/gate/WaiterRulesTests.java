@@ -20,9 +20,8 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -38,11 +37,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Rules E4, E9, E13, E14 and E16 of the protocol: how callers wait, give up, and leave
  * nothing behind.
  */
-class WaiterRulesTests extends EngineFixture {
+class WaiterRulesTests extends VirtualTimeFixture {
 
 	@Test
 	@Tag("E4")
-	@ExcludePauses
 	void oneCallersTimeoutDoesNotCancelTheQueueEntryWhileOthersWait() throws Exception {
 		Lease elsewhere = heldByAnother(otherJvm("jvm-2"), stock());
 		Future<Lease> impatient = waitingThread(this.engine, stock().withWaitTime(Duration.ofSeconds(1)));
@@ -62,10 +60,10 @@ class WaiterRulesTests extends EngineFixture {
 		Future<Lease> second = waitingThread(this.engine, stock().withWaitTime(Duration.ofMillis(150)));
 		assertThat(reasonOf(first)).isEqualTo(Reason.TIMED_OUT);
 		assertThat(reasonOf(second)).isEqualTo(Reason.TIMED_OUT);
-		eventually().until(() -> stored().queue().isEmpty());
+		advanceUntil(() -> stored().queue().isEmpty());
 		assertThat(elsewhere.release()).isTrue();
 		assertThat(storeIsEmpty()).isTrue();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -79,7 +77,7 @@ class WaiterRulesTests extends EngineFixture {
 		held.close();
 		first.get(5, TimeUnit.SECONDS).close();
 		third.get(5, TimeUnit.SECONDS).close();
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -94,9 +92,9 @@ class WaiterRulesTests extends EngineFixture {
 			.acquireAllAsync(List.of(patient, LockRequest.of("other").withWaitTime(Duration.ofMinutes(5))));
 		several.complete(null);
 		assertThat(late).failsWithin(Duration.ofSeconds(10));
-		eventually().until(() -> waiters(this.engine) == 0);
+		advanceUntil(() -> waiters(this.engine) == 0);
 		held.close();
-		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -116,7 +114,7 @@ class WaiterRulesTests extends EngineFixture {
 	void aCallerThatDoesNotWaitIsRefusedAtOnceWhileThisJvmQueuesRemotely() throws Exception {
 		Lease elsewhere = heldByAnother(otherJvm("jvm-2"), stock());
 		Future<Lease> queued = waitingThread(this.engine, stock());
-		eventually().until(() -> stored().queue().size() == 1);
+		advanceUntil(() -> stored().queue().size() == 1);
 		long before = this.faults.count(CommandKind.ACQUIRE_OR_ENQUEUE);
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ZERO)))
@@ -151,7 +149,7 @@ class WaiterRulesTests extends EngineFixture {
 		Lease held = heldByAnother(this.engine, stock());
 		this.faults.next(CommandKind.RELEASE, Fault.holdBack());
 		Future<Boolean> releasing = onThread(held::release);
-		eventually().until(() -> !this.faults.heldBack().isEmpty());
+		advanceUntil(() -> !this.faults.heldBack().isEmpty());
 		CompletableFuture<Lease> attempt = this.engine.acquireAsync(stock().withWaitTime(Duration.ZERO));
 		this.faults.heldBack().forEach(HeldRequest::deliver);
 		assertThat(attempt.get(5, TimeUnit.SECONDS).release()).isTrue();
@@ -162,7 +160,7 @@ class WaiterRulesTests extends EngineFixture {
 	@Tag("E9")
 	void aLeaseThatHasExpiredHereDoesNotCountAsHeld() throws Exception {
 		Lease expired = heldByAnother(this.engine, stock().withTtl(SHORT_TTL).withRenew(false));
-		eventually().until(() -> this.engine.tryAcquire(stock().withWaitTime(Duration.ZERO)).map((lease) -> {
+		advanceUntil(() -> this.engine.tryAcquire(stock().withWaitTime(Duration.ZERO)).map((lease) -> {
 			lease.close();
 			return true;
 		}).orElse(false));
@@ -171,13 +169,12 @@ class WaiterRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E13")
-	@ExcludePauses
 	void anAcquireWhoseReplyIsLostLeavesNothingBehind() {
 		this.faults.next(CommandKind.ACQUIRE, Fault.dropReply());
 		assertThatExceptionOfType(LockStoreException.class)
-			.isThrownBy(() -> this.engine.acquire(stock().withTtl(Duration.ofSeconds(3)).withWaitTime(Duration.ZERO)));
-		eventually().until(this::storeIsEmpty);
-		eventually().until(() -> gateCount(this.engine) == 0);
+			.isThrownBy(() -> this.engine.acquire(stock().withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ZERO)));
+		advanceUntil(this::storeIsEmpty);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -196,12 +193,12 @@ class WaiterRulesTests extends EngineFixture {
 	void aRequestThatIsExecutedAfterItsCallerHasGivenUpIsUndone() {
 		this.faults.next(CommandKind.ACQUIRE, Fault.holdBack());
 		CompletableFuture<Lease> attempt = this.engine
-			.acquireAsync(stock().withTtl(Duration.ofSeconds(6)).withWaitTime(Duration.ZERO));
-		eventually().until(() -> !this.faults.heldBack().isEmpty());
+			.acquireAsync(stock().withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ZERO));
+		advanceUntil(() -> !this.faults.heldBack().isEmpty());
 		attempt.cancel(false);
 		HeldRequest request = this.faults.heldBack().get(0);
 		assertThat(request.deliver()).isTrue();
-		eventually().until(() -> storeIsEmpty() && gateCount(this.engine) == 0);
+		advanceUntil(() -> storeIsEmpty() && gateCount(this.engine) == 0);
 	}
 
 	@Test
@@ -219,7 +216,7 @@ class WaiterRulesTests extends EngineFixture {
 			release.get(5, TimeUnit.SECONDS);
 			next.get(5, TimeUnit.SECONDS).close();
 		}
-		eventually().until(() -> gateCount(this.engine) == 0 && storeIsEmpty());
+		advanceUntil(() -> gateCount(this.engine) == 0 && storeIsEmpty());
 	}
 
 	@Test
@@ -241,18 +238,18 @@ class WaiterRulesTests extends EngineFixture {
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(200))))
 			.withMessageContaining("stock:42")
 			.withMessageContaining("Redis is away");
-		eventually().until(() -> gateCount(this.engine) == 0);
+		advanceUntil(() -> gateCount(this.engine) == 0);
 	}
 
 	@Test
 	@Tag("E13")
 	void anErrorThatWillNotPassIsReportedAtOnce() {
 		this.faults.otherwise((kind) -> Fault.failBefore(new StoreException("No permission", false, false, null)));
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThatExceptionOfType(LockStoreException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofSeconds(30))))
 			.withMessageContaining("No permission");
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
+		assertThat(since(start)).isLessThan(Duration.ofSeconds(10));
 	}
 
 	@Test
@@ -261,7 +258,7 @@ class WaiterRulesTests extends EngineFixture {
 		Lease elsewhere = heldByAnother(otherJvm("jvm-2"), stock());
 		AtomicReference<Boolean> flag = new AtomicReference<>();
 		AtomicReference<Throwable> thrown = new AtomicReference<>();
-		Thread waiting = new Thread(() -> {
+		Thread waiting = this.clock.newThread(() -> {
 			try {
 				this.engine.acquire(stock());
 			}
@@ -271,13 +268,13 @@ class WaiterRulesTests extends EngineFixture {
 			flag.set(Thread.currentThread().isInterrupted());
 		});
 		waiting.start();
-		eventually().until(() -> stored().queue().size() == 1);
+		advanceUntil(() -> stored().queue().size() == 1);
 		waiting.interrupt();
 		waiting.join(5000);
 		assertThat(flag.get()).isTrue();
 		assertThat(thrown.get()).isInstanceOfSatisfying(LockNotAcquiredException.class,
 				(ex) -> assertThat(ex.reason()).isEqualTo(Reason.INTERRUPTED));
-		eventually().until(() -> stored().queue().isEmpty() && gateCount(this.engine) == 0);
+		advanceUntil(() -> stored().queue().isEmpty() && gateCount(this.engine) == 0);
 		elsewhere.close();
 	}
 
@@ -318,24 +315,23 @@ class WaiterRulesTests extends EngineFixture {
 		this.faults.loseSignals(() -> true);
 		Lease elsewhere = heldByAnother(otherJvm("jvm-2"), stock());
 		Future<Lease> queued = waitingThread(this.engine, stock());
-		eventually().until(() -> stored().queue().size() == 1);
+		advanceUntil(() -> stored().queue().size() == 1);
 		elsewhere.close();
 		queued.get(5, TimeUnit.SECONDS).close();
 	}
 
 	@Test
-	@Tag("timing")
 	void aStoreThatIsSilentDoesNotKeepACallerLongerThanItsWaitAndOneCommand() {
 		this.faults.otherwise((kind) -> Fault.dropRequest());
-		long start = System.nanoTime();
+		long start = this.clock.nanoTime();
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(
 				() -> this.engine.acquire(stock().withTtl(Duration.ofSeconds(3)).withWaitTime(Duration.ofMillis(300))));
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMillis(300 + 500 + 2000));
+		assertThat(since(start)).isLessThanOrEqualTo(Duration.ofMillis(300 + 500 + 50));
 	}
 
 	@Test
 	void aCallerBehindOneThatIsGrantedAtOnceIsToldThatItWaits() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("jvm-w"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("jvm-w"));
 		WaitingCounter counter = new WaitingCounter();
 		LockEngine counted = engine((builder) -> builder.store(store.store()).listener(counter));
 		store.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.holdBack());
@@ -344,7 +340,7 @@ class WaiterRulesTests extends EngineFixture {
 		assertThat(counter.waiting).hasValue(0);
 		store.heldBack().forEach(HeldRequest::deliver);
 		Lease held = head.get(5, TimeUnit.SECONDS);
-		eventually().until(() -> counter.waiting.get() == 1);
+		advanceUntil(() -> counter.waiting.get() == 1);
 		assertThat(behind).isNotDone();
 		held.close();
 		behind.get(5, TimeUnit.SECONDS).close();
@@ -353,18 +349,18 @@ class WaiterRulesTests extends EngineFixture {
 
 	@Test
 	void aCallerThatCameDuringAReleaseAndIsNotTheNextIsToldThatItWaits() throws Exception {
-		FaultyLockStore store = FaultyLockStore.around(this.server.connect("jvm-w"));
+		FaultyLockStore store = this.clock.faulty(this.server.connect("jvm-w"));
 		WaitingCounter counter = new WaitingCounter();
 		LockEngine counted = engine((builder) -> builder.store(store.store()).listener(counter));
 		Lease first = heldByAnother(counted, stock());
 		store.next(CommandKind.RELEASE, Fault.holdBack());
 		Future<Boolean> releasing = onThread(first::release);
-		eventually().until(() -> !store.heldBack().isEmpty());
+		advanceUntil(() -> !store.heldBack().isEmpty());
 		Future<Lease> next = waitingThread(counted, stock());
 		Future<Lease> behind = waitingThread(counted, stock());
 		store.heldBack().forEach(HeldRequest::deliver);
 		Lease held = next.get(5, TimeUnit.SECONDS);
-		eventually().until(() -> counter.waiting.get() == 1);
+		advanceUntil(() -> counter.waiting.get() == 1);
 		assertThat(behind).isNotDone();
 		held.close();
 		behind.get(5, TimeUnit.SECONDS).close();

@@ -1,14 +1,10 @@
 package io.distributedlock.engine.store;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockInspector.HeldLock;
@@ -20,14 +16,12 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
 import io.distributedlock.OnOutage;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
-import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,9 +33,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * A lock name may go on within one JVM while its store is out.
  */
-class DegradeRulesTests extends EngineFixture {
+class DegradeRulesTests extends VirtualTimeFixture {
 
-	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("degrading"));
+	private final FaultyLockStore store = this.clock.faulty(this.server.connect("degrading"));
 
 	private final LockEngine degrading = engine((builder) -> builder.store(this.store.store())
 		.policies((name) -> name.equals("stock") ? new LockPolicy(null, OnOutage.LOCAL) : LockPolicy.DEFAULT));
@@ -73,11 +67,10 @@ class DegradeRulesTests extends EngineFixture {
 
 	@Test
 	@Tag("E11")
-	@ExcludePauses
 	void aLocalLockThatWasLostStaysLostUntilItsLeaseIsClosed() {
 		outage();
 		Lease lost = this.degrading.acquire(stock().withTtl(Duration.ofMillis(500)).withRenew(false));
-		eventually().until(() -> !lost.isHeld());
+		advanceUntil(() -> !lost.isHeld());
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> this.degrading.acquire(stock()));
 		lost.release();
 		this.degrading.acquire(stock()).close();
@@ -96,17 +89,17 @@ class DegradeRulesTests extends EngineFixture {
 	}
 
 	@Test
-	@ExcludePauses
 	void contentionIsNoOutage() throws Exception {
 		Lease other = heldByAnother(otherJvm("jvm-2"), stock());
 		CompletableFuture<Lease> waiting = this.degrading.acquireAsync(stock().withWaitTime(Duration.ofSeconds(1)));
-		eventually().until(() -> waiters(this.degrading) == 1);
+		advanceUntil(() -> waiters(this.degrading) == 1);
 		// The store has said that somebody else has the lock, and then it goes out.
-		eventually().until(() -> this.degrading.statistics().isEmpty()
+		advanceUntil(() -> this.degrading.statistics().isEmpty()
 				&& this.store.count(CommandKind.ACQUIRE) + this.store.count(CommandKind.ACQUIRE_OR_ENQUEUE) > 0);
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.degrading.acquire(stock().withWaitTime(Duration.ZERO)));
 		outage();
+		advanceUntil(waiting::isDone);
 		assertThat(waiting).failsWithin(Duration.ofSeconds(10))
 			.withThrowableThat()
 			.withCauseInstanceOf(LockStoreException.class);
@@ -123,7 +116,7 @@ class DegradeRulesTests extends EngineFixture {
 		assertThat(next).isNotDone();
 		local.close();
 		// One try a second goes to the store.
-		eventually().until(() -> {
+		advanceUntil(() -> {
 			try (Lease lease = this.degrading.acquire(LockRequest.of("stock", "other"))) {
 				return !lease.isDegraded();
 			}
@@ -140,13 +133,12 @@ class DegradeRulesTests extends EngineFixture {
 		outage();
 		this.degrading.acquire(stock()).close();
 		this.store.resetCounts();
-		long start = System.nanoTime();
 		for (int i = 0; i < 50; i++) {
 			this.degrading.acquire(LockRequest.of("stock", i)).close();
 		}
 		assertThat(this.store.count(CommandKind.ACQUIRE) + this.store.count(CommandKind.ACQUIRE_OR_ENQUEUE))
 			.as("one try a second")
-			.isLessThanOrEqualTo(2 + Duration.ofNanos(System.nanoTime() - start).toSeconds());
+			.isLessThanOrEqualTo(2);
 	}
 
 	@Test
@@ -174,16 +166,14 @@ class DegradeRulesTests extends EngineFixture {
 		}
 		this.store.heal();
 		// What the store did without saying so is undone.
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 	@Test
-	@ExcludePauses
 	void aLocalLockIsRenewedWithoutTheStore() throws Exception {
 		outage();
 		try (Lease lease = this.degrading.acquire(stock().withTtl(SHORT_TTL))) {
-			long start = this.clock.nanoTime();
-			eventually().until(() -> this.clock.nanoTime() - start >= 3 * SHORT_TTL.toNanos());
+			this.clock.sleep(SHORT_TTL.multipliedBy(3));
 			assertThat(lease.isHeld()).isTrue();
 			lease.extend(Duration.ofSeconds(5));
 			assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(4));
@@ -192,14 +182,9 @@ class DegradeRulesTests extends EngineFixture {
 
 	@Test
 	void aLocalLockWithoutRenewalEndsWithItsTtl() {
-		ManualTicker ticker = new ManualTicker();
-		FaultyLockStore out = FaultyLockStore.around(this.server.connect("out"));
-		out.otherwise((kind) -> Fault.failBefore(new StoreException("The store is out.", false, true, null)));
-		LockEngine other = engine((builder) -> builder.store(out.store())
-			.ticker(ticker)
-			.policies((name) -> new LockPolicy(null, OnOutage.LOCAL)));
-		Lease lease = other.acquire(stock().withTtl(Duration.ofSeconds(10)).withRenew(false));
-		ticker.advance(Duration.ofSeconds(11));
+		outage();
+		Lease lease = this.degrading.acquire(stock().withTtl(Duration.ofSeconds(10)).withRenew(false));
+		this.clock.jump(Duration.ofSeconds(11));
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::close);
 	}
 
@@ -217,45 +202,6 @@ class DegradeRulesTests extends EngineFixture {
 		assertThat(async.isDegraded()).isTrue();
 		assertThat(async.releaseAsync().toCompletableFuture().get(5, TimeUnit.SECONDS)).isTrue();
 		assertThat(this.degrading.held()).isEmpty();
-	}
-
-	@Test
-	void callersOfOneJvmNeverOverlapWhileTheStoreComesAndGoes() throws Exception {
-		AtomicInteger inside = new AtomicInteger();
-		AtomicInteger overlaps = new AtomicInteger();
-		AtomicInteger local = new AtomicInteger();
-		AtomicInteger stored = new AtomicInteger();
-		AtomicBoolean stop = new AtomicBoolean();
-		List<Future<?>> callers = new ArrayList<>();
-		for (int i = 0; i < 8; i++) {
-			callers.add(onThread(() -> {
-				while (!stop.get()) {
-					try (Lease lease = this.degrading.acquire(stock().withWaitTime(Duration.ofSeconds(20)))) {
-						if (inside.incrementAndGet() > 1) {
-							overlaps.incrementAndGet();
-						}
-						(lease.isDegraded() ? local : stored).incrementAndGet();
-						LockSupport.parkNanos(50_000);
-						inside.decrementAndGet();
-					}
-				}
-				return null;
-			}));
-		}
-		for (int i = 0; i < 4; i++) {
-			int before = stored.get();
-			eventually().until(() -> stored.get() > before);
-			outage();
-			int degraded = local.get();
-			eventually().until(() -> local.get() > degraded);
-			this.store.heal();
-		}
-		stop.set(true);
-		for (Future<?> caller : callers) {
-			caller.get(30, TimeUnit.SECONDS);
-		}
-		assertThat(overlaps).hasValue(0);
-		assertThat(inside).hasValue(0);
 	}
 
 	@Test

@@ -10,8 +10,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LeaseState;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -31,13 +31,13 @@ import static org.assertj.core.api.Assertions.assertThat;
  * first makes the release find nothing, and a lock that was held is reported as lost.
  */
 @Tag("E13")
-class GivingBackRulesTests extends EngineFixture {
+class GivingBackRulesTests extends VirtualTimeFixture {
 
 	private static final Duration TIMEOUT = Duration.ofMillis(600);
 
 	private static final Duration WAIT = Duration.ofSeconds(10);
 
-	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("slow"));
+	private final FaultyLockStore store = this.clock.faulty(this.server.connect("slow"));
 
 	private final LockEngine slow = engine(
 			(builder) -> builder.store(this.store.store()).recheck(Duration.ofMillis(50)).commandTimeout(TIMEOUT));
@@ -47,7 +47,6 @@ class GivingBackRulesTests extends EngineFixture {
 	 * once more. That question is answered when the lock is on its way back.
 	 */
 	@Test
-	@Tag("timing")
 	void anOlderQuestionThatIsAnsweredMeanwhileDoesNotMakeTheLockLost() throws Exception {
 		LockRequest fair = stock().withFair(true).withWaitTime(WAIT);
 		Lease before = heldByAnother(this.slow, fair);
@@ -60,7 +59,7 @@ class GivingBackRulesTests extends EngineFixture {
 		CompletionStage<Boolean> release = lease.releaseAsync();
 		HeldRequest giving = heldBack(2);
 		question.deliver();
-		assertGivenBack(lease, release, giving, System.nanoTime() + Duration.ofMillis(100).toNanos());
+		assertGivenBack(lease, release, giving, this.clock.nanoTime() + Duration.ofMillis(100).toNanos());
 	}
 
 	/**
@@ -69,14 +68,13 @@ class GivingBackRulesTests extends EngineFixture {
 	 */
 	@ParameterizedTest
 	@MethodSource("kinds")
-	@Tag("timing")
 	void aQuestionWithoutAnAnswerDoesNotMakeTheLockLost(LockRequest request, CommandKind question, CommandKind release)
 			throws Exception {
 		this.store.next(question, Fault.failAfter(new StoreException("The connection was reset", true, true, null)));
-		long asked = System.nanoTime();
+		long asked = this.clock.nanoTime();
 		Lease lease = heldByAnother(this.slow, request.withWaitTime(WAIT));
 		this.store.next(release, Fault.holdBack());
-		eventually().until(() -> System.nanoTime() - asked > TIMEOUT.toNanos() * 2 / 3);
+		advanceUntil(() -> this.clock.nanoTime() - asked > TIMEOUT.toNanos() * 2 / 3);
 		CompletionStage<Boolean> released = lease.releaseAsync();
 		assertGivenBack(lease, released, heldBack(1), asked + TIMEOUT.toNanos() * 4 / 3);
 	}
@@ -94,7 +92,7 @@ class GivingBackRulesTests extends EngineFixture {
 	}
 
 	private HeldRequest heldBack(int count) {
-		eventually().until(() -> this.store.heldBack().size() == count);
+		advanceUntil(() -> this.store.heldBack().size() == count);
 		return this.store.heldBack().get(count - 1);
 	}
 
@@ -103,11 +101,11 @@ class GivingBackRulesTests extends EngineFixture {
 	 */
 	private void assertGivenBack(Lease lease, CompletionStage<Boolean> release, HeldRequest request, long at)
 			throws Exception {
-		eventually().until(() -> System.nanoTime() - at > 0);
+		advanceUntil(() -> this.clock.nanoTime() - at > 0);
 		assertThat(request.deliver()).isTrue();
 		assertThat(release.toCompletableFuture().get(5, TimeUnit.SECONDS)).isTrue();
 		assertThat(lease.state()).isEqualTo(LeaseState.RELEASED);
-		eventually().until(this::storeIsEmpty);
+		advanceUntil(this::storeIsEmpty);
 	}
 
 }

@@ -10,15 +10,14 @@ import java.util.function.Supplier;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.InMemoryLockStore;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -29,8 +28,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
  * Tests that a store that fails or violates its contract is reported as an outage, never
  * as contention or success.
  */
-@Timeout(60)
-class MisbehavingStoreTests extends EngineFixture {
+class MisbehavingStoreTests extends VirtualTimeFixture {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -85,7 +83,7 @@ class MisbehavingStoreTests extends EngineFixture {
 			throw new NoClassDefFoundError("Driver");
 		});
 		assertBothFail(engine, "Driver");
-		eventually().until(() -> gateCount(engine) == 0);
+		advanceUntil(() -> gateCount(engine) == 0);
 	}
 
 	private void assertBothFail(LockEngine engine, String message) {

@@ -8,15 +8,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.OnOutage;
-import io.distributedlock.engine.EngineFixture;
-import io.distributedlock.engine.ExcludePauses;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -30,7 +28,6 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
-import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -41,14 +38,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Stores without a queue: JVMs ask again and again, and must leave each other a chance.
  */
 @Tag("E8")
-class PollingStoreTests extends EngineFixture {
+class PollingStoreTests extends VirtualTimeFixture {
 
 	private static final Duration RUN = Duration.ofSeconds(3);
 
 	private final AtomicInteger inside = new AtomicInteger();
 
 	@Test
-	@ExcludePauses
 	void everyJvmGetsItsTurnsThoughTheStoreHasNoQueue() throws Exception {
 		List<LockEngine> jvms = List.of(polling("a"), polling("b"), polling("c"));
 		List<AtomicLong> turns = new ArrayList<>();
@@ -75,12 +71,9 @@ class PollingStoreTests extends EngineFixture {
 	}
 
 	@Test
-	@Tag("timing")
-	@ExcludePauses
 	void aLoneJvmUsesMostOfTheTime() throws Exception {
 		LockEngine jvm = polling("a");
 		AtomicLong leases = new AtomicLong();
-		AtomicLong longest = new AtomicLong();
 		AtomicLong busy = new AtomicLong();
 		long start = this.clock.nanoTime();
 		List<Future<?>> workers = new ArrayList<>();
@@ -89,7 +82,7 @@ class PollingStoreTests extends EngineFixture {
 				while (this.clock.nanoTime() - start < RUN.toNanos()) {
 					try (Lease lease = jvm.acquire(stock())) {
 						long begun = this.clock.nanoTime();
-						LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+						this.clock.sleep(Duration.ofMillis(2));
 						busy.addAndGet(this.clock.nanoTime() - begun);
 						leases.addAndGet((lease.fencingToken() > 0) ? 1 : 0);
 					}
@@ -102,11 +95,9 @@ class PollingStoreTests extends EngineFixture {
 		}
 		assertThat(Duration.ofNanos(busy.get())).as("time the lock was held, in %s leases", leases)
 			.isGreaterThan(RUN.dividedBy(2));
-		assertThat(longest).hasValue(0);
 	}
 
 	@Test
-	@ExcludePauses
 	void oneTryIsAnsweredAtOnceWhileItsJvmStepsBack() throws Exception {
 		LockEngine jvm = polling("a");
 		long end = this.clock.nanoTime() + RUN.toNanos();
@@ -130,13 +121,13 @@ class PollingStoreTests extends EngineFixture {
 				assertThat(ex.reason()).isEqualTo(LockNotAcquiredException.Reason.BUSY);
 			}
 			longest = Math.max(longest, this.clock.nanoTime() - asked);
-			LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(500));
+			this.clock.sleep(Duration.ofMillis(2));
 		}
 		for (Future<?> worker : workers) {
 			worker.get();
 		}
-		// One answer of the store in memory, and the slowness of a busy machine.
-		assertThat(Duration.ofNanos(longest)).isLessThan(Duration.ofSeconds(2));
+		// Only the critical section takes time.
+		assertThat(Duration.ofNanos(longest)).isLessThanOrEqualTo(Duration.ofMillis(1));
 	}
 
 	@Test
@@ -155,34 +146,32 @@ class PollingStoreTests extends EngineFixture {
 
 	@Test
 	void aJvmWithOneCallerAtATimeStepsBackAsWell() throws Exception {
-		LockEngine jvm = ofOneCaller(new ManualTicker());
+		LockEngine jvm = ofOneCaller();
 		assertThat(storeIsEmpty()).isTrue();
-		// The pause is one of real time, a quarter of a turn at least.
+		// The pause is at least a quarter of a turn.
 		long asked = this.clock.nanoTime();
 		Lease next = jvm.acquire(stock());
-		assertThat(Duration.ofNanos(this.clock.nanoTime() - asked)).isGreaterThan(Duration.ofMillis(12));
+		assertThat(since(asked)).isGreaterThan(Duration.ofMillis(12));
 		next.release();
 	}
 
 	@Test
 	void oneTryIsNeverRefusedAFreeLockBecauseItsJvmWouldStepBack() throws Exception {
-		LockEngine jvm = ofOneCaller(new ManualTicker());
+		LockEngine jvm = ofOneCaller();
 		jvm.acquire(stock().withWaitTime(Duration.ZERO)).release();
 		jvm.acquire(stock().withWaitTime(Duration.ofMillis(20))).release();
 	}
 
 	@Test
 	void steppingBackDoesNotKeepALockFromGoingOnWithinTheJvmInAnOutage() throws Exception {
-		ManualTicker ticker = new ManualTicker();
-		FaultyLockStore store = FaultyLockStore.around(new WithoutQueue(this.server.connect("a")));
-		LockEngine jvm = engine((builder) -> builder.store(store.store())
-			.ticker(ticker)
-			.policies((name) -> new LockPolicy(null, OnOutage.LOCAL)));
+		FaultyLockStore store = this.clock.faulty(new WithoutQueue(this.server.connect("a")));
+		LockEngine jvm = engine(
+				(builder) -> builder.store(store.store()).policies((name) -> new LockPolicy(null, OnOutage.LOCAL)));
 		store.otherwise((kind) -> Fault.failBefore(new StoreException("The store is out.", false, true, null)));
 		Lease first = heldByAnother(jvm, stock());
 		Future<Lease> next = waitingThread(jvm, stock());
 		// Long enough to look for others.
-		ticker.advance(Duration.ofMillis(300));
+		this.clock.jump(Duration.ofMillis(300));
 		first.release();
 		assertThat(next.get(10, TimeUnit.SECONDS).isDegraded()).isTrue();
 	}
@@ -191,12 +180,11 @@ class PollingStoreTests extends EngineFixture {
 	 * Uses the lock, again and again, for longer than a JVM may without looking for
 	 * others.
 	 */
-	private LockEngine ofOneCaller(ManualTicker ticker) {
-		LockStore store = new WithoutQueue(this.server.connect("a"));
-		LockEngine jvm = engine((builder) -> builder.store(store).ticker(ticker));
+	private LockEngine ofOneCaller() {
+		LockEngine jvm = polling("a");
 		for (int millis = 0; millis < 250; millis += 25) {
 			jvm.acquire(stock()).release();
-			ticker.advance(Duration.ofMillis(25));
+			this.clock.jump(Duration.ofMillis(25));
 		}
 		jvm.acquire(stock()).release();
 		return jvm;
@@ -217,7 +205,7 @@ class PollingStoreTests extends EngineFixture {
 	private void enter(Lease lease) {
 		assertThat(lease.fencingToken()).isPositive();
 		assertThat(this.inside.incrementAndGet()).as("callers under the lock").isEqualTo(1);
-		LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(200));
+		this.clock.sleep(Duration.ofMillis(1));
 		this.inside.decrementAndGet();
 	}
 
