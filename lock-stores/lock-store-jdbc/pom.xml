@@ -14,11 +14,6 @@
 	<name>Distributed Lock JDBC Store</name>
 	<description>Distributed lock store for relational databases, based on JDBC</description>
 
-	<properties>
-		<!-- The quick tests mostly wait. This overrides junit-platform.properties. -->
-		<test.threads>6</test.threads>
-	</properties>
-
 	<dependencies>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
@@ -115,24 +110,6 @@
 					</execution>
 				</executions>
 			</plugin>
-			<plugin>
-				<artifactId>maven-surefire-plugin</artifactId>
-				<configuration>
-					<systemPropertyVariables>
-						<junit.jupiter.execution.parallel.config.fixed.parallelism>${test.threads}</junit.jupiter.execution.parallel.config.fixed.parallelism>
-						<junit.jupiter.execution.parallel.config.fixed.max-pool-size>${test.threads}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
-					</systemPropertyVariables>
-				</configuration>
-			</plugin>
 		</plugins>
 	</build>
-
-	<profiles>
-		<profile>
-			<id>all</id>
-			<properties>
-				<test.threads>4</test.threads>
-			</properties>
-		</profile>
-	</profiles>
 </project>

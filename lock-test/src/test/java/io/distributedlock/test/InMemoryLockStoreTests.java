@@ -7,11 +7,14 @@ import org.junit.jupiter.api.Tag;
  * The contract on the clocks of the system.
  */
 @Tag("gate")
-class InMemoryLockStoreTests extends LockStoreContractTests implements SignalContractTests, MessageContractTests,
-		InspectQueueContractTests, SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests,
-		MultiContractTests, UnreliableNetworkContractTests {
+class InMemoryLockStoreTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
+		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
-	private final InMemoryLockServer server = InMemoryLockServer.create();
+	private final InMemoryLockServer server = InMemoryLockServer.builder()
+		.reservation(PERIOD)
+		.queueEntryTtl(PERIOD)
+		.build();
 
 	@Override
 	protected boolean reportsKeptKeys() {

@@ -1,15 +1,20 @@
 package io.distributedlock.test;
 
 import io.distributedlock.spi.LockStore;
+import org.junit.jupiter.api.Tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Every kind of lock, of three JVMs over the memory.
  */
+@Tag("gate")
 class KindsInMemoryTests extends KindsContractTests {
 
-	private final InMemoryLockServer server = InMemoryLockServer.create();
+	private final InMemoryLockServer server = InMemoryLockServer.builder()
+		.reservation(RealTimeBench.PERIOD)
+		.queueEntryTtl(RealTimeBench.PERIOD)
+		.build();
 
 	@Override
 	protected LockStore createStore(String instance) {
