@@ -21,6 +21,7 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +36,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
  * Tests for {@link DistributedLock#lockAll} on methods whose work goes on after they have
  * returned, of each kind.
  */
+@Tag("gate")
 class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 
 	private static final Duration PATIENCE = Duration.ofSeconds(10);

@@ -18,6 +18,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.spi.StoreException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -126,6 +127,7 @@ class InMemoryLockServerTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void nothingIsLeftAfterAMillionKeys() {
 		for (int i = 0; i < 1_000_000; i++) {
 			AttemptId attempt = AttemptId.random();

@@ -30,7 +30,6 @@ import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
 import io.distributedlock.test.contract.Seeds;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -38,7 +37,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Cycles over several JVMs (rule S6), lost messages, and cycles that dissolve in time.
  */
-@Tag("gate")
 class DeadlockOverJvmsTests extends DeadlockFixture {
 
 	private final Map<String, FaultyLockStore> stores = new HashMap<>();

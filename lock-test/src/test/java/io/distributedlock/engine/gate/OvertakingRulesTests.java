@@ -193,6 +193,7 @@ class OvertakingRulesTests extends EngineFixture {
 	}
 
 	@Test
+	@Tag("gate")
 	void withThreadsThatComeAgainAndGiveUpNobodyOverlapsOrIsForgotten() throws Exception {
 		long seed = Seeds.fresh();
 		LockEngine hot = otherJvm("hot");

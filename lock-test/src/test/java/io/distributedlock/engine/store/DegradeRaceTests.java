@@ -17,6 +17,7 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Outages that begin and end while callers run, in real time.
  */
+@Tag("gate")
 class DegradeRaceTests extends EngineFixture {
 
 	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("degrading"));

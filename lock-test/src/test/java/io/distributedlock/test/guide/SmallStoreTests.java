@@ -1,5 +1,7 @@
 package io.distributedlock.test.guide;
 
+import org.junit.jupiter.api.Tag;
+
 import java.time.Duration;
 
 import io.distributedlock.spi.LockStore;
@@ -8,6 +10,7 @@ import io.distributedlock.test.LockStoreContractTests;
 /**
  * The core of the contract is enough for a store that can do nothing else.
  */
+@Tag("gate")
 class SmallStoreTests extends LockStoreContractTests {
 
 	private final SmallServer server = new SmallServer();

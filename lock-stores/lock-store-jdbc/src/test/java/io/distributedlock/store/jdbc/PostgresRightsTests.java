@@ -10,6 +10,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -35,6 +36,7 @@ import static org.awaitility.Awaitility.await;
  * Users with few rights, and pools whose connections are set in unusual ways, on
  * PostgreSQL.
  */
+@Tag("gate")
 class PostgresRightsTests {
 
 	static PostgresServer server;
