@@ -33,13 +33,13 @@
 		<module>verification/lock-embedded-postgres</module>
 		<module>lock-test</module>
 		<module>verification/lock-test-support</module>
-		<!-- Built two at a time: the longest begins first, and beside it the one whose tests mostly wait. -->
+		<!-- Two modules are built at a time, so those with the longest tests come first. -->
+		<module>lock-spring</module>
 		<module>lock-stores/lock-store-redis</module>
 		<module>lock-stores/lock-store-zookeeper</module>
 		<module>lock-stores/lock-store-jdbc</module>
 		<module>lock-stores/lock-store-etcd</module>
 		<module>verification/lock-store-jdbc-mariadb</module>
-		<module>lock-spring</module>
 		<module>lock-spring-boot-autoconfigure</module>
 		<module>lock-spring-boot-starter</module>
 		<module>lock-stores/lock-spring-boot-starter-etcd</module>

@@ -1,8 +1,8 @@
 # Installs Debian packages that tests and models use.
 
-readonly TEST_PACKAGES=(git curl etcd-server etcd-client pgbouncer)
-# The models need gcc and spin, and the sample's page needs chromium.
-readonly FULL_RUN_PACKAGES=(gcc spin chromium chromium-driver prometheus)
+readonly TEST_PACKAGES=(git curl gcc libc6-dev etcd-server etcd-client pgbouncer)
+# The models need spin, and the sample's page needs chromium.
+readonly FULL_RUN_PACKAGES=(spin chromium chromium-driver prometheus)
 
 # Installs those of the packages that are missing. Prints a note and returns 1 if that is not possible.
 install_packages() {

@@ -23,3 +23,12 @@ run_named_tests() {
   # With the phase "test", a module would inherit the JUnit settings of the modules whose test jars it uses.
   run_tests "$1" "${MVN[@]}" package -pl "$2" -am "-Dtest=$3" -Dsurefire.failIfNoSpecifiedTests=false "${@:4}"
 }
+
+# require_classes NAME CLASS...: ends the step unless each class has run a test, so that a renamed class is noticed.
+require_classes() {
+  local class
+  for class in "${@:2}"; do
+    grep -a " -- in .*$class" "$work/$1.log" | grep -vE 'run: ([0-9]+),.*Skipped: \1,' >/dev/null ||
+      fail "no test of ${class##*.} ran in $1"
+  done
+}

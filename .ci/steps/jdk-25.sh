@@ -9,5 +9,6 @@ if [[ ${1:-} == all ]]; then
   run_tests jdk-25 "${MVN[@]}" verify -pl lock-spring-boot-autoconfigure -am "-Djvm=$java"
 else
   run_named_tests virtual-threads lock-spring-boot-autoconfigure VirtualThreadTests,TenantTemplatesTests "-Djvm=$java"
+  require_classes virtual-threads VirtualThreadTests TenantTemplatesTests
   ((skipped == 0)) || fail "tests were skipped on JDK 25"
 fi

@@ -62,13 +62,10 @@ stop_servers() {
 
 # Runs test classes on a server. Every class must run at least one test.
 test_server() {
-  local server=$1 modules=$2 option=$3 class
+  local server=$1 modules=$2 option=$3
   shift 3
   run_named_tests "$server" "$modules" "$(IFS=,; echo "$*")" "$option"
-  for class in "$@"; do
-    grep -a " -- in $class" "$work/$server.log" | grep -vE 'run: ([0-9]+),.*Skipped: \1,' >/dev/null ||
-      fail "no test of ${class##*.} ran on $server"
-  done
+  require_classes "$server" "$@"
 }
 
 test_redis() {

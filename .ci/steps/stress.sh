@@ -5,3 +5,4 @@ source .ci/lib/tests.sh
 
 run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd \
   '*FailoverDrill,RollingRestartDrill,EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g
+require_classes stress {SentinelFailover,ClusterFailover,RollingRestart}Drill EngineOn{Redis,Postgres}Tests

@@ -1,11 +1,10 @@
 package io.distributedlock.test.guide;
 
-import org.junit.jupiter.api.Tag;
-
 import java.time.Duration;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.LockStoreContractTests;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The core of the contract is enough for a store that can do nothing else.

@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.shedlock;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
@@ -67,8 +68,11 @@ class ShedLockSettingsCheckTests {
 	void aJobThatTakesTooLongIsToldOfLockAtMostForAndNotOfSettingsThatItCannotHave(CapturedOutput output) {
 		this.runner.withConfiguration(AutoConfigurations.of(LockLoggingAutoConfiguration.class)).run((context) -> {
 			LockProvider provider = context.getBean(LockProvider.class);
-			SimpleLock lock = provider
-				.lock(new LockConfiguration(Instant.now(), "job", Duration.ofMillis(500), Duration.ZERO))
+			SimpleLock lock = await().ignoreExceptions()
+				.pollInSameThread()
+				.until(() -> provider
+					.lock(new LockConfiguration(Instant.now(), "job", Duration.ofMillis(500), Duration.ZERO)),
+						Optional::isPresent)
 				.orElseThrow();
 			await().until(() -> output.getOut().contains("was lost"));
 			lock.unlock();

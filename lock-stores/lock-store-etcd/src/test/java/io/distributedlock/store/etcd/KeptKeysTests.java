@@ -58,6 +58,7 @@ class KeptKeysTests {
 
 	@ParameterizedTest
 	@EnumSource(KeptKind.class)
+	@Tag("gate")
 	void windowOfAClosedInstanceDoesNotEndEarlyAndItsKeysAreDeleted(KeptKind kind) {
 		long start = System.nanoTime();
 		kind.keep(this.keeper.store, KEY, WINDOW).join();
@@ -97,6 +98,7 @@ class KeptKeysTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void keptPermitOutlivesThePermitsThatWereHeldWithIt() {
 		AttemptId kept = AttemptId.random();
 		AttemptId held = AttemptId.random();

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * What can be configured.
  */
-@Tag("all")
+@Tag("gate")
 class SettingsTests {
 
 	@Test

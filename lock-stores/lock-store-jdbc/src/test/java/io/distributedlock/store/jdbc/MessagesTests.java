@@ -113,8 +113,11 @@ class MessagesTests {
 
 	@Test
 	void nothingRunsForMessagesInAJvmWhoseCallersHoldNothingWhileTheyWait() throws Exception {
-		try (LockEngine engine = LockEngine.builder().store(store("idle")).build();
-				LockEngine other = LockEngine.builder().store(store("other")).build()) {
+		try (LockEngine engine = LockEngine.builder().store(store("idle")).commandTimeout(StoreFixture.TIMEOUT).build();
+				LockEngine other = LockEngine.builder()
+					.store(store("other"))
+					.commandTimeout(StoreFixture.TIMEOUT)
+					.build()) {
 			LockRequest request = LockRequest.of("stock", 42).withWaitTime(Duration.ofMillis(300));
 			Lease held = other.acquire(request);
 			FutureTask<Boolean> waiter = new FutureTask<>(() -> engine.tryAcquire(request).isPresent());

@@ -176,7 +176,6 @@ class TransactionTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void aRowThatSomebodyHoldsLockedMakesAnAcquireFailInTimeAndWithoutEffect() throws SQLException {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			AttemptId before = AttemptId.random();

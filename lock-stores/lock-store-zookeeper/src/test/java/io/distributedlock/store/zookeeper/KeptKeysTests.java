@@ -77,6 +77,7 @@ class KeptKeysTests {
 
 	@ParameterizedTest
 	@EnumSource(KeptKind.class)
+	@Tag("gate")
 	void windowOfAClosedInstanceEndsNeitherEarlyNorLate(KeptKind kind) {
 		LockKey unseen = LockKey.of("payment", 2);
 		long start = System.nanoTime();
@@ -103,6 +104,7 @@ class KeptKeysTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void attemptsThatAreRepeatedAfterAStallKeepTheirKeys() {
 		KeptKind.EXCLUSIVE.keep(this.keeper, this.key, DAY).join();
 		server.freeze();

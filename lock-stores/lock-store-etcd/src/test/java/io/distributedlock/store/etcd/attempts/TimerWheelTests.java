@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Whether things end in time.
  */
-@Tag("all")
+@Tag("gate")
 class TimerWheelTests {
 
 	@Test

@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What an answer means that comes in the moment in which its attempt ends.
  */
-@Tag("all")
+@Tag("gate")
 class TrackedAttemptTests {
 
 	private static final long SECOND = 1_000_000_000;

@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * What an answer means that comes in the moment in which its command ends.
  */
-@Tag("all")
+@Tag("gate")
 class OperationTests {
 
 	@Test

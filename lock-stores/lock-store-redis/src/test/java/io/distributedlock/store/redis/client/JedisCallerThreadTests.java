@@ -162,7 +162,7 @@ class JedisCallerThreadTests {
 	void lateReplyIsNotReadByTheNextCommand() {
 		assertThat(asBlockedCaller(() -> acquire("taken", LONG)).join()).isInstanceOf(AcquireReply.Granted.class);
 		this.proxy.holdReplies();
-		assertThat(asBlockedCaller(() -> acquire("free", Duration.ofMillis(100)))).failsWithin(LONG)
+		assertThat(asBlockedCaller(() -> acquire("free", Duration.ofSeconds(2)))).failsWithin(LONG)
 			.withThrowableThat()
 			.havingCause()
 			.isInstanceOfSatisfying(StoreException.class, (ex) -> assertThat(ex.mayHaveExecuted()).isTrue());

@@ -28,6 +28,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.test.RealTimeBench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -188,11 +189,11 @@ class RedisCoalescingTests {
 
 	private CompletionStage<AcquireReply> acquire(String key, int tokens, Duration ttl) {
 		return this.one.store()
-			.acquire(new AcquireCommand(LockKey.of(key), AttemptId.random(), ttl, tokens, false, StoreFixture.TIMEOUT));
+			.acquire(new AcquireCommand(LockKey.of(key), AttemptId.random(), ttl, tokens, false, RealTimeBench.PERIOD));
 	}
 
 	private CompletionStage<ReleaseReply> release(String key, AttemptId attempt, Duration keepFor) {
-		return this.one.store().release(new ReleaseCommand(LockKey.of(key), attempt, keepFor, StoreFixture.TIMEOUT));
+		return this.one.store().release(new ReleaseCommand(LockKey.of(key), attempt, keepFor, RealTimeBench.PERIOD));
 	}
 
 	private long ttl(String key) {
@@ -258,18 +259,16 @@ class RedisCoalescingTests {
 	}
 
 	@Test
-	@Tag("timing")
 	void manyRenewalsGoInBatchesAndEachHasItsOwnAnswer() {
 		List<RenewCommand> commands = new ArrayList<>();
 		for (int i = 0; i < 1000; i++) {
 			AttemptId attempt = AttemptId.random();
 			LockKey key = LockKey.of("lease", i);
 			if (i % 10 != 0) {
-				this.one.store().acquire(StoreFixture.command(key, attempt, 1, false));
+				this.one.acquire(key, attempt, Duration.ofMinutes(1), RealTimeBench.PERIOD, false);
 			}
-			commands.add(new RenewCommand(key, attempt, Duration.ofSeconds(30), StoreFixture.TIMEOUT));
+			commands.add(new RenewCommand(key, attempt, Duration.ofSeconds(30), RealTimeBench.PERIOD));
 		}
-		this.one.acquire(LockKey.of("last"), AttemptId.random());
 		this.redis.command("CONFIG", "RESETSTAT");
 		List<RenewReply> replies = StoreFixture.get(this.one.store().renew(commands));
 		for (int i = 0; i < 1000; i++) {

@@ -115,10 +115,12 @@ class RedisLockProtocolTests {
 
 	@Test
 	void refusalNamesTheHolderAndItsRemainingTime() {
+		long start = System.nanoTime();
 		one.acquire(this.key, this.a);
 		Refused refused = (Refused) two.acquire(this.key, this.b);
 		assertThat(refused.holder()).isEqualTo(one.store().instanceId());
-		assertThat(refused.freeIn()).isBetween(Duration.ofSeconds(9), StoreFixture.TTL);
+		assertThat(refused.freeIn()).isBetween(StoreFixture.TTL.minusNanos(System.nanoTime() - start).minusMillis(100),
+				StoreFixture.TTL);
 		assertThat(refused.queued()).isFalse();
 	}
 
@@ -167,10 +169,9 @@ class RedisLockProtocolTests {
 		one.release(this.key, this.a);
 		redis.command("DEL", "lock:mark");
 		Granted reader = (Granted) StoreFixture.get(one.store()
-			.acquireShared(new SharedAcquireCommand(this.key, this.b, Share.READERS, StoreFixture.TTL, false,
-					StoreFixture.TIMEOUT)));
+			.acquireShared(new SharedAcquireCommand(this.key, this.b, Share.READERS, StoreFixture.TTL, false, PERIOD)));
 		assertThat(reader.firstToken()).isGreaterThan(before.firstToken());
-		StoreFixture.get(one.store().abandonShared(new AbandonCommand(this.key, this.b, StoreFixture.TIMEOUT)));
+		StoreFixture.get(one.store().abandonShared(new AbandonCommand(this.key, this.b, PERIOD)));
 		Granted after = (Granted) one.acquire(this.key, this.c);
 		assertThat(after.firstToken()).isGreaterThan(reader.firstToken());
 	}
@@ -426,6 +427,7 @@ class RedisLockProtocolTests {
 
 	@Test
 	void inspectionTellsAllAndChangesNothing() {
+		long start = System.nanoTime();
 		assertThat(StoreFixture.get(one.store().inspect(this.key, PERIOD))).isEmpty();
 		Granted granted = (Granted) one.acquire(this.key, this.a);
 		two.enqueue(this.key, this.b);
@@ -434,7 +436,8 @@ class RedisLockProtocolTests {
 		assertThat(lock.instance()).isEqualTo(one.store().instanceId());
 		assertThat(lock.firstToken()).isEqualTo(granted.firstToken());
 		assertThat(lock.lastToken()).isEqualTo(granted.firstToken());
-		assertThat(lock.remaining()).isBetween(Duration.ofSeconds(9), StoreFixture.TTL);
+		assertThat(lock.remaining()).isBetween(StoreFixture.TTL.minusNanos(System.nanoTime() - start).minusMillis(100),
+				StoreFixture.TTL);
 		assertThat(lock.queue()).singleElement().satisfies((waiter) -> {
 			assertThat(waiter.instance()).isEqualTo(two.store().instanceId());
 			assertThat(waiter.alive()).isTrue();

@@ -229,6 +229,7 @@ class RedlockFaultTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aGrantWhoseTokenIsNotConfirmedDoesNotCountAndIsTakenBack() {
 		RedlockLockStore store = connectThroughProxies();
 		warmUp(store);
@@ -271,6 +272,7 @@ class RedlockFaultTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aMinorityThatLostTheLockHelpsNobodyToAMajority() {
 		RedlockLockStore store = connect();
 		RedlockFixture.hold(store, KEY, this.a);

@@ -38,7 +38,7 @@ import static org.awaitility.Awaitility.await;
  * Tests for connections that are dropped during startup, or whose setup is slow. The
  * connect timeout is far longer than any test waits.
  */
-@Tag("all")
+@Tag("gate")
 class ConnectionSetupTests {
 
 	private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
