@@ -31,6 +31,11 @@ class EqualityFieldsTests {
 	}
 
 	@Test
+	void methodThatComparesStateOutsideTheFieldsIsRejected() {
+		assertThat(EqualityFields.of(ExternalState.class)).isEmpty();
+	}
+
+	@Test
 	void fieldsOfTheHashCodeDoNotDependOnEquals() {
 		assertThat(HashFields.of(IdeStyle.class)).isEmpty();
 		assertThat(HashFields.of(Shift.class)).extracting(Field::getName).containsExactly("day");
@@ -180,6 +185,23 @@ class EqualityFieldsTests {
 		public boolean equals(Object object) {
 			return object instanceof IdOrName other
 					&& ((this.id != null) ? this.id.equals(other.id) : Objects.equals(this.name, other.name));
+		}
+
+		@Override
+		public int hashCode() {
+			return 1;
+		}
+
+	}
+
+	static class ExternalState {
+
+		Long id;
+
+		@Override
+		public boolean equals(Object object) {
+			return object instanceof ExternalState other && this.id.equals(other.id)
+					&& String.valueOf(this).equals(String.valueOf(other));
 		}
 
 		@Override
