@@ -17,8 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,10 @@ public final class TcpProxy implements AutoCloseable {
 	private volatile boolean dropped;
 
 	private volatile Duration setupDelay = Duration.ZERO;
+
+	private volatile Supplier<Duration> requestDelay = () -> Duration.ZERO;
+
+	private volatile @Nullable String holdTrigger;
 
 	/**
 	 * Starts a proxy on a free port.
@@ -152,6 +158,7 @@ public final class TcpProxy implements AutoCloseable {
 		this.mutex.lock();
 		try {
 			this.holdingRequests = false;
+			this.holdTrigger = null;
 			this.lastHeldConnection = 0;
 			this.resumed.signalAll();
 		}
@@ -223,6 +230,23 @@ public final class TcpProxy implements AutoCloseable {
 	}
 
 	/**
+	 * Delays requests, without changing their order within a connection.
+	 * @param delay supplies the delay of each request
+	 */
+	public void delayRequests(Supplier<Duration> delay) {
+		this.requestDelay = delay;
+	}
+
+	/**
+	 * Holds replies on each connection that sends the text. New connections can still
+	 * complete their handshake.
+	 * @param text a part of the request
+	 */
+	public void holdRepliesTo(String text) {
+		this.holdTrigger = text;
+	}
+
+	/**
 	 * Closes all connections, and rejects new ones.
 	 */
 	public void disconnect() {
@@ -276,6 +300,8 @@ public final class TcpProxy implements AutoCloseable {
 
 		private final int number = TcpProxy.this.accepted.incrementAndGet();
 
+		private volatile boolean triggeredHold;
+
 		private final Socket client;
 
 		private final Socket server = new Socket();
@@ -323,6 +349,7 @@ public final class TcpProxy implements AutoCloseable {
 					}
 				}
 				forwarded++;
+				delayRequest(buffer, count);
 				String trigger = TcpProxy.this.discardTrigger;
 				// Before the request is forwarded, so that its reply cannot pass.
 				if (trigger != null && new String(buffer, 0, count, StandardCharsets.ISO_8859_1).contains(trigger)) {
@@ -339,6 +366,7 @@ public final class TcpProxy implements AutoCloseable {
 				byte[] buffer = new byte[8192];
 				for (int count = input.read(buffer); count >= 0; count = input.read(buffer)) {
 					waitWhile(() -> this.number <= TcpProxy.this.lastHeldConnection);
+					waitWhile(() -> this.triggeredHold && TcpProxy.this.holdTrigger != null);
 					if (!TcpProxy.this.discardingReplies) {
 						this.client.getOutputStream().write(buffer, 0, count);
 					}
@@ -346,6 +374,17 @@ public final class TcpProxy implements AutoCloseable {
 			}
 			finally {
 				close();
+			}
+		}
+
+		private void delayRequest(byte[] request, int length) {
+			String trigger = TcpProxy.this.holdTrigger;
+			if (trigger != null && new String(request, 0, length, StandardCharsets.ISO_8859_1).contains(trigger)) {
+				this.triggeredHold = true;
+			}
+			long due = System.nanoTime() + TcpProxy.this.requestDelay.get().toNanos();
+			while (due - System.nanoTime() > 0) {
+				LockSupport.parkNanos(due - System.nanoTime());
 			}
 		}
 

@@ -72,6 +72,11 @@ public final class BlockingTransport implements RedisTransport {
 	}
 
 	@Override
+	public int maxCalls() {
+		return this.client.parallelism();
+	}
+
+	@Override
 	public String address() {
 		return this.client.address();
 	}

@@ -49,8 +49,8 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  */
 public final class JedisCallerConnections implements CallerConnections {
 
-	/** No connection is requested beyond this number: 8 command threads and 4 callers. */
-	static final int LIMIT = 12;
+	/** No connection is requested beyond this number: a full window and 4 other calls. */
+	static final int LIMIT = 20;
 
 	private static final long POLL_MILLIS = 5;
 

@@ -40,7 +40,7 @@ public final class JedisClient implements BlockingClient {
 
 	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.JedisClient");
 
-	private static final int PARALLELISM = 8;
+	private static final int PARALLELISM = 16;
 
 	/** The heartbeat keeps one connection in use, and the others are soon made. */
 	private static final Duration LONGEST_IDLE = Heartbeat.PERIOD.plusSeconds(2);

@@ -34,6 +34,14 @@ public interface RedisTransport extends AutoCloseable {
 	boolean pipelines();
 
 	/**
+	 * Returns the number of concurrent calls above which batching is faster at any
+	 * distance.
+	 */
+	default int maxCalls() {
+		return 64;
+	}
+
+	/**
 	 * Names the server, for messages.
 	 */
 	String address();

@@ -10,6 +10,9 @@ import io.distributedlock.store.redis.protocol.ScriptText;
  */
 public interface ReplicaCalls extends AutoCloseable {
 
+	/** The connections to each primary for acquisitions, and again for renewals. */
+	int CONNECTIONS = 4;
+
 	/**
 	 * Does what {@link RedisTransport#runAndWait} says.
 	 */

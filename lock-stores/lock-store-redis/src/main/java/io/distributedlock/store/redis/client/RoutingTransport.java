@@ -117,6 +117,11 @@ abstract class RoutingTransport implements RedisTransport {
 	}
 
 	@Override
+	public int maxCalls() {
+		return server().maxCalls();
+	}
+
+	@Override
 	public String address() {
 		return server().address();
 	}
@@ -143,7 +148,7 @@ abstract class RoutingTransport implements RedisTransport {
 		return route.transport();
 	}
 
-	record Server(boolean cluster, boolean pipelines, String address) {
+	record Server(boolean cluster, boolean pipelines, int maxCalls, String address) {
 	}
 
 	record Deferred(BooleanSupplier wanted, Consumer<StoreException> failure, Consumer<PrimaryRoute> sender) {

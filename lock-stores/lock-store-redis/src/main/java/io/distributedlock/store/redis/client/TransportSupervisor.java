@@ -109,7 +109,7 @@ public final class TransportSupervisor extends RoutingTransport {
 		this.worker = BackgroundTasks.executor((sources != null) ? "failover" : "connect");
 		PrimaryRoute first = open();
 		this.server = new Server(first.transport().cluster(), first.transport().pipelines(),
-				first.transport().address());
+				first.transport().maxCalls(), first.transport().address());
 		runOnWorker(() -> adopt(first));
 	}
 

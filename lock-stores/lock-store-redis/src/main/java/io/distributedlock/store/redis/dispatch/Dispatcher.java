@@ -18,6 +18,7 @@ import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.ReplicaCalls;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
@@ -44,10 +45,7 @@ public final class Dispatcher implements AutoCloseable {
 	/** Each failure discards one connection, and all idle ones in a pool can be stale. */
 	private static final int MOST_RESENDS = 12;
 
-	private static final int LEASE_WINDOW = 2;
-
-	/** A call of that many acquires and releases goes alone. */
-	private static final int LARGE = 4;
+	private final CallWindow window = new CallWindow();
 
 	private final RedisTransport transport;
 
@@ -119,7 +117,7 @@ public final class Dispatcher implements AutoCloseable {
 		this.watch.add(operation);
 		Lane lane = lane(operation, byBucket);
 		operation.blockedCaller(Thread.currentThread());
-		boolean sent = lane.sendForBlockedCaller(operation);
+		boolean sent = lane.trySend(operation);
 		operation.blockedCaller(null);
 		if (!sent) {
 			lane.submit(operation);
@@ -183,14 +181,22 @@ public final class Dispatcher implements AutoCloseable {
 	private Lane lane(Operation<?> operation, AtomicReferenceArray<@Nullable Lane> byBucket) {
 		Lane lane = byBucket.get(operation.bucket());
 		if (lane == null) {
-			Lane created = operation.script().renews() ? new Lane(RENEW_WINDOW, Integer.MAX_VALUE, this::send)
-					: new Lane(LEASE_WINDOW, LARGE, this::send);
+			Lane created = createLane(operation);
 			if (byBucket.compareAndSet(operation.bucket(), null, created)) {
 				return created;
 			}
 			lane = byBucket.get(operation.bucket());
 		}
 		return lane;
+	}
+
+	private Lane createLane(Operation<?> first) {
+		if (first.script().renews()) {
+			return new Lane(() -> RENEW_WINDOW, 1, this::send);
+		}
+		int limit = (this.replicas.isOn() && first.mayGrant()) ? ReplicaCalls.CONNECTIONS : this.transport.maxCalls();
+		// With a blocking client, a separate call saves its caller two thread switches.
+		return new Lane(() -> this.window.size(limit), this.transport.pipelines() ? 2 : 4, this::send);
 	}
 
 	private void send(List<? extends Operation<?>> unordered, Runnable whenEnded) {
@@ -246,6 +252,7 @@ public final class Dispatcher implements AutoCloseable {
 	private void received(Call call, List<byte[]> answer, GrantsAwaitingReplicas.@Nullable Deferral grants) {
 		long now = System.nanoTime();
 		this.lastAnswer = now;
+		this.window.replied(call.sentAt(), now);
 		try {
 			Answer.Reader reader = new Answer.Reader(call.script(), answer);
 			for (int i = 0; i < call.operations().size(); i++) {

@@ -4,37 +4,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.IntSupplier;
 
 /**
- * Coalesces the operations of many threads (rule R8). At most a few calls are on their
- * way; what comes meanwhile goes out together in the next one. A lone caller finds the
- * lane empty and sends at once, on its own thread.
+ * Batches the operations of many threads (rule R8). An operation is sent immediately, on
+ * the calling thread, unless the window of calls in flight is full. Otherwise, it joins
+ * the next call.
  * <p>
- * With few callers several small calls at a time give the shortest waits. With many,
- * fewer and larger calls give more, since each has a price of its own on both sides. So a
- * call of many operations has the lane to itself: what gathers until it ends is again a
- * large call. For the same reason, only one small call runs between large ones.
+ * No operation is left waiting. It waits only while a call is in flight, and the end of
+ * each call updates the counters before it checks the queue.
  */
 final class Lane {
 
 	/** Most operations in one script call, so that Redis serves others in between. */
 	static final int MOST_PER_CALL = 64;
 
-	/** The number of calls that blocked callers may run in addition to the window. */
-	private static final int BLOCKED_CALLERS = 4;
+	private final IntSupplier window;
 
-	/**
-	 * After a large call that contains an acquisition, this many small calls must end
-	 * before the load counts as low.
-	 */
-	private static final int CROWDED_CALLS = 4;
-
-	private final int window;
-
-	private final int large;
+	private final int unbatched;
 
 	private final BiConsumer<List<Operation<?>>, Runnable> sender;
 
@@ -42,53 +31,40 @@ final class Lane {
 
 	private final AtomicInteger underWay = new AtomicInteger();
 
-	private final AtomicInteger largeUnderWay = new AtomicInteger();
+	private final AtomicInteger operationsInFlight = new AtomicInteger();
 
 	private final AtomicInteger requests = new AtomicInteger();
 
-	private final Semaphore blockedCallers = new Semaphore(BLOCKED_CALLERS);
-
-	private final Runnable blockedCallerEnded = this.blockedCallers::release;
-
-	private final Runnable ended = this::smallEnded;
-
 	/**
-	 * The number of small calls that still run one at a time. It affects only speed, so a
-	 * lost update is harmless.
-	 */
-	private volatile int crowded;
-
-	/**
-	 * Makes a lane.
-	 * @param window how many calls may be under way
-	 * @param large from how many operations on a call keeps others from being sent
+	 * Creates a lane.
+	 * @param window the number of calls that may be in flight
+	 * @param unbatched the window applies only while at least this many operations are in
+	 * flight
 	 * @param sender sends a call and runs the given action when it has ended
 	 */
-	Lane(int window, int large, BiConsumer<List<Operation<?>>, Runnable> sender) {
+	Lane(IntSupplier window, int unbatched, BiConsumer<List<Operation<?>>, Runnable> sender) {
 		this.window = window;
-		this.large = large;
+		this.unbatched = unbatched;
 		this.sender = sender;
 	}
 
 	void submit(Operation<?> operation) {
-		if (this.waiting.isEmpty() && enter()) {
-			this.sender.accept(List.of(operation), this.ended);
-			return;
+		if (!trySend(operation)) {
+			this.waiting.add(operation);
+			sendWaiting();
 		}
-		this.waiting.add(operation);
-		sendWaiting();
 	}
 
 	/**
-	 * Sends an operation alone and outside the window, unless so many operations meet
-	 * that large calls are faster.
+	 * Sends an operation alone if there is room. The sender may block in this method
+	 * without delaying other threads.
 	 * @return false if nothing was sent
 	 */
-	boolean sendForBlockedCaller(Operation<?> operation) {
-		if (this.crowded > 0 || !this.blockedCallers.tryAcquire()) {
+	boolean trySend(Operation<?> operation) {
+		if (!this.waiting.isEmpty() || !enter()) {
 			return false;
 		}
-		this.sender.accept(List.of(operation), this.blockedCallerEnded);
+		send(List.of(operation));
 		return true;
 	}
 
@@ -99,8 +75,7 @@ final class Lane {
 
 	private boolean enter() {
 		int now = this.underWay.get();
-		int limit = (this.crowded > 0) ? 1 : this.window;
-		while (now < limit && this.largeUnderWay.get() == 0) {
+		while (Math.max(now, this.operationsInFlight.get()) < this.unbatched || now < this.window.getAsInt()) {
 			if (this.underWay.compareAndSet(now, now + 1)) {
 				return true;
 			}
@@ -124,16 +99,8 @@ final class Lane {
 				if (batch.isEmpty()) {
 					this.underWay.decrementAndGet();
 				}
-				else if (batch.size() >= this.large) {
-					// Releases alone accumulate when a few callers do not wait for them.
-					if (batch.stream().anyMatch(Operation::mayGrant)) {
-						this.crowded = CROWDED_CALLS;
-					}
-					this.largeUnderWay.incrementAndGet();
-					this.sender.accept(batch, this::largeEnded);
-				}
 				else {
-					this.sender.accept(batch, this.ended);
+					send(batch);
 				}
 			}
 			seen = this.requests.addAndGet(-seen);
@@ -155,22 +122,13 @@ final class Lane {
 		return batch;
 	}
 
-	private void smallEnded() {
-		int left = this.crowded;
-		if (left > 0) {
-			this.crowded = left - 1;
-		}
-		ended();
-	}
-
-	private void largeEnded() {
-		this.largeUnderWay.decrementAndGet();
-		ended();
-	}
-
-	private void ended() {
-		this.underWay.decrementAndGet();
-		sendWaiting();
+	private void send(List<Operation<?>> call) {
+		this.operationsInFlight.addAndGet(call.size());
+		this.sender.accept(call, () -> {
+			this.operationsInFlight.addAndGet(-call.size());
+			this.underWay.decrementAndGet();
+			sendWaiting();
+		});
 	}
 
 }

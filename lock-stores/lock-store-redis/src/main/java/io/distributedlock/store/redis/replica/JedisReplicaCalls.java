@@ -48,7 +48,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 
 	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.JedisReplicaCalls");
 
-	private static final int THREADS = 4;
+	private static final int THREADS = CONNECTIONS;
 
 	private static final int MOST_REDIRECTS = 5;
 

@@ -9,6 +9,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.store.redis.client.ReplicaCalls;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulConnection;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LettuceReplicaConnections {
 
 	/** Most connections to one primary. */
-	static final int MOST = 4;
+	static final int MOST = ReplicaCalls.CONNECTIONS;
 
 	private static final long LONGEST_IDLE = Heartbeat.PERIOD.toNanos();
 

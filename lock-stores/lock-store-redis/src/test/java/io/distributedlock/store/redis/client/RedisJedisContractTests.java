@@ -1,5 +1,8 @@
 package io.distributedlock.store.redis.client;
 
+import java.time.Duration;
+import java.util.Random;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -20,9 +23,12 @@ import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
 import io.distributedlock.test.UnreliableNetworkContractTests;
+import io.distributedlock.test.contract.Seeds;
+import io.distributedlock.testsupport.TcpProxy;
 
 /**
- * The contract of all stores, over connections that block.
+ * The contract of all stores, over connections that block. A round trip takes 1 to 2 ms,
+ * so many calls are in flight and overtake each other.
  */
 @Tag("gate")
 class RedisJedisContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
@@ -31,20 +37,26 @@ class RedisJedisContractTests extends LockStoreContractTests implements RealTime
 
 	static RedisServerProcess redis;
 
+	private static TcpProxy network;
+
 	@BeforeAll
 	static void start() {
 		redis = RedisServerProcess.start();
+		network = new TcpProxy(redis.port());
+		Random random = new Random(Seeds.fixed(1));
+		network.delayRequests(() -> Duration.ofNanos(random.nextLong(1_000_000, 2_000_000)));
 	}
 
 	@AfterAll
 	static void stop() {
+		network.close();
 		redis.close();
 	}
 
 	@Override
 	protected LockStore createStore(String instance) {
 		return RedisLockStore
-			.builder(new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port())))
+			.builder(new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", network.port())))
 			.instanceId(instance)
 			.reservation(PERIOD)
 			.queueEntryTtl(PERIOD)

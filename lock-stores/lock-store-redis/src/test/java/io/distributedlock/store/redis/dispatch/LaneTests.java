@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.dispatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.Test;
@@ -11,6 +12,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.test.contract.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,11 +23,11 @@ class LaneTests {
 	private final List<Runnable> ends = new ArrayList<>();
 
 	private Lane lane(int window) {
-		return lane(window, Integer.MAX_VALUE);
+		return lane(window, 1);
 	}
 
-	private Lane lane(int window, int large) {
-		return new Lane(window, large, (operations, ended) -> {
+	private Lane lane(int window, int unbatched) {
+		return new Lane(() -> window, unbatched, (operations, ended) -> {
 			this.sent.add(operations);
 			this.ends.add(ended);
 		});
@@ -64,58 +66,41 @@ class LaneTests {
 	}
 
 	@Test
-	void blockedCallersSendOutsideTheWindowUnlessCallsAreLarge() {
-		Lane lane = lane(1, 4);
-		for (int i = 0; i < 5; i++) {
-			lane.submit(new Nothing());
-		}
-		for (int i = 0; i < 4; i++) {
-			assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
-		}
-		assertThat(lane.sendForBlockedCaller(new Nothing())).isFalse();
-		this.ends.get(1).run();
-		this.ends.get(0).run();
-		assertThat(this.sent.get(5)).hasSize(4);
-		assertThat(lane.sendForBlockedCaller(new Nothing())).isFalse();
-		this.ends.get(5).run();
-		for (int i = 0; i < 4; i++) {
-			lane.submit(new Nothing());
-			this.ends.get(6 + i).run();
-		}
-		assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
-	}
-
-	@Test
-	void largeCallOfReleasesDoesNotStopBlockedCallersFromSending() {
-		Lane lane = lane(1, 4);
-		lane.submit(java.util.stream.Stream.generate(() -> new Nothing(false)).limit(5).toList());
-		assertThat(this.sent).extracting(List::size).containsExactly(5);
-		assertThat(lane.sendForBlockedCaller(new Nothing())).isTrue();
-	}
-
-	@Test
-	void smallCallsGoSideBySideAndALargeOneGoesAlone() {
-		Lane lane = lane(2, 4);
+	void windowDoesNotApplyWhileFewOperationsAreInFlight() {
+		Lane lane = lane(0, 2);
 		for (int i = 0; i < 12; i++) {
 			lane.submit(new Nothing());
 		}
 		assertThat(this.sent).extracting(List::size).containsExactly(1, 1);
 		this.ends.get(0).run();
-		assertThat(this.sent).extracting(List::size).containsExactly(1, 1, 10);
 		this.ends.get(1).run();
-		lane.submit(new Nothing());
-		lane.submit(new Nothing());
-		assertThat(this.sent).hasSize(3);
+		assertThat(this.sent).extracting(List::size).containsExactly(1, 1, 10);
+		assertThat(lane.trySend(new Nothing())).isFalse();
 		this.ends.get(2).run();
-		assertThat(this.sent).extracting(List::size).containsExactly(1, 1, 10, 2);
-		// Calls run one at a time until four small ones have ended; one already has.
-		for (int calls = 4; calls < 7; calls++) {
-			lane.submit(new Nothing());
-			assertThat(this.sent).hasSize(calls);
-			this.ends.get(calls - 1).run();
+		assertThat(lane.trySend(new Nothing())).isTrue();
+	}
+
+	@Test
+	void everyOperationIsSentOnceAndInOrderWhileTheWindowChanges() {
+		Random random = new Random(Seeds.fixed(8));
+		Lane lane = new Lane(() -> random.nextInt(6), 2, (operations, ended) -> {
+			this.sent.add(operations);
+			this.ends.add(ended);
+		});
+		List<Operation<?>> submitted = new ArrayList<>();
+		for (int step = 0; step < 5000 || !this.ends.isEmpty(); step++) {
+			if (this.ends.isEmpty() || (step < 5000 && random.nextInt(3) > 0)) {
+				submitted.add(new Nothing());
+				lane.submit(submitted.get(submitted.size() - 1));
+			}
+			else {
+				this.ends.remove(random.nextInt(this.ends.size())).run();
+			}
+			assertThat(this.ends).hasSizeLessThan(6);
+			if (this.ends.isEmpty()) {
+				assertThat(this.sent.stream().flatMap(List::stream).toList()).isEqualTo(submitted);
+			}
 		}
-		lane.submit(new Nothing());
-		assertThat(this.sent).hasSize(8);
 	}
 
 	@Test
@@ -134,7 +119,7 @@ class LaneTests {
 	@Test
 	void callsThatFailAtOnceDoNotPileUpOnTheStack() {
 		AtomicInteger count = new AtomicInteger();
-		Lane lane = new Lane(16, 4, (operations, ended) -> {
+		Lane lane = new Lane(() -> 16, 4, (operations, ended) -> {
 			count.addAndGet(operations.size());
 			ended.run();
 		});
@@ -144,20 +129,8 @@ class LaneTests {
 
 	private static final class Nothing extends Operation<String> {
 
-		private final boolean mayGrant;
-
 		Nothing() {
-			this(true);
-		}
-
-		Nothing(boolean mayGrant) {
 			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + Duration.ofSeconds(1).toNanos());
-			this.mayGrant = mayGrant;
-		}
-
-		@Override
-		protected boolean mayGrant() {
-			return this.mayGrant;
 		}
 
 		@Override

@@ -43,6 +43,8 @@ class RedisCoalescingTests {
 
 	private static final int ROUNDS = 50;
 
+	private static final int LARGEST_WINDOW = 64;
+
 	private RedisServerProcess redis;
 
 	private StoreFixture one;
@@ -72,9 +74,20 @@ class RedisCoalescingTests {
 	 * however fast Redis is.
 	 */
 	private void whileRedisIsHeld(Runnable operations) {
-		this.redis.command("CLIENT", "PAUSE", "60000", "WRITE");
+		pauseAndFillTheWindow();
 		operations.run();
 		this.redis.command("CLIENT", "UNPAUSE");
+	}
+
+	private void pauseAndFillTheWindow() {
+		this.redis.command("CLIENT", "PAUSE", "60000", "WRITE");
+		for (int i = 0; i < LARGEST_WINDOW; i++) {
+			this.one.store().acquire(command(LockKey.of("mixed", "1x"), AttemptId.random(), 1));
+		}
+	}
+
+	private static AcquireCommand command(LockKey key, AttemptId attempt, int tokens) {
+		return new AcquireCommand(key, attempt, StoreFixture.TTL, tokens, false, RealTimeBench.PERIOD);
 	}
 
 	@Test
@@ -120,8 +133,7 @@ class RedisCoalescingTests {
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 		whileRedisIsHeld(() -> {
 			for (int i = 0; i < 20; i++) {
-				stages.add(this.one.store()
-					.acquire(StoreFixture.command(LockKey.of("mixed", i), AttemptId.random(), 1, false)));
+				stages.add(this.one.store().acquire(command(LockKey.of("mixed", i), AttemptId.random(), 1)));
 			}
 		});
 		for (int i = 0; i < 20; i++) {
@@ -134,7 +146,7 @@ class RedisCoalescingTests {
 				assertThat(StoreFixture.get(stage)).isInstanceOf(Granted.class);
 			}
 		}
-		assertThat(calls("evalsha")).isLessThan(20);
+		assertThat(calls("evalsha")).isLessThanOrEqualTo(LARGEST_WINDOW + 1);
 	}
 
 	@Test
@@ -148,12 +160,7 @@ class RedisCoalescingTests {
 				.isTrue();
 			this.redis.command("RPUSH", "lock:l:odd", "no lock");
 			this.redis.command("CONFIG", "RESETSTAT");
-			List<CompletionStage<?>> stages = new ArrayList<>();
-			// Keep the lane busy until all have been given, so that the others meet.
-			this.redis.command("CLIENT", "PAUSE", "60000", "WRITE");
-			for (int i = 0; i < 2; i++) {
-				stages.add(this.one.store().acquire(StoreFixture.command(LockKey.of("first", i), mine, 1, false)));
-			}
+			pauseAndFillTheWindow();
 			CompletionStage<ReleaseReply> plain = release("plain", mine, Duration.ZERO);
 			CompletionStage<AcquireReply> one = acquire("free", 1, StoreFixture.TTL);
 			CompletionStage<ReleaseReply> kept = release("kept", mine, Duration.ofSeconds(5));
@@ -175,8 +182,7 @@ class RedisCoalescingTests {
 				.isEqualTo(this.one.store().instanceId());
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(odd))
 				.withMessageContaining("WRONGTYPE");
-			stages.forEach(StoreFixture::get);
-			assertThat(calls("evalsha")).isLessThanOrEqualTo(4);
+			assertThat(calls("evalsha")).isLessThanOrEqualTo(LARGEST_WINDOW + 1);
 			assertThat(ttl("free")).isBetween(5000L, 10_000L);
 			assertThat(ttl("shorter")).isBetween(1L, 3000L);
 			assertThat(ttl("kept")).isBetween(1L, 5000L);
@@ -208,8 +214,7 @@ class RedisCoalescingTests {
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 		whileRedisIsHeld(() -> {
 			for (int i = 0; i < 20; i++) {
-				stages.add(this.one.store()
-					.acquire(StoreFixture.command(LockKey.of("mixed", i), AttemptId.random(), 1, false)));
+				stages.add(this.one.store().acquire(command(LockKey.of("mixed", i), AttemptId.random(), 1)));
 			}
 		});
 		for (int i = 0; i < 20; i++) {
@@ -231,8 +236,7 @@ class RedisCoalescingTests {
 			List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 			AttemptId attempt = AttemptId.random();
 			for (int i = 0; i < last.length; i++) {
-				stages.add(this.one.store()
-					.acquire(StoreFixture.command(LockKey.of("token", i), attempt, 1 + i % 5, false)));
+				stages.add(this.one.store().acquire(command(LockKey.of("token", i), attempt, 1 + i % 5)));
 			}
 			for (int i = 0; i < last.length; i++) {
 				Granted granted = (Granted) StoreFixture.get(stages.get(i));
@@ -252,7 +256,7 @@ class RedisCoalescingTests {
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 		whileRedisIsHeld(() -> {
 			for (int i = 0; i < 50; i++) {
-				stages.add(this.one.store().acquire(StoreFixture.command(key, AttemptId.random(), 3, false)));
+				stages.add(this.one.store().acquire(command(key, AttemptId.random(), 3)));
 			}
 		});
 		assertThat(stages.stream().map(StoreFixture::get).filter(Granted.class::isInstance)).hasSize(1);

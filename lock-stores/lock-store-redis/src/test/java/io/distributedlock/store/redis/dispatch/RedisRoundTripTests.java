@@ -1,0 +1,77 @@
+package io.distributedlock.store.redis.dispatch;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireCommand;
+import io.distributedlock.spi.AcquireReply;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.RedisLockStore;
+import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * Tests for the number of round trips for which a caller waits (rule R8).
+ */
+@Tag("gate")
+class RedisRoundTripTests {
+
+	private static final Duration LONG = Duration.ofSeconds(30);
+
+	private final RedisServerProcess redis = RedisServerProcess.start();
+
+	private final TcpProxy network = new TcpProxy(this.redis.port());
+
+	@AfterEach
+	void stop() {
+		this.network.close();
+		this.redis.close();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lettuce", "jedis" })
+	void sixteenCommandsDoNotWaitForEachOthersRepliesAcrossANetwork(String client) {
+		this.network.delayRequests(() -> Duration.ofMillis(1));
+		try (RedisLockStore store = store(client)) {
+			StoreFixture.get(acquire(store, "first", 0));
+			this.network.holdRepliesTo("concurrent");
+			List<CompletionStage<AcquireReply>> replies = IntStream.range(0, 16)
+				.mapToObj((i) -> acquire(store, "concurrent", i))
+				.toList();
+			await().untilAsserted(
+					() -> assertThat(this.redis.command("EVAL", "return #redis.call('KEYS', '*concurrent*')", "0"))
+						.isEqualTo(":16"));
+			assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
+			this.network.resume();
+			assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
+		}
+	}
+
+	private RedisLockStore store(String client) {
+		RedisStandaloneConfiguration server = new RedisStandaloneConfiguration("127.0.0.1", this.network.port());
+		return RedisLockStore
+			.builder(client.equals("jedis") ? new JedisConnectionFactory(server) : new LettuceConnectionFactory(server))
+			.commandTimeout(LONG)
+			.build();
+	}
+
+	private static CompletionStage<AcquireReply> acquire(RedisLockStore store, String name, int id) {
+		return store.acquire(new AcquireCommand(LockKey.of(name, id), AttemptId.random(), LONG, 1, false, LONG));
+	}
+
+}
