@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # Builds the benchmarks and runs them; see README.md in this directory. BENCH_SKIP_BUILD=1 skips the build.
+# BENCH_MYSQL and BENCH_MARIADB name the directories in which these servers are installed.
 #
 #   run.sh all [OPTION...]     measures all scenarios, or those that the options select
 #   run.sh smoke               runs a selection briefly; like "all", it fails on a violation, an error or no work
-#   run.sh report [FILE]       prints the results of a run again
-#   run.sh docs [FILE]         writes the results of a run into docs/benchmarks.md and results.md
+#   run.sh report [FILE...]    prints the results of runs again
+#   run.sh docs [FILE...]      writes the results of runs into docs/benchmarks.md and results.md
 #   run.sh fleet [OPTION...]   measures up to 100 instances on one key, and compares the results with the goals
-#   run.sh fleet-docs [FILE]   writes the results of "fleet" into docs/benchmarks.md and fleet-results.md
+#   run.sh fleet-docs [FILE...]
+#                              writes the results of "fleet" into docs/benchmarks.md and fleet-results.md
 #   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH
 #
 #   --only NAME,...            scenarios or groups, such as new-1,annotation; an unknown name lists all names
 #   --contenders NAME,...      contenders, such as ours-jedis,si-jedis; an unknown name lists all names
+#   --round-trip MILLISECONDS  the round trip to the server (default: 1); 0 is loopback without the proxy
 #   --release DIR              adds the library of a compiled checkout, such as one from .ci/compile-release.sh
 #   --twin NAME,...            runs a second copy of these contenders; the ratio of the copies shows the noise
 #   --rounds N                 the measured rounds (default: 15 or 9, depending on the scenario)
@@ -20,10 +23,11 @@
 #   --jvm 'OPTION...'          additional options of the worker JVMs, such as a profiler
 #   --out FILE                 the result file (default: target/benchmarks/results.json in this module)
 #
-# "fleet" accepts --release, --jvm, --out (default: target/benchmarks/fleet/results.json) and these options:
+# "fleet" accepts --round-trip, --release, --jvm, --out (default: target/benchmarks/fleet/results.json) and these options:
 #
 #   --only NAME,...            scenarios, such as 20x4,100x8
 #   --contenders NAME,...      contenders, such as ours,ours-fair,mixed; with --only, each runs in each selected scenario
+#   --store NAME               redis (default), postgres, mysql or mariadb
 #   --seconds N                the length of each measurement (default: 6)
 #   --warm-up SECONDS          the warm-up of a new JVM (default: 8)
 set -eu
@@ -48,7 +52,7 @@ case $1 in
     BENCH_SKIP_BUILD=1 "$module/run.sh" fleet --only 3x8 --contenders ours,ours-fair --seconds 1 --warm-up 0 \
       --jvm "$quick_start" --out "$module/target/benchmarks/smoke/fleet.json"
     # Each library, client and kind of load occurs at least once.
-    set -- all --only new-4,fair-3x8,wake-up,transfers,annotation-1,postgres-1,etcd-1,zookeeper-1 \
+    set -- all --only new-4,fair-3x8,wake-up,transfers,annotation-1,postgres-latency,etcd-1,zookeeper-1 \
       --contenders ours-lettuce,background-jedis,si-jedis,shedlock-lettuce,lock4j-jedis,redisson,raw-socket,ours,si,jetcd,curator \
       --rounds 3 --turn 150 --warm-up 0 --jvm "$quick_start" \
       --out "$module/target/benchmarks/smoke/results.json" "${@:2}"

@@ -5,10 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 import io.distributedlock.benchmarks.driver.Driver;
 import io.distributedlock.benchmarks.driver.FleetDriver;
 import io.distributedlock.benchmarks.driver.FleetOptions;
+import io.distributedlock.benchmarks.driver.InstalledServers;
+import io.distributedlock.benchmarks.driver.Network;
 import io.distributedlock.benchmarks.driver.Options;
 import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.plan.Scenario;
@@ -18,7 +21,6 @@ import io.distributedlock.benchmarks.report.FleetReport;
 import io.distributedlock.benchmarks.report.FleetResults;
 import io.distributedlock.benchmarks.report.Report;
 import io.distributedlock.benchmarks.report.Results;
-import io.distributedlock.store.etcd.server.EtcdServer;
 
 /**
  * The commands of {@code run.sh}, which also describes them.
@@ -37,8 +39,8 @@ public final class Benchmarks {
 		try {
 			Path root = Path.of(args[0]);
 			List<String> arguments = List.of(args).subList(2, args.length);
-			List<String> failures = args[1].startsWith("fleet") ? runFleet(root, args[1], arguments).failures()
-					: run(root, args[1], arguments).failures();
+			List<String> failures = args[1].startsWith("fleet") ? runFleet(root, args[1], arguments)
+					: run(root, args[1], arguments);
 			failures.forEach((failure) -> System.err.println("FAILED: " + failure));
 			System.exit(failures.isEmpty() ? 0 : 1);
 		}
@@ -48,37 +50,42 @@ public final class Benchmarks {
 		}
 	}
 
-	private static Results run(Path root, String command, List<String> arguments)
+	private static List<String> run(Path root, String command, List<String> arguments)
 			throws IOException, InterruptedException {
 		Path file = root.resolve("verification/lock-benchmarks/target/benchmarks/results.json");
 		if (command.equals("all")) {
-			return measure(root, Options.parse(arguments, file));
+			return measure(root, Options.parse(arguments, file)).failures();
 		}
-		Results results = Results.read(resultFile(arguments, file, "all"));
+		List<Results> runs = resultFiles(arguments, file, "all").stream().map(Results::read).toList();
 		if (command.equals("docs")) {
-			DocsPage.write(results, root.resolve("docs/benchmarks.md"),
+			DocsPage.write(runs, root.resolve("docs/benchmarks.md"),
 					root.resolve("verification/lock-benchmarks/results.md"));
 		}
 		else {
-			results.comparisons().forEach((comparison) -> System.out.print(Report.scenario(comparison)));
-			System.out.print(Report.conclusion(results));
+			for (Results results : runs) {
+				results.comparisons().forEach((comparison) -> System.out.print(Report.scenario(comparison)));
+				System.out.print(Report.conclusion(results));
+			}
 		}
-		return results;
+		return runs.stream().flatMap((run) -> run.failures().stream()).toList();
 	}
 
-	private static FleetResults runFleet(Path root, String command, List<String> arguments)
+	private static List<String> runFleet(Path root, String command, List<String> arguments)
 			throws IOException, InterruptedException {
 		Path module = root.resolve("verification/lock-benchmarks");
 		Path file = module.resolve("target/benchmarks/fleet/results.json");
 		if (command.equals("fleet-docs")) {
-			FleetResults results = FleetResults.read(resultFile(arguments, file, "fleet"));
-			FleetReport.write(results, root.resolve("docs/benchmarks.md"), module.resolve("fleet-results.md"));
-			return results;
+			List<FleetResults> runs = resultFiles(arguments, file, "fleet").stream().map(FleetResults::read).toList();
+			FleetReport.write(runs, root.resolve("docs/benchmarks.md"), module.resolve("fleet-results.md"));
+			return runs.stream().flatMap((run) -> run.failures().stream()).toList();
 		}
 		FleetOptions options = FleetOptions.parse(arguments, file);
+		InstalledServers.missing(options.store()).ifPresent((remedy) -> {
+			throw new IllegalArgumentException(
+					"The server for --store " + options.store().id() + " is missing; " + remedy);
+		});
 		Options common = options.common();
-		FleetResults results = new FleetResults(Environment.of(root, common.release(), common.turn(), common.warmUp()),
-				new ArrayList<>());
+		FleetResults results = new FleetResults(environment(root, common), new ArrayList<>());
 		FleetDriver.run(options, (row) -> {
 			System.out.println(FleetReport.progress(row));
 			results.rows().add(row);
@@ -86,29 +93,36 @@ public final class Benchmarks {
 		});
 		System.out.print("\n" + FleetReport.tables(results, true));
 		System.out.println("- Results, with the workers' logs beside them: " + common.out());
-		return results;
+		return results.failures();
 	}
 
-	private static Path resultFile(List<String> arguments, Path defaultFile, String command) {
-		Path file = arguments.isEmpty() ? defaultFile : Path.of(arguments.get(0));
-		if (!Files.isRegularFile(file)) {
-			throw new IllegalArgumentException(
-					"There is no result file " + file + ". Create it with 'run.sh " + command + "'.");
+	private static Environment environment(Path root, Options options) throws IOException {
+		return Environment.of(root, options.release(), options.turn(), options.warmUp(), options.roundTrip(),
+				Network.measureMicros(options.roundTrip()));
+	}
+
+	private static List<Path> resultFiles(List<String> arguments, Path defaultFile, String command) {
+		List<Path> files = arguments.isEmpty() ? List.of(defaultFile) : arguments.stream().map(Path::of).toList();
+		for (Path file : files) {
+			if (!Files.isRegularFile(file)) {
+				throw new IllegalArgumentException(
+						"There is no result file " + file + ". Create it with 'run.sh " + command + "'.");
+			}
 		}
-		return file;
+		return files;
 	}
 
 	private static Results measure(Path root, Options options) throws IOException, InterruptedException {
-		Results results = new Results(Environment.of(root, options.release(), options.turn(), options.warmUp()),
-				new ArrayList<>());
+		Results results = new Results(environment(root, options), new ArrayList<>());
 		Files.createDirectories(options.out().resolveSibling("logs"));
 		for (Group group : Group.values()) {
 			List<Scenario> scenarios = options.scenarios()
 				.stream()
 				.filter((scenario) -> scenario.group() == group)
 				.toList();
-			if (!scenarios.isEmpty() && group == Group.ETCD && !EtcdServer.isInstalled()) {
-				System.out.println("\nSKIPPED: the scenarios on etcd; " + EtcdServer.INSTALL);
+			Optional<String> missing = scenarios.isEmpty() ? Optional.empty() : InstalledServers.missing(group);
+			if (missing.isPresent()) {
+				System.out.println("\nSKIPPED: the scenarios on " + group.id() + "; " + missing.get());
 			}
 			else if (!scenarios.isEmpty()) {
 				try (Driver driver = new Driver(group, options)) {

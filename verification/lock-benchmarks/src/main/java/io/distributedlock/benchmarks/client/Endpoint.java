@@ -22,8 +22,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * @param client the client to use
  * @param port the server's port on the loopback interface
  * @param prefix letters and digits that separate the contender's keys or tables
+ * @param jdbcConnections the size of a JDBC pool
  */
-record Endpoint(Group group, Client client, int port, String prefix) {
+record Endpoint(Group group, Client client, int port, String prefix, int jdbcConnections) {
 
 	static final String HOST = "127.0.0.1";
 
@@ -36,7 +37,9 @@ record Endpoint(Group group, Client client, int port, String prefix) {
 	/** No thread waits for a pooled connection in any scenario. */
 	private static final int JEDIS_CONNECTIONS = 64;
 
-	private static final int JDBC_CONNECTIONS = 20;
+	static final int JDBC_CONNECTIONS = 20;
+
+	static final int FLEET_JDBC_CONNECTIONS = 5;
 
 	String address() {
 		return HOST + ":" + this.port;
@@ -60,9 +63,8 @@ record Endpoint(Group group, Client client, int port, String prefix) {
 
 	DataSource database() {
 		HikariDataSource dataSource = new HikariDataSource();
-		dataSource.setJdbcUrl("jdbc:postgresql://" + address() + "/postgres");
-		dataSource.setUsername("postgres");
-		dataSource.setMaximumPoolSize(JDBC_CONNECTIONS);
+		dataSource.setJdbcUrl(this.group.jdbcUrl(this.port));
+		dataSource.setMaximumPoolSize(this.jdbcConnections);
 		return dataSource;
 	}
 

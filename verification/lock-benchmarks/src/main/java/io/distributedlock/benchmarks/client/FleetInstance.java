@@ -9,7 +9,7 @@ import io.distributedlock.benchmarks.plan.Library;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 
 /**
- * One instance of a fleet, with its own Redis client. It is thread-safe, and lives as
+ * One instance of a fleet, with its own client or pool. It is thread-safe, and lives as
  * long as its JVM.
  */
 public interface FleetInstance {
@@ -24,10 +24,10 @@ public interface FleetInstance {
 	boolean tryRun(String key, boolean fair, Runnable section) throws InterruptedException;
 
 	/**
-	 * Connects a new instance to a Redis server on the loopback interface.
+	 * Connects a new instance to a server on the loopback interface.
 	 */
-	static FleetInstance connect(Library library, int port, String prefix) {
-		Endpoint endpoint = new Endpoint(Group.REDIS, Client.LETTUCE, port, prefix);
+	static FleetInstance connect(Group group, Library library, int port, String prefix) {
+		Endpoint endpoint = new Endpoint(group, Client.LETTUCE, port, prefix, Endpoint.FLEET_JDBC_CONNECTIONS);
 		return switch (library) {
 			case OURS, RELEASE -> new OurClient(library, endpoint);
 			case REDISSON -> RedissonLocks.forFleet(endpoint);

@@ -48,7 +48,7 @@ public interface LockClient {
 	 * @param prefix letters and digits that separate its keys from those of the others
 	 */
 	static LockClient connect(Group group, Contender contender, int port, String prefix) throws Exception {
-		Endpoint endpoint = new Endpoint(group, contender.client(), port, prefix);
+		Endpoint endpoint = new Endpoint(group, contender.client(), port, prefix, Endpoint.JDBC_CONNECTIONS);
 		if (group == Group.ANNOTATION) {
 			return AnnotationClients.start(contender.library(), endpoint);
 		}

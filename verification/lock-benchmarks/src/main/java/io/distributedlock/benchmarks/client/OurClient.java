@@ -54,7 +54,7 @@ final class OurClient implements LockClient, FleetInstance {
 				store.check();
 				yield store;
 			}
-			case POSTGRES -> {
+			case POSTGRES, MYSQL, MARIADB -> {
 				DataSource database = endpoint.database();
 				JdbcLockStore.schemaStatements(database, endpoint.table()).forEach(new JdbcTemplate(database)::execute);
 				JdbcLockStore store = JdbcLockStore.builder(database).table(endpoint.table()).build();

@@ -61,7 +61,7 @@ final class PeerClients {
 	}
 
 	static LockClient springIntegration(Endpoint endpoint) {
-		LockRegistry<?> registry = (endpoint.group() == Group.POSTGRES) ? jdbcRegistry(endpoint)
+		LockRegistry<?> registry = endpoint.group().isDatabase() ? jdbcRegistry(endpoint)
 				: new RedisLockRegistry(endpoint.redis(), endpoint.prefix(), Endpoint.TTL);
 		return (key, section) -> run(registry.obtain(key), section);
 	}
@@ -69,13 +69,15 @@ final class PeerClients {
 	private static JdbcLockRegistry jdbcRegistry(Endpoint endpoint) {
 		DataSource database = endpoint.database();
 		new JdbcTemplate(database).execute("""
-				CREATE TABLE %s (lock_key CHAR(36) NOT NULL, region VARCHAR(100) NOT NULL, client_id CHAR(36),
-				created_date TIMESTAMP NOT NULL, expired_after TIMESTAMP NOT NULL, PRIMARY KEY (lock_key, region))
-				""".formatted(endpoint.table()));
+				CREATE TABLE %s_LOCK (lock_key CHAR(36) NOT NULL, region VARCHAR(100) NOT NULL, client_id CHAR(36),
+				created_date TIMESTAMP(6) NOT NULL, expired_after TIMESTAMP(6) NOT NULL, PRIMARY KEY (lock_key, region))
+				""".formatted(endpoint.prefix()));
 		DefaultLockRepository repository = new DefaultLockRepository(database);
 		repository.setPrefix(endpoint.prefix() + "_");
-		// The reference manual recommends this statement for PostgreSQL.
-		repository.setInsertQuery(repository.getInsertQuery() + " ON CONFLICT DO NOTHING");
+		if (endpoint.group() == Group.POSTGRES) {
+			// The reference manual recommends this statement for PostgreSQL.
+			repository.setInsertQuery(repository.getInsertQuery() + " ON CONFLICT DO NOTHING");
+		}
 		repository.setTransactionManager(new JdbcTransactionManager(database));
 		repository.afterPropertiesSet();
 		repository.afterSingletonsInstantiated();
@@ -84,7 +86,7 @@ final class PeerClients {
 	}
 
 	static LockClient shedLock(Endpoint endpoint) {
-		LockProvider provider = (endpoint.group() == Group.POSTGRES) ? jdbcProvider(endpoint)
+		LockProvider provider = endpoint.group().isDatabase() ? jdbcProvider(endpoint)
 				: new RedisLockProvider(endpoint.redis(), endpoint.prefix());
 		return (key, section) -> {
 			Optional<SimpleLock> lock = provider
@@ -100,8 +102,8 @@ final class PeerClients {
 	private static LockProvider jdbcProvider(Endpoint endpoint) {
 		JdbcTemplate jdbc = new JdbcTemplate(endpoint.database());
 		jdbc.execute("""
-				CREATE TABLE %s (name VARCHAR(64) NOT NULL, lock_until TIMESTAMP NOT NULL,
-				locked_at TIMESTAMP NOT NULL, locked_by VARCHAR(255) NOT NULL, PRIMARY KEY (name))
+				CREATE TABLE %s (name VARCHAR(64) NOT NULL, lock_until TIMESTAMP(3) NOT NULL,
+				locked_at TIMESTAMP(3) NOT NULL, locked_by VARCHAR(255) NOT NULL, PRIMARY KEY (name))
 				""".formatted(endpoint.table()));
 		return new JdbcTemplateLockProvider(JdbcTemplateLockProvider.Configuration.builder()
 			.withJdbcTemplate(jdbc)

@@ -15,9 +15,13 @@ import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.sync.RedisCommands;
 
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.core.JdbcTemplate;
+
 /**
  * The least that a lock on Redis needs: {@code SET NX PX}, and a script that compares and
- * deletes. There is no waiting, renewal or fencing token.
+ * deletes. On a database, these are an auto-committed {@code INSERT} and {@code DELETE}.
+ * There is no waiting, renewal or fencing token.
  */
 final class RawClients {
 
@@ -28,7 +32,28 @@ final class RawClients {
 	}
 
 	static LockClient connect(Endpoint endpoint) {
+		if (endpoint.group().isDatabase()) {
+			return database(endpoint);
+		}
 		return (endpoint.client() == Client.SOCKET) ? socket(endpoint) : lettuce(endpoint);
+	}
+
+	private static LockClient database(Endpoint endpoint) {
+		JdbcTemplate jdbc = new JdbcTemplate(endpoint.database());
+		jdbc.execute("CREATE TABLE " + endpoint.table() + " (name VARCHAR(64) PRIMARY KEY, owner VARCHAR(16))");
+		String insert = "INSERT INTO " + endpoint.table() + " VALUES (?, ?)";
+		String delete = "DELETE FROM " + endpoint.table() + " WHERE name = ? AND owner = ?";
+		return (key, section) -> {
+			String owner = newOwner();
+			try {
+				jdbc.update(insert, key, owner);
+			}
+			catch (DuplicateKeyException ex) {
+				return false;
+			}
+			section.run();
+			return released(jdbc.update(delete, key, owner) == 1, key);
+		};
 	}
 
 	private static LockClient lettuce(Endpoint endpoint) {
@@ -68,7 +93,7 @@ final class RawClients {
 
 	private static boolean released(boolean deleted, String name) {
 		if (!deleted) {
-			throw new IllegalStateException("Redis did not release " + name);
+			throw new IllegalStateException("The server did not release " + name);
 		}
 		return true;
 	}

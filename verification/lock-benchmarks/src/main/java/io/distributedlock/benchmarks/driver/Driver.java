@@ -56,16 +56,19 @@ public final class Driver implements AutoCloseable {
 
 	private final Server server;
 
+	private final Network network;
+
 	private int prefixes;
 
 	/**
 	 * Starts the server of a group.
 	 */
-	public Driver(Group group, Options options) throws IOException {
+	public Driver(Group group, Options options) throws IOException, InterruptedException {
 		this.group = group;
 		this.options = options;
 		this.classPath = new ClassPath(System.getProperty("java.class.path"), options.release());
 		this.server = Server.start(group);
+		this.network = new Network(this.server.port(), options.roundTrip());
 		Runtime.getRuntime().addShutdownHook(this.shutdownHook);
 	}
 
@@ -142,7 +145,7 @@ public final class Driver implements AutoCloseable {
 			}
 			List<Process> cold = launched.get(i);
 			if (!cold.isEmpty() && !limit.isZero()) {
-				warmUp(entry, cold, this.group.warmUp(), WARM_CYCLES, limit);
+				warmUp(entry, cold, this.group.warmUp(this.options.roundTrip()), WARM_CYCLES, limit);
 			}
 			warmUp(entry, entry.jvms, scenario.load().warmUp(), 0, limit.dividedBy(3));
 		}
@@ -152,7 +155,7 @@ public final class Driver implements AutoCloseable {
 	private Team team(Contender contender) throws IOException {
 		Team team = this.teams.get(contender);
 		if (team == null) {
-			team = new Team(contender, this.group, this.server.port(), "c%02d".formatted(this.prefixes++),
+			team = new Team(contender, this.group, this.network.port(), "c%02d".formatted(this.prefixes++),
 					this.classPath, this.options);
 			this.teams.put(contender, team);
 		}
@@ -193,10 +196,12 @@ public final class Driver implements AutoCloseable {
 		List<ProcessHandle> processes = new ArrayList<>(handles(entry.jvms));
 		processes.addAll(this.server.processes());
 		long machine = machineCpuNanos();
+		long proxy = this.network.cpuNanos();
 		long[] before = cpuNanos(processes);
 		Tally tally = entry.team.turn(entry.jvms, load);
 		long[] after = this.options.warmUp().isZero() ? cpuNanos(processes) : awaitIdle(processes);
 		tally.add(Count.MACHINE_CPU_NANOS, machineCpuNanos() - machine);
+		tally.add(Count.PROXY_CPU_NANOS, this.network.cpuNanos() - proxy);
 		for (int i = 0; i < before.length; i++) {
 			// A process that has exited reports no time.
 			tally.add((i < entry.jvms.size()) ? Count.CLIENT_CPU_NANOS : Count.SERVER_CPU_NANOS,
@@ -218,7 +223,7 @@ public final class Driver implements AutoCloseable {
 		return now;
 	}
 
-	private static long[] cpuNanos(List<ProcessHandle> processes) {
+	static long[] cpuNanos(List<ProcessHandle> processes) {
 		return processes.stream()
 			.mapToLong((process) -> process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
 			.toArray();
@@ -251,6 +256,7 @@ public final class Driver implements AutoCloseable {
 	private void stop() {
 		if (this.closed.compareAndSet(false, true)) {
 			this.teams.values().forEach(Team::stop);
+			this.network.close();
 			this.server.stop().run();
 		}
 	}
@@ -284,11 +290,11 @@ public final class Driver implements AutoCloseable {
 			double cycles = Math.max(1, tally.get(Count.CYCLES));
 			double nanos = turn.toNanos() * this.values.size();
 			long foreign = tally.get(Count.MACHINE_CPU_NANOS) - tally.get(Count.CLIENT_CPU_NANOS)
-					- tally.get(Count.SERVER_CPU_NANOS);
+					- tally.get(Count.SERVER_CPU_NANOS) - tally.get(Count.PROXY_CPU_NANOS);
 			return new Measurement(this.contender, this.values, tally.get(Count.CLIENT_CPU_NANOS) / cycles / 1e3,
-					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.BYTES) / cycles, tally.micros(99),
-					tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos, Math.max(0, foreign) / nanos,
-					tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
+					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.PROXY_CPU_NANOS) / cycles / 1e3,
+					tally.get(Count.BYTES) / cycles, tally.micros(99), tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos,
+					Math.max(0, foreign) / nanos, tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
 					tally.get(Count.VIOLATIONS) + this.unmeasured.get(Count.VIOLATIONS));
 		}
 

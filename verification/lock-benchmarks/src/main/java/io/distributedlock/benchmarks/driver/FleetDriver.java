@@ -24,10 +24,11 @@ import io.distributedlock.benchmarks.worker.FleetWorker;
 import io.distributedlock.benchmarks.worker.Tally;
 import io.distributedlock.benchmarks.worker.Tally.Count;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the fleets of one library, or of one mix of libraries. They have their own JVMs
- * and Redis server, so that the idle clients of other fleets do not affect the results.
+ * and server, so that the idle clients of other fleets do not affect the results.
  */
 public final class FleetDriver {
 
@@ -42,9 +43,11 @@ public final class FleetDriver {
 
 	private static final Pattern CALLS = Pattern.compile("cmdstat_(\\S+):calls=(\\d+)");
 
-	private final RedisServerProcess redis = RedisServerProcess.start();
+	private final @Nullable RedisServerProcess redis;
 
-	private final Server server = Server.redis(this.redis);
+	private final Server server;
+
+	private final Network network;
 
 	private final List<Team> teams = new ArrayList<>();
 
@@ -53,8 +56,11 @@ public final class FleetDriver {
 	/** The turns since the last row, whose overlaps and errors the next row includes. */
 	private Tally unmeasured = new Tally();
 
-	private FleetDriver(FleetOptions options) {
+	private FleetDriver(FleetOptions options) throws IOException, InterruptedException {
 		this.options = options;
+		this.redis = (options.store() == Group.REDIS) ? RedisServerProcess.start() : null;
+		this.server = (this.redis != null) ? Server.redis(this.redis) : Server.start(options.store());
+		this.network = new Network(this.server.port(), options.common().roundTrip());
 	}
 
 	/**
@@ -81,6 +87,7 @@ public final class FleetDriver {
 			}
 			finally {
 				driver.teams.forEach(Team::stop);
+				driver.network.close();
 				Runtime.getRuntime().removeShutdownHook(shutdownHook);
 				driver.server.stop().run();
 			}
@@ -91,13 +98,19 @@ public final class FleetDriver {
 		Path sharedFile = Team.newSharedFile();
 		for (Library library : contender.libraries()) {
 			// The JVMs of a mixed fleet are second copies, which have their own logs.
-			Team team = new Team(new Contender(library, Client.DEFAULT, contender.libraries().size() > 1), Group.REDIS,
-					this.server.port(), "fleet", classPath, this.options.common(), FleetWorker.class, sharedFile);
+			Team team = new Team(new Contender(library, Client.DEFAULT, contender.libraries().size() > 1),
+					this.options.store(), this.network.port(), "fleet", classPath, this.options.common(),
+					FleetWorker.class, sharedFile);
 			this.teams.add(team);
 			team.launch(1);
 		}
 		for (Team team : this.teams) {
-			team.awaitLaunched();
+			// The first instances start one after the other, because they create the
+			// tables.
+			long now = System.nanoTime();
+			Team.send(team.awaitLaunched().get(0),
+					new FleetTurn(new FleetScenario(1, 1, 0, 0), false, now, now).toLine());
+			tallies(team).forEach(this.unmeasured::add);
 		}
 	}
 
@@ -170,9 +183,9 @@ public final class FleetDriver {
 
 	private Usage usageAt(long time) throws InterruptedException {
 		TimeUnit.NANOSECONDS.sleep(time - System.nanoTime());
-		String statistics = this.redis.command("INFO", "commandstats");
+		String statistics = (this.redis != null) ? this.redis.command("INFO", "commandstats") : "";
 		return new Usage(calls(statistics, ""), calls(statistics, "eval"),
-				this.server.process().info().totalCpuDuration().orElse(Duration.ZERO).toNanos());
+				Arrays.stream(Driver.cpuNanos(this.server.processes())).sum());
 	}
 
 	private static long calls(String statistics, String commandPrefix) {

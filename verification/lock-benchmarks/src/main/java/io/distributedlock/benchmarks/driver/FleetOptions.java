@@ -9,20 +9,23 @@ import java.util.Set;
 
 import io.distributedlock.benchmarks.plan.FleetContender;
 import io.distributedlock.benchmarks.plan.FleetScenario;
+import io.distributedlock.benchmarks.plan.Group;
+import io.distributedlock.benchmarks.plan.Library;
 
 /**
  * The options of {@code run.sh fleet}.
  *
+ * @param store Redis or a database
  * @param scenarios the selected scenarios
  * @param contenders the selected contenders
  * @param allCombinations whether each contender runs in each scenario
  * @param common the options that all runs have, where a turn is one measurement
  */
-public record FleetOptions(List<FleetScenario> scenarios, List<FleetContender> contenders, boolean allCombinations,
-		Options common) {
+public record FleetOptions(Group store, List<FleetScenario> scenarios, List<FleetContender> contenders,
+		boolean allCombinations, Options common) {
 
 	private static final Set<String> NAMES = Set.of("--only", "--contenders", "--release", "--seconds", "--warm-up",
-			"--jvm", "--out");
+			"--round-trip", "--store", "--jvm", "--out");
 
 	/**
 	 * On two processors, the optimizing compiler would still occupy one of them after a
@@ -40,9 +43,13 @@ public record FleetOptions(List<FleetScenario> scenarios, List<FleetContender> c
 		List<String> only = Options.split(values, "--only", ",");
 		List<String> names = Options.split(values, "--contenders", ",");
 		Options.requireKnown("scenario", only, FleetScenario.ALL.stream().map(FleetScenario::id).toList());
-		Options.requireKnown("contender", names, FleetContender.ALL.stream().map(FleetContender::id).toList());
+		Group store = store(values.getOrDefault("--store", "redis"));
+		List<FleetContender> available = FleetContender.ALL.stream()
+			.filter((each) -> store == Group.REDIS || each.libraries().stream().noneMatch(Library::isPeer))
+			.toList();
+		Options.requireKnown("contender", names, available.stream().map(FleetContender::id).toList());
 		String release = values.get("--release");
-		List<FleetContender> contenders = FleetContender.ALL.stream()
+		List<FleetContender> contenders = available.stream()
 			.filter((each) -> names.isEmpty() ? release != null || !each.needsRelease() : names.contains(each.id()))
 			.toList();
 		if (release == null && contenders.stream().anyMatch(FleetContender::needsRelease)) {
@@ -51,12 +58,19 @@ public record FleetOptions(List<FleetScenario> scenarios, List<FleetContender> c
 		List<String> jvmOptions = new ArrayList<>(JVM_OPTIONS);
 		jvmOptions.addAll(Options.split(values, "--jvm", " +"));
 		Options common = new Options(List.of(), Duration.ofSeconds(Options.number(values, "--seconds", 6, 1)),
-				Duration.ofSeconds(Options.number(values, "--warm-up", 8, 0)),
+				Duration.ofSeconds(Options.number(values, "--warm-up", 8, 0)), Options.roundTrip(values),
 				(release != null) ? Path.of(release).toAbsolutePath().normalize() : null, jvmOptions,
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
-		return new FleetOptions(
+		return new FleetOptions(store,
 				FleetScenario.ALL.stream().filter((each) -> only.isEmpty() || only.contains(each.id())).toList(),
 				contenders, !only.isEmpty() && !names.isEmpty(), common);
+	}
+
+	private static Group store(String id) {
+		List<Group> stores = List.of(Group.REDIS, Group.POSTGRES, Group.MYSQL, Group.MARIADB);
+		List<String> ids = stores.stream().map(Group::id).toList();
+		Options.requireKnown("store", List.of(id), ids);
+		return stores.get(ids.indexOf(id));
 	}
 
 	boolean includes(FleetContender contender, FleetScenario scenario) {

@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
  * @param scenarios the selected scenarios, with their contenders and rounds
  * @param turn the length of a turn
  * @param warmUp the longest warm-up of a new JVM
+ * @param roundTrip the round trip to the server, or zero for no proxy
  * @param release a compiled checkout to compare with
  * @param jvmOptions additional options of the worker JVMs
  * @param out the result file
  */
-public record Options(List<Scenario> scenarios, Duration turn, Duration warmUp, @Nullable Path release,
-		List<String> jvmOptions, Path out) {
+public record Options(List<Scenario> scenarios, Duration turn, Duration warmUp, Duration roundTrip,
+		@Nullable Path release, List<String> jvmOptions, Path out) {
 
 	private static final Set<String> NAMES = Set.of("--only", "--contenders", "--release", "--twin", "--rounds",
-			"--turn", "--warm-up", "--jvm", "--out");
+			"--turn", "--warm-up", "--round-trip", "--jvm", "--out");
 
 	/**
 	 * Reads options. If an option is repeated, the last value applies.
@@ -39,9 +40,13 @@ public record Options(List<Scenario> scenarios, Duration turn, Duration warmUp, 
 		Map<String, String> values = values(arguments, NAMES);
 		String release = values.get("--release");
 		return new Options(select(values), Duration.ofMillis(number(values, "--turn", 300, 1)),
-				Duration.ofSeconds(number(values, "--warm-up", 18, 0)),
+				Duration.ofSeconds(number(values, "--warm-up", 18, 0)), roundTrip(values),
 				(release != null) ? Path.of(release).toAbsolutePath().normalize() : null, split(values, "--jvm", " +"),
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
+	}
+
+	static Duration roundTrip(Map<String, String> values) {
+		return Duration.ofMillis(number(values, "--round-trip", 1, 0));
 	}
 
 	static Map<String, String> values(List<String> arguments, Set<String> names) {

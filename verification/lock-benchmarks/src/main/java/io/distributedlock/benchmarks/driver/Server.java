@@ -1,5 +1,6 @@
 package io.distributedlock.benchmarks.driver;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,10 +25,14 @@ import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
  */
 record Server(String version, int port, ProcessHandle process, Runnable stop) {
 
-	static Server start(Group group) {
+	/** Enough for the largest fleet. */
+	static final int MAX_CONNECTIONS = 600;
+
+	static Server start(Group group) throws IOException, InterruptedException {
 		return switch (group) {
 			case REDIS, ANNOTATION -> redis(RedisServerProcess.start());
 			case POSTGRES -> postgres();
+			case MYSQL, MARIADB -> InstalledServers.startDatabase(group);
 			case ETCD -> etcd();
 			case ZOOKEEPER -> zooKeeper();
 		};
@@ -42,7 +47,8 @@ record Server(String version, int port, ProcessHandle process, Runnable stop) {
 
 	private static Server postgres() {
 		// The driver's shutdown hook stops the server. A second hook would race with it.
-		PostgresServer server = PostgresServer.start((builder) -> builder.setRegisterShutdownHook(false));
+		PostgresServer server = PostgresServer.start((builder) -> builder.setRegisterShutdownHook(false)
+			.setServerConfig("max_connections", Integer.toString(MAX_CONNECTIONS)));
 		String pid = find("^(\\d+)", server.query("SELECT pg_read_file('postmaster.pid')").get(0));
 		return new Server("PostgreSQL " + server.query("SHOW server_version").get(0), server.port(), process(pid),
 				server::close);

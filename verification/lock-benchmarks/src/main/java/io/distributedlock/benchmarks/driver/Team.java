@@ -30,11 +30,13 @@ final class Team {
 	 * Lower compiler thresholds shorten the warm-up. With the default task timeout, the
 	 * JVM would discard its pending compilations between turns, and compile during turns
 	 * instead. On two processors, the common pool would start a thread for each task.
-	 * That would slow down Lock4j, which acquires its locks in that pool.
+	 * That would slow down Lock4j, which acquires its locks in that pool. HikariCP would
+	 * test each connection after the pause between two turns.
 	 */
 	private static final List<String> JVM_OPTIONS = List.of("-Xms384m", "-Xmx384m", "-XX:+AlwaysPreTouch",
 			"-XX:CompileThresholdScaling=0.3", "-XX:TieredCompileTaskTimeout=600000",
-			"-Djava.util.concurrent.ForkJoinPool.common.parallelism=8");
+			"-Djava.util.concurrent.ForkJoinPool.common.parallelism=8",
+			"-Dcom.zaxxer.hikari.aliveBypassWindowMs=600000");
 
 	/** The time that all threads of all JVMs get to prepare for a common start. */
 	private static final Duration PREPARATION = Duration.ofMillis(8);

@@ -32,7 +32,7 @@ public enum Library {
 	/** Curator's mutex. */
 	CURATOR("curator", "Curator"),
 
-	/** Two Redis commands without a library. */
+	/** Two commands or SQL statements without a library. */
 	RAW("raw", "Two bare commands");
 
 	private final String id;

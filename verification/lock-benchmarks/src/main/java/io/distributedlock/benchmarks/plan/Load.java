@@ -6,14 +6,22 @@ package io.distributedlock.benchmarks.plan;
  * @param kind which locks the threads acquire
  * @param threads the number of threads
  * @param holdMicros how long a thread sleeps while it holds a lock
+ * @param rate the calls per second of all threads, or zero for calls without a pause
  */
-public record Load(Kind kind, int threads, int holdMicros) {
+public record Load(Kind kind, int threads, int holdMicros, int rate) {
 
 	private static final int CHECK_THREADS = 4;
 
 	private static final int CHECK_HOLD_MICROS = 1000;
 
 	private static final int WARM_UP_HOLD_MICROS = 500;
+
+	/**
+	 * Creates a load whose threads call without a pause.
+	 */
+	public Load(Kind kind, int threads, int holdMicros) {
+		this(kind, threads, holdMicros, 0);
+	}
 
 	/**
 	 * Returns a load under which a lock that does not exclude is certain to be detected:
@@ -31,7 +39,7 @@ public record Load(Kind kind, int threads, int holdMicros) {
 	 * Returns a load that runs the same code more often.
 	 */
 	public Load warmUp() {
-		return new Load(this.kind, this.threads, Math.min(this.holdMicros, WARM_UP_HOLD_MICROS));
+		return new Load(this.kind, this.threads, Math.min(this.holdMicros, WARM_UP_HOLD_MICROS), this.rate);
 	}
 
 	/**

@@ -35,7 +35,10 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 		List<Contender> annotations = onRedis(Library.OURS, Library.BACKGROUND, Library.RELEASE, Library.LOCK4J);
 		all.add(newKeys("annotation", "Annotation, new key for each call", Group.ANNOTATION, 1, annotations));
 		all.add(newKeys("annotation", "Annotation, new key for each call", Group.ANNOTATION, 4, annotations));
-		all.addAll(onStore(Group.POSTGRES, "PostgreSQL", Library.SPRING_INTEGRATION, Library.SHEDLOCK));
+		Library[] onDatabase = { Library.SPRING_INTEGRATION, Library.SHEDLOCK, Library.RAW };
+		all.addAll(onStore(Group.POSTGRES, "PostgreSQL", onDatabase));
+		all.addAll(onStore(Group.MYSQL, "MySQL", onDatabase));
+		all.addAll(onStore(Group.MARIADB, "MariaDB", onDatabase));
 		all.addAll(onStore(Group.ETCD, "etcd", Library.JETCD));
 		all.addAll(onStore(Group.ZOOKEEPER, "ZooKeeper", Library.CURATOR));
 		return all;
@@ -51,7 +54,8 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 		List<Contender> waiting = onRedis(Library.OURS, Library.RELEASE, Library.SPRING_INTEGRATION, Library.LOCK4J);
 		String title = "New key for each call";
 		return List.of(newKeys("new", title, Group.REDIS, 1, all), newKeys("new", title, Group.REDIS, 4, all),
-				newKeys("new", title, Group.REDIS, 64, all),
+				newKeys("new", title, Group.REDIS, 16, all), newKeys("new", title, Group.REDIS, 64, all),
+				latency("new", title, Group.REDIS, 1000, all),
 				contended("zipf-64", "1,000 keys by Zipf's law, 64 threads", 1, new Load(Kind.ZIPF, 64, 0), waiting),
 				contended("hot-32", "One hot key, 32 threads", 1, new Load(Kind.HOT_KEY, 32, 0), hot));
 	}
@@ -77,7 +81,8 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 		}
 		String title = store + ", new key for each call";
 		return List.of(newKeys(group.id(), title, group, 1, contenders),
-				newKeys(group.id(), title, group, 16, contenders));
+				newKeys(group.id(), title, group, 4, contenders), newKeys(group.id(), title, group, 16, contenders),
+				latency(group.id(), title, group, 200, contenders));
 	}
 
 	/**
@@ -100,6 +105,11 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 				group, 1, new Load(Kind.NEW_KEYS, threads, 0), (threads <= 4) ? MANY_ROUNDS : FEW_ROUNDS, contenders);
 	}
 
+	private static Scenario latency(String id, String title, Group group, int rate, List<Contender> contenders) {
+		return new Scenario(id + "-latency", title + ", latency at " + rate + " calls/s", group, 1,
+				new Load(Kind.NEW_KEYS, 16, 0, rate), MANY_ROUNDS, contenders);
+	}
+
 	private static Scenario contended(String id, String title, int jvms, Load load, List<Contender> contenders) {
 		return new Scenario(id, title, Group.REDIS, jvms, load, FEW_ROUNDS, contenders);
 	}
@@ -108,7 +118,7 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 	 * Returns whether the scenario measures a time instead of a throughput.
 	 */
 	public boolean measuresTime() {
-		return this.load.kind() == Kind.WAKE_UP;
+		return this.load.kind() == Kind.WAKE_UP || this.load.rate() > 0;
 	}
 
 	/**

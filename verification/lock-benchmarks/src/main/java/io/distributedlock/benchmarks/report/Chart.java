@@ -30,7 +30,7 @@ final class Chart {
 	private Chart() {
 	}
 
-	static String of(Comparison comparison) {
+	static String of(Comparison comparison, String title) {
 		Measurement reference = comparison.reference();
 		int sign = comparison.time() ? 1 : -1;
 		List<Measurement> rows = comparison.measurements()
@@ -49,7 +49,7 @@ final class Chart {
 				<text x="4" y="18" font-size="16" font-weight="bold">%4$s</text>
 				<text x="4" y="38">%5$s</text>
 				<path d="M%6$.1f %7$dV%8$d" stroke="%3$s" stroke-opacity="0.5" stroke-dasharray="3"/>
-				""", WIDTH, bottom + 6, TEXT, escape(comparison.title()), escape(axis), LEFT + scale, TOP - 4, bottom));
+				""", WIDTH, bottom + 6, TEXT, escape(title), escape(axis), LEFT + scale, TOP - 4, bottom));
 		for (int i = 0; i < rows.size(); i++) {
 			svg.append(bar(rows.get(i), rows.get(i).relativeTo(reference), scale, TOP + i * ROW));
 		}

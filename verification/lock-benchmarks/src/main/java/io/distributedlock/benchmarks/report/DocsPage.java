@@ -3,80 +3,95 @@ package io.distributedlock.benchmarks.report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 import io.distributedlock.benchmarks.plan.Scenario;
 import io.distributedlock.benchmarks.report.Results.Comparison;
 
 /**
- * Writes the results of one run into the documentation. It replaces the text between
- * {@code <!-- generated: NAME -->} and {@code <!-- end of NAME -->}. The release is left
- * out, because the page compares libraries and not versions.
+ * Writes the results of runs into the documentation. It replaces the text between
+ * {@code <!-- generated: NAME -->} and {@code <!-- end of NAME -->}. The release only
+ * appears in the goals, because the page compares libraries and not versions.
  */
 public final class DocsPage {
 
 	private static final String TABLES_INTRODUCTION = """
 			# Benchmark results
 
-			`run.sh docs` generates this file. It has the figures of the run that [Benchmarks](../../docs/benchmarks.md) shows as charts. A ratio is the median
+			`run.sh docs` generates this file. It has the figures of the runs that [Benchmarks](../../docs/benchmarks.md) describes. A ratio is the median
 			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p99 is the 99th percentile of
 			a cycle's duration, including the wait for the lock.
 
-			## Summary
-
-			A ratio above 1 means that this library is faster. For the wake-up, the ratio compares times, so a ratio below 1 is faster.
-
+			In a summary, a ratio above 1 means that this library is faster. Rows marked "(time)" compare median times, so a ratio below 1 is faster.
 			""";
 
 	private DocsPage() {
 	}
 
 	/**
-	 * Updates the page, and the charts in the directory {@code benchmarks} next to it. A
-	 * scenario that the run does not contain loses its figures, so that the page never
-	 * mixes two runs.
-	 * @param tables the file that is overwritten with all figures of the run
+	 * Updates the page, and the charts in the directory {@code benchmarks} next to it.
+	 * Only scenarios with a marker on the page get a chart, which shows the first network
+	 * that has results. The optional marker {@code goals} gets the goals of the first
+	 * network.
+	 * @param runs the runs, of which the last one applies if several have the same
+	 * scenario and network
+	 * @param tables the file that is overwritten with all figures
 	 */
-	public static void write(Results results, Path page, Path tables) throws IOException {
-		List<Comparison> comparisons = results.comparisons()
-			.stream()
-			.map(Comparison::withoutRelease)
-			.filter((comparison) -> !comparison.measurements().isEmpty())
-			.toList();
-		Map<String, String> parts = new HashMap<>();
-		parts.put("environment", Report.environment(results));
-		Scenario.all().forEach((scenario) -> parts.put(scenario.id(), scenario.title() + ": not measured.\n"));
-		for (Comparison comparison : comparisons) {
-			parts.put(comparison.scenario(),
-					"![%s](benchmarks/%s.svg)\n".formatted(comparison.title(), comparison.scenario()));
-		}
-		String text = Files.readString(page);
-		for (Map.Entry<String, String> part : parts.entrySet()) {
-			text = replace(text, part.getKey(), part.getValue());
+	public static void write(List<Results> runs, Path page, Path tables) throws IOException {
+		List<Section> sections = sections(runs);
+		String text = replace(Files.readString(page), "environment", Report.environment(runs));
+		if (text.contains(marker("goals"))) {
+			text = replace(text, "goals", sections.get(0).goals().stripTrailing() + "\n");
 		}
 		Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
 		for (Scenario scenario : Scenario.all()) {
-			Files.deleteIfExists(charts.resolve(scenario.id() + ".svg"));
-		}
-		for (Comparison comparison : comparisons) {
-			Files.writeString(charts.resolve(comparison.scenario() + ".svg"), Chart.of(comparison));
+			Path chart = charts.resolve(scenario.id() + ".svg");
+			Files.deleteIfExists(chart);
+			if (text.contains(marker(scenario.id()))) {
+				text = replace(text, scenario.id(), writeChart(scenario, sections, chart));
+			}
 		}
 		Files.writeString(page, text);
-		Files.writeString(tables, tables(comparisons));
+		Files.writeString(tables,
+				TABLES_INTRODUCTION + sections.stream().map(Section::tables).collect(Collectors.joining()));
 	}
 
-	private static String tables(List<Comparison> comparisons) {
-		StringBuilder text = new StringBuilder(TABLES_INTRODUCTION).append(Report.summary(comparisons, false));
-		for (Comparison comparison : comparisons) {
-			text.append("\n## %s\n\n%s".formatted(comparison.title(), Report.table(comparison, false)));
+	/**
+	 * Groups the runs by network: 1 ms first, and then in ascending order.
+	 */
+	private static List<Section> sections(List<Results> runs) {
+		Map<Long, List<Results>> networks = new TreeMap<>();
+		for (Results run : runs) {
+			long millis = run.environment().roundTripMillis();
+			networks.computeIfAbsent((millis != 1) ? millis : -1, (key) -> new ArrayList<>()).add(run);
 		}
-		return text.toString();
+		return networks.values().stream().map(Section::new).toList();
+	}
+
+	private static String writeChart(Scenario scenario, List<Section> sections, Path chart) throws IOException {
+		for (Section section : sections) {
+			for (Comparison comparison : section.withoutRelease()) {
+				if (comparison.scenario().equals(scenario.id())) {
+					String title = section.title(comparison.title());
+					Files.writeString(chart, Chart.of(comparison, title));
+					return "![%s](benchmarks/%s)\n".formatted(title, chart.getFileName());
+				}
+			}
+		}
+		return scenario.title() + ": not measured.\n";
+	}
+
+	private static String marker(String name) {
+		return "<!-- generated: " + name + " -->";
 	}
 
 	static String replace(String text, String name, String content) {
-		String begin = "<!-- generated: " + name + " -->";
+		String begin = marker(name);
 		String end = "<!-- end of " + name + " -->";
 		int from = text.indexOf(begin);
 		int to = text.indexOf(end);
@@ -84,6 +99,45 @@ public final class DocsPage {
 			throw new IllegalArgumentException("The page needs the lines '" + begin + "' and '" + end + "'.");
 		}
 		return text.substring(0, from) + begin + "\n\n" + content + "\n" + text.substring(to);
+	}
+
+	/**
+	 * The results on one network.
+	 *
+	 * @param runs the runs with the same round trip
+	 */
+	private record Section(List<Results> runs) {
+
+		List<Comparison> comparisons() {
+			Map<String, Comparison> latest = new LinkedHashMap<>();
+			this.runs.forEach((run) -> run.comparisons().forEach((each) -> latest.put(each.scenario(), each)));
+			return List.copyOf(latest.values());
+		}
+
+		List<Comparison> withoutRelease() {
+			return comparisons().stream()
+				.map(Comparison::withoutRelease)
+				.filter((comparison) -> !comparison.measurements().isEmpty())
+				.toList();
+		}
+
+		String title(String subject) {
+			return subject + " (" + this.runs.get(0).environment().network() + ")";
+		}
+
+		String goals() {
+			return Goals.table(comparisons(), this.runs.get(0).environment().roundTripMillis(), false);
+		}
+
+		String tables() {
+			StringBuilder text = new StringBuilder("\n## %s\n\n%s\n%s%s".formatted(title("Summary"),
+					Report.environment(this.runs), goals(), Report.summary(withoutRelease(), false)));
+			for (Comparison comparison : withoutRelease()) {
+				text.append("\n### %s\n\n%s".formatted(title(comparison.title()), Report.table(comparison, false)));
+			}
+			return text.toString();
+		}
+
 	}
 
 }

@@ -25,9 +25,11 @@ import org.jspecify.annotations.Nullable;
  * @param libraries the versions of the peers and the clients
  * @param turnMillis the length of a turn
  * @param warmUpSeconds the longest warm-up of a new JVM
+ * @param roundTripMillis the requested round trip, or zero for no proxy
+ * @param measuredRoundTripMicros the median round trip of one byte before the run
  */
 public record Environment(String date, String commit, @Nullable String release, String machine, List<String> libraries,
-		long turnMillis, long warmUpSeconds) {
+		long turnMillis, long warmUpSeconds, long roundTripMillis, double measuredRoundTripMicros) {
 
 	private static final Pattern LIBRARY = Pattern.compile("(redisson|spring-integration|shedlock|lock4j|jetcd|lettuce"
 			+ "|jedis|curator|spring-boot)(?:-core|-recipes)?-(\\d[\\d.]*\\d)(?:\\.RELEASE)?\\.jar");
@@ -35,8 +37,8 @@ public record Environment(String date, String commit, @Nullable String release, 
 	/**
 	 * Describes a run on this machine.
 	 */
-	public static Environment of(Path checkout, @Nullable Path release, Duration turn, Duration warmUp)
-			throws IOException {
+	public static Environment of(Path checkout, @Nullable Path release, Duration turn, Duration warmUp,
+			Duration roundTrip, double measuredRoundTripMicros) throws IOException {
 		String machine = "%d x %s, %s %s %s, Java %s".formatted(Runtime.getRuntime().availableProcessors(), processor(),
 				System.getProperty("os.name"), System.getProperty("os.version"), System.getProperty("os.arch"),
 				Runtime.version());
@@ -47,7 +49,15 @@ public record Environment(String date, String commit, @Nullable String release, 
 			.sorted()
 			.toList();
 		return new Environment(LocalDate.now().toString(), commit(checkout), (release != null) ? commit(release) : null,
-				machine, libraries, turn.toMillis(), warmUp.toSeconds());
+				machine, libraries, turn.toMillis(), warmUp.toSeconds(), roundTrip.toMillis(), measuredRoundTripMicros);
+	}
+
+	String network() {
+		return (this.roundTripMillis > 0) ? this.roundTripMillis + " ms round trip" : "loopback";
+	}
+
+	String measuredNetwork() {
+		return network() + " (measured: " + Report.number(this.measuredRoundTripMicros) + " µs)";
 	}
 
 	private static String commit(Path checkout) {

@@ -11,7 +11,7 @@ import io.distributedlock.benchmarks.report.FleetResults.Share;
 
 /**
  * Compares the results of the fleets with this library's goals. A goal is left out if the
- * run lacks one of its measurements.
+ * run lacks one of its measurements. The ratios only apply to Redis.
  */
 final class FleetGoals {
 
@@ -54,7 +54,7 @@ final class FleetGoals {
 	private void ratio(String name, Measure measure, double limit, String referenceName) {
 		Row row = this.rows.get(name);
 		Row reference = this.rows.get(referenceName);
-		if (row != null && reference != null) {
+		if (row != null && reference != null && row.onRedis()) {
 			double ratio = measure.value.applyAsDouble(row) / measure.value.applyAsDouble(reference);
 			add(row, measure.goal + " " + limit + " times that of " + referenceName, Quartiles.format(ratio),
 					(measure != Measure.THROUGHPUT) ? ratio <= limit : ratio >= limit);

@@ -19,7 +19,6 @@ public final class FleetReport {
 			# Fleet results
 
 			`run.sh fleet-docs` generates this file. The [method](README.md#fleets) describes the scenarios, contenders and columns.
-
 			""";
 
 	private FleetReport() {
@@ -52,13 +51,13 @@ public final class FleetReport {
 		return Report.markdown(lines, 2, padded) + "\n" + Report.markdown(FleetGoals.of(results.rows()), 2, padded)
 				+ """
 
-						- Run: %s, commit `%s`, measurements of %d s, warm-up of %d s
+						- Run: %s, commit `%s`, %s, measurements of %d s, warm-up of %d s
 						- Machine: %s
 						- Server: %s
 						- Libraries: %s
-						""".formatted(environment.date(), environment.commit(), environment.turnMillis() / 1000,
-						environment.warmUpSeconds(), environment.machine(), results.rows().get(0).server(),
-						String.join(", ", environment.libraries()))
+						""".formatted(environment.date(), environment.commit(), environment.measuredNetwork(),
+						environment.turnMillis() / 1000, environment.warmUpSeconds(), environment.machine(),
+						results.rows().get(0).server(), String.join(", ", environment.libraries()))
 				+ ((environment.release() != null) ? "- Release: `" + environment.release() + "`\n" : "");
 	}
 
@@ -69,14 +68,15 @@ public final class FleetReport {
 			.collect(Collectors.joining("; release: "));
 		return List.of(row.scenario().id(), row.contender().id(), Report.number(row.callsPerSecond()),
 				Report.number(row.longestWaitMillis()), Long.toString(row.timeouts()), Long.toString(row.overlaps()),
-				Long.toString(row.errors()), Report.number(row.commands()), Quartiles.format(row.scripts()),
-				Report.number(row.serverCpuMicros()), shares, Report.number(row.compilerShare() * 100));
+				Long.toString(row.errors()), row.onRedis() ? Report.number(row.commands()) : "-",
+				row.onRedis() ? Quartiles.format(row.scripts()) : "-", Report.number(row.serverCpuMicros()), shares,
+				Report.number(row.compilerShare() * 100));
 	}
 
 	/**
-	 * Writes the chart and the tables. The results of other runs remain unchanged.
+	 * Writes the chart of the first run, and the tables of all runs.
 	 */
-	public static void write(FleetResults results, Path page, Path tables) throws IOException {
+	public static void write(List<FleetResults> runs, Path page, Path tables) throws IOException {
 		String text = DocsPage.replace(Files.readString(page), "fleet",
 				"""
 						![Throughput and longest wait against the number of instances](benchmarks/fleet.svg)
@@ -84,9 +84,14 @@ public final class FleetReport {
 						The [fleet results](../verification/lock-benchmarks/fleet-results.md) add timeouts, Redis commands, and 100 instances whose callers pause.
 						""");
 		Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
-		Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(results.rows()));
+		Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(runs.get(0).rows()));
 		Files.writeString(page, text);
-		Files.writeString(tables, INTRODUCTION + tables(results, false));
+		StringBuilder sections = new StringBuilder(INTRODUCTION);
+		for (FleetResults run : runs) {
+			sections.append("\n## %s (%s)\n\n%s".formatted(run.rows().get(0).server(), run.environment().network(),
+					tables(run, false)));
+		}
+		Files.writeString(tables, sections);
 	}
 
 }

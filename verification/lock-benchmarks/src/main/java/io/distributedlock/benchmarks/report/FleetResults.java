@@ -50,7 +50,8 @@ public record FleetResults(Environment environment, List<Row> rows) {
 	 * @param longestWaitMillis the longest time until a call acquired the lock or timed
 	 * out
 	 * @param timeouts the calls that timed out
-	 * @param commands the Redis commands for each lease, including those inside scripts
+	 * @param commands the Redis commands for each lease, including those inside scripts,
+	 * or zero on a database
 	 * @param scripts the script calls for each lease
 	 * @param serverCpuMicros the processor time of the server for each lease
 	 * @param shares the leases of an instance, for each of the contender's libraries
@@ -62,6 +63,10 @@ public record FleetResults(Environment environment, List<Row> rows) {
 	public record Row(FleetScenario scenario, FleetContender contender, String server, double callsPerSecond,
 			double longestWaitMillis, long timeouts, double commands, double scripts, double serverCpuMicros,
 			List<Share> shares, double compilerShare, long overlaps, long errors, boolean worked) {
+
+		boolean onRedis() {
+			return this.commands > 0;
+		}
 
 		String name() {
 			return this.scenario.id() + " " + this.contender.id();

@@ -34,25 +34,31 @@ public final class Report {
 	 * Returns the console output at the end of a run.
 	 */
 	public static String conclusion(Results results) {
-		String release = results.environment().release();
-		return "\n" + summary(results.comparisons(), true) + "\n" + environment(results)
-				+ ((release != null) ? "- Release: `" + release + "`\n" : "");
+
+		return "\n" + summary(results.comparisons(), true) + "\n"
+				+ Goals.table(results.comparisons(), results.environment().roundTripMillis(), true)
+				+ environment(List.of(results));
 	}
 
-	static String environment(Results results) {
-		Environment environment = results.environment();
-		List<Measurement> all = results.comparisons().stream().flatMap((each) -> each.measurements().stream()).toList();
-		return """
-				- Run: %s, commit `%s`, turns of %d ms, warm-up of at most %d s for each JVM
-				- Machine: %s
-				- Servers: %s
-				- Libraries: %s
-				- Violations of mutual exclusion: %d. Errors: %d.
-				""".formatted(environment.date(), environment.commit(), environment.turnMillis(),
-				environment.warmUpSeconds(), environment.machine(),
-				results.comparisons().stream().map(Comparison::server).distinct().collect(Collectors.joining(", ")),
-				String.join(", ", environment.libraries()), all.stream().mapToLong(Measurement::violations).sum(),
-				all.stream().mapToLong(Measurement::errors).sum());
+	static String environment(List<Results> runs) {
+		List<Comparison> comparisons = runs.stream().flatMap((run) -> run.comparisons().stream()).toList();
+		List<Measurement> all = comparisons.stream().flatMap((each) -> each.measurements().stream()).toList();
+		List<String> lines = new ArrayList<>();
+		runs.forEach((run) -> lines.add(describe(run.environment())));
+		runs.forEach((run) -> lines.add("Machine: " + run.environment().machine()));
+		lines.add("Servers: "
+				+ comparisons.stream().map(Comparison::server).distinct().collect(Collectors.joining(", ")));
+		runs.forEach((run) -> lines.add("Libraries: " + String.join(", ", run.environment().libraries())));
+		lines.add("Violations of mutual exclusion: %d. Errors: %d.".formatted(
+				all.stream().mapToLong(Measurement::violations).sum(),
+				all.stream().mapToLong(Measurement::errors).sum()));
+		return lines.stream().distinct().collect(Collectors.joining("\n- ", "- ", "\n"));
+	}
+
+	private static String describe(Environment run) {
+		return "Run: %s, commit `%s`, %s, turns of %d ms, warm-up of at most %d s for each JVM".formatted(run.date(),
+				run.commit(), run.measuredNetwork(), run.turnMillis(), run.warmUpSeconds())
+				+ ((run.release() != null) ? ", release `" + run.release() + "`" : "");
 	}
 
 	/**
@@ -66,15 +72,16 @@ public final class Report {
 				List.of("contender", "ratio of " + comparison.reference().rounds().size() + " rounds",
 						comparison.time() ? "median µs" : "cycles/s", "p99 µs"));
 		// The processor time of a wake-up is mostly that of the benchmark's own polling.
-		header.addAll(comparison.time() ? List.of() : List.of("client CPU µs", "server CPU µs", "bytes"));
+		header
+			.addAll(comparison.time() ? List.of() : List.of("client CPU µs", "server CPU µs", "proxy CPU µs", "bytes"));
 		header.addAll(console ? List.of("JIT %", "foreign %", "errors", "violations") : List.of());
 		rows.add(header);
 		for (Measurement row : comparison.measurements()) {
 			List<String> cells = new ArrayList<>(List.of(name(row, console),
 					(row != comparison.reference()) ? row.relativeTo(comparison.reference()).toString() : "1",
 					number(Quartiles.of(row.rounds()).median()), number(row.p99Micros())));
-			cells.addAll(comparison.time() ? List.of()
-					: List.of(number(row.clientCpuMicros()), number(row.serverCpuMicros()), number(row.bytes())));
+			cells.addAll(comparison.time() ? List.of() : List.of(number(row.clientCpuMicros()),
+					number(row.serverCpuMicros()), number(row.proxyCpuMicros()), number(row.bytes())));
 			cells.addAll(console ? List.of(number(row.compilerShare() * 100), number(row.foreignShare() * 100),
 					Long.toString(row.errors()), Long.toString(row.violations())) : List.of());
 			rows.add(cells);
@@ -120,15 +127,19 @@ public final class Report {
 	 */
 	private static String toFastest(Comparison comparison, Measurement row, boolean console,
 			Predicate<Contender> candidates) {
+		return fastest(comparison, row, candidates).map((other) -> row.relativeTo(other) + ", " + name(other, console))
+			.orElse("-");
+	}
+
+	static Optional<Measurement> fastest(Comparison comparison, Measurement row, Predicate<Contender> candidates) {
 		int sign = comparison.time() ? -1 : 1;
-		Optional<Measurement> fastest = comparison.measurements()
+		return comparison.measurements()
 			.stream()
 			.filter((other) -> !other.contender().twin() && candidates.test(other.contender()))
 			.min(Comparator.comparingDouble((other) -> sign * row.relativeTo(other).median()));
-		return fastest.map((other) -> row.relativeTo(other) + ", " + name(other, console)).orElse("-");
 	}
 
-	private static String name(Measurement row, boolean console) {
+	static String name(Measurement row, boolean console) {
 		return console ? row.contender().id() : row.contender().title();
 	}
 

@@ -85,6 +85,7 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * microseconds
 	 * @param clientCpuMicros the processor time of its JVMs for each cycle
 	 * @param serverCpuMicros the processor time of the server for each cycle
+	 * @param proxyCpuMicros the processor time of the delaying proxy for each cycle
 	 * @param bytes the bytes allocated for each cycle
 	 * @param p99Micros the 99th percentile of a cycle's duration
 	 * @param compilerShare the time of the JIT compiler, relative to the measured time
@@ -94,7 +95,8 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param violations how often two threads were in one critical section
 	 */
 	public record Measurement(Contender contender, List<Double> rounds, double clientCpuMicros, double serverCpuMicros,
-			double bytes, double p99Micros, double compilerShare, double foreignShare, long errors, long violations) {
+			double proxyCpuMicros, double bytes, double p99Micros, double compilerShare, double foreignShare,
+			long errors, long violations) {
 
 		Quartiles relativeTo(Measurement other) {
 			return Quartiles.ofRatios(this.rounds, other.rounds);

@@ -62,6 +62,25 @@ final class Caller implements Runnable {
 		while (now - end < 0);
 	}
 
+	/**
+	 * Serves calls that arrive at random times, independently of the replies. A call's
+	 * time begins at its planned arrival, so it includes any wait for a free thread.
+	 * @param nextArrival the schedule that all threads of the turn share
+	 */
+	void loopAtRate(AtomicLong nextArrival) throws Exception {
+		double meanGap = 1e9 / this.turn.load().rate();
+		while (true) {
+			long arrival = nextArrival.getAndAdd((long) (meanGap * ThreadLocalRandom.current().nextExponential()));
+			if (arrival - this.turn.end() >= 0) {
+				return;
+			}
+			sleepUntil(arrival);
+			cycle();
+			long now = System.nanoTime();
+			this.tally.recordCycle(now - arrival, now - this.turn.end() <= 0);
+		}
+	}
+
 	private void cycle() throws Exception {
 		Kind kind = this.turn.load().kind();
 		ThreadLocalRandom random = ThreadLocalRandom.current();

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
+import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.worker.Tally.Count;
 
@@ -37,7 +38,8 @@ public final class FleetWorker {
 			return (line) -> {
 				FleetTurn turn = FleetTurn.parse(line);
 				while (instances.size() < turn.scenario().instances()) {
-					instances.add(FleetInstance.connect(Library.valueOf(args[1]), Integer.parseInt(args[3]), args[4]));
+					instances.add(FleetInstance.connect(Group.valueOf(args[0]), Library.valueOf(args[1]),
+							Integer.parseInt(args[3]), args[4]));
 				}
 				List<Tally> tallies = run(turn, instances, memory, threads);
 				return tallies.stream().map(Tally::toLine).collect(Collectors.joining(" "));

@@ -117,6 +117,9 @@ public final class Tally {
 		/** The processor time of the server. */
 		SERVER_CPU_NANOS,
 
+		/** The processor time of the delaying proxy. */
+		PROXY_CPU_NANOS,
+
 		/** The processor time of the whole machine, including what its host took. */
 		MACHINE_CPU_NANOS
 

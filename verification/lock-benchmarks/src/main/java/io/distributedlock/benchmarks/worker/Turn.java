@@ -14,7 +14,8 @@ public record Turn(Load load, long start, long end) {
 
 	static Turn parse(String line) {
 		String[] fields = line.split(" ");
-		Load load = new Load(Load.Kind.valueOf(fields[0]), Integer.parseInt(fields[1]), Integer.parseInt(fields[2]));
+		Load load = new Load(Load.Kind.valueOf(fields[0]), Integer.parseInt(fields[1]), Integer.parseInt(fields[2]),
+				Integer.parseInt(fields[5]));
 		return new Turn(load, Long.parseLong(fields[3]), Long.parseLong(fields[4]));
 	}
 
@@ -23,7 +24,7 @@ public record Turn(Load load, long start, long end) {
 	 */
 	public String toLine() {
 		return this.load.kind() + " " + this.load.threads() + " " + this.load.holdMicros() + " " + this.start + " "
-				+ this.end;
+				+ this.end + " " + this.load.rate();
 	}
 
 }

@@ -98,12 +98,13 @@ public final class Worker implements AutoCloseable {
 
 	Tally run(Turn turn) throws Exception {
 		newlyAllocatedBytes();
+		AtomicLong nextArrival = new AtomicLong(turn.start());
 		List<Future<Tally>> running = new ArrayList<>();
 		for (int thread = 0; thread < turn.load().threads(); thread++) {
 			if (thread == this.threads.size()) {
 				this.threads.add(Executors.newSingleThreadExecutor());
 			}
-			running.add(this.threads.get(thread).submit(() -> runThread(turn)));
+			running.add(this.threads.get(thread).submit(() -> runThread(turn, nextArrival)));
 		}
 		// The tallies are added later, so that this thread is idle during the turn.
 		List<Tally> tallies = new ArrayList<>();
@@ -127,7 +128,7 @@ public final class Worker implements AutoCloseable {
 		return total;
 	}
 
-	private Tally runThread(Turn turn) {
+	private Tally runThread(Turn turn, AtomicLong nextArrival) {
 		ThreadMXBean bean = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 		long before = bean.getCurrentThreadAllocatedBytes();
 		Tally tally = new Tally();
@@ -135,7 +136,10 @@ public final class Worker implements AutoCloseable {
 		tally.add(Count.BYTES, before - bean.getCurrentThreadAllocatedBytes());
 		Caller.sleepUntil(turn.start());
 		try {
-			if (turn.load().kind() != Kind.WAKE_UP) {
+			if (turn.load().rate() > 0) {
+				new Caller(this.client, this.memory, this.lastNewKey, turn, tally).loopAtRate(nextArrival);
+			}
+			else if (turn.load().kind() != Kind.WAKE_UP) {
 				new Caller(this.client, this.memory, this.lastNewKey, turn, tally).loop();
 			}
 			else if (this.index == 0) {

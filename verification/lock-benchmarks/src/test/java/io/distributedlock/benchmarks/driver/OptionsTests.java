@@ -22,6 +22,7 @@ class OptionsTests {
 	void defaultsSelectAllScenariosWithoutTheRelease() {
 		Options options = parse();
 		assertThat(options.turn()).isEqualTo(Duration.ofMillis(300));
+		assertThat(options.roundTrip()).isEqualTo(Duration.ofMillis(1));
 		assertThat(options.scenarios()).hasSameSizeAs(Scenario.all());
 		assertThat(options.scenarios()).flatMap(Scenario::contenders)
 			.map(Contender::id)
@@ -38,13 +39,13 @@ class OptionsTests {
 	@Test
 	void scenariosAreSelectedByNameAndByGroup() {
 		assertThat(parse("--only", "etcd,new-4").scenarios()).map(Scenario::id)
-			.containsExactly("new-4", "etcd-1", "etcd-16");
+			.containsExactly("new-4", "etcd-1", "etcd-4", "etcd-16", "etcd-latency");
 	}
 
 	@Test
 	void scenariosWithoutASelectedContenderAreLeftOut() {
 		assertThat(parse("--contenders", "curator").scenarios()).map(Scenario::id)
-			.containsExactly("zookeeper-1", "zookeeper-16");
+			.containsExactly("zookeeper-1", "zookeeper-4", "zookeeper-16", "zookeeper-latency");
 	}
 
 	@Test
@@ -66,8 +67,9 @@ class OptionsTests {
 			--round 3                          | Unknown option '--round'
 			--rounds                           | --rounds needs a value
 			--rounds 0                         | from 1 to 9999, not '0'
+			--round-trip 0.5                   | from 0 to 9999, not '0.5'
 			--turn 1s                          | not '1s'
-			--only new-2                       | new-1, new-4, new-64
+			--only new-2                       | new-1, new-16, new-4, new-64
 			--only etcd --contenders redisson  | Use one of: jetcd, ours, release
 			--contenders release-jedis         | need --release DIR
 			--contenders ours --twin redisson  | Unknown contender for --twin 'redisson'
@@ -85,6 +87,13 @@ class OptionsTests {
 		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).isEqualTo(FleetContender.ALL);
 		assertThatIllegalArgumentException().isThrownBy(() -> FleetOptions.parse(List.of("--contenders", "mixed"), out))
 			.withMessageContaining("need --release DIR");
+	}
+
+	@Test
+	void fleetOnADatabaseHasNoPeers() {
+		assertThat(FleetOptions.parse(List.of("--store", "mysql"), Path.of("results.json")).contenders())
+			.map(FleetContender::id)
+			.containsExactly("ours", "ours-fair");
 	}
 
 	private static Options parse(String... arguments) {

@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class FleetReportTests {
 
 	private final FleetResults results = new FleetResults(
-			new Environment("2026-01-01", "abc", "def", "machine", List.of(), 6000, 8),
+			new Environment("2026-01-01", "abc", "def", "machine", List.of(), 6000, 8, 1, 1020),
 			List.of(row("ours", 800, 600, 0), row("ours-fair", 400, 200, 0), row("mixed", 700, 900, 1)));
 
 	@Test
@@ -43,8 +43,8 @@ class FleetReportTests {
 		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), directory.resolve("benchmarks.md"));
 		Path file = directory.resolve("results.json");
 		this.results.write(file);
-		FleetReport.write(FleetResults.read(file), page, directory.resolve("tables.md"));
-		assertThat(page).content().contains("(benchmarks/fleet.svg)", "(benchmarks/new-1.svg)");
+		FleetReport.write(List.of(FleetResults.read(file)), page, directory.resolve("tables.md"));
+		assertThat(page).content().contains("(benchmarks/fleet.svg)", "(benchmarks/new-4.svg)");
 		assertThat(directory.resolve("tables.md")).content().contains("| 80x4 | mixed | 700 | 900 |");
 		Document chart = DocumentBuilderFactory.newInstance()
 			.newDocumentBuilder()

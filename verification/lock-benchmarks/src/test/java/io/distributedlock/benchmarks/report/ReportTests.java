@@ -48,8 +48,10 @@ class ReportTests {
 	void violationsErrorsAndMissingWorkAreFailures() {
 		Contender contender = Contender.of(Library.OURS, Client.JEDIS);
 		assertThat(results(false, ROWS).failures()).isEmpty();
-		assertThat(results(false, List.of(new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 0, 2),
-				new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 0, 0, 3, 0), row(Library.OURS, Client.JEDIS, 0)))
+		assertThat(results(false,
+				List.of(new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 1, 0, 0, 0, 2),
+						new Measurement(contender, List.of(1.0), 1, 1, 1, 1, 1, 0, 0, 3, 0),
+						row(Library.OURS, Client.JEDIS, 0)))
 			.failures()).containsExactly("new-1, ours-jedis: 2 violations, 0 errors",
 					"new-1, ours-jedis: 0 violations, 3 errors",
 					"new-1, ours-jedis: 0 violations, 0 errors, no completed cycle");
@@ -64,10 +66,10 @@ class ReportTests {
 
 	@Test
 	void pageShowsOneRunWithoutTheRelease() throws Exception {
-		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), this.directory.resolve("benchmarks.md"));
+		Path page = page("environment", "new-1", "new-4");
 		Path charts = Files.createDirectory(this.directory.resolve("benchmarks"));
 		Files.createFile(charts.resolve("new-4.svg"));
-		DocsPage.write(results(false, ROWS), page, tables());
+		DocsPage.write(List.of(results(false, ROWS)), page, tables());
 		String text = Files.readString(page);
 		assertThat(text)
 			.contains("## Method", "commit `abc-dirty`", "(benchmarks/new-1.svg)", "4 threads: not measured")
@@ -80,16 +82,48 @@ class ReportTests {
 			.newDocumentBuilder()
 			.parse(charts.resolve("new-1.svg").toFile());
 		assertThat(chart.getElementsByTagName("rect").getLength()).isEqualTo(6);
-		DocsPage.write(results(false, ROWS), page, tables());
+		DocsPage.write(List.of(results(false, ROWS)), page, tables());
 		assertThat(page).hasContent(text);
 	}
 
 	@Test
 	void pageWithoutTheMarkersIsNotChanged() throws IOException {
 		Path page = Files.writeString(this.directory.resolve("benchmarks.md"), "text");
-		assertThatIllegalArgumentException().isThrownBy(() -> DocsPage.write(results(false, ROWS), page, tables()))
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> DocsPage.write(List.of(results(false, ROWS)), page, tables()))
 			.withMessageContaining("<!-- generated: ");
 		assertThat(page).hasContent("text");
+	}
+
+	@Test
+	void tablesBeginWithOneMillisecondAndUseTheLastRunOfAScenario() throws IOException {
+		Path page = page("environment", "goals");
+		Results replaced = results(false, List.of(row(Library.LOCK4J, Client.JEDIS, 1)));
+		DocsPage.write(List.of(results(3, false, ROWS), results(0, false, ROWS), replaced, results(false, ROWS)), page,
+				tables());
+		String goal = "| ShedLock (Lettuce) | 240 | 200 | 600 | 1.20 (1.20 to 1.20) | 0.97 | yes |";
+		assertThat(tables()).content()
+			.containsSubsequence("## Summary (1 ms round trip)", "measured: 1,020 µs", goal, "## Summary (loopback)",
+					"| Release (Lettuce) | 240 | 120 | 600 | 2.00 (2.00 to 2.00) | 0.90 | yes |",
+					"## Summary (3 ms round trip)")
+			.doesNotContain("Lock4j");
+		assertThat(page).content().contains(goal);
+		assertThat(this.directory.resolve("benchmarks")).isEmptyDirectory();
+	}
+
+	@Test
+	void publishedPageHasValidMarkers() throws IOException {
+		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), this.directory.resolve("benchmarks.md"));
+		DocsPage.write(List.of(results(false, ROWS)), page, tables());
+		assertThat(page).content().contains("commit `abc-dirty`");
+	}
+
+	private Path page(String... markers) throws IOException {
+		StringBuilder text = new StringBuilder("## Method\n");
+		for (String marker : markers) {
+			text.append("<!-- generated: %1$s -->\n<!-- end of %1$s -->\n".formatted(marker));
+		}
+		return Files.writeString(this.directory.resolve("benchmarks.md"), text);
 	}
 
 	private Path tables() {
@@ -97,12 +131,17 @@ class ReportTests {
 	}
 
 	private static Measurement row(Library library, Client client, double value) {
-		return new Measurement(Contender.of(library, client), List.of(value, value * 2, value * 3), 1, 2, 3, 4, 0, 0, 0,
-				0);
+		return new Measurement(Contender.of(library, client), List.of(value, value * 2, value * 3), 1, 2, 0, 3, 4, 0, 0,
+				0, 0);
 	}
 
 	private static Results results(boolean time, List<Measurement> rows) {
-		return new Results(new Environment("2026-01-01", "abc-dirty", "def", "machine", List.of("jedis 8"), 300, 10),
+		return results(1, time, rows);
+	}
+
+	private static Results results(int roundTrip, boolean time, List<Measurement> rows) {
+		return new Results(new Environment("2026-01-01", "abc-dirty", "def", "machine", List.of("jedis 8"), 300, 10,
+				roundTrip, 1020),
 				List.of(new Comparison("new-1", "Keys < threads & more", "Redis 7", time, 1, 2, rows)));
 	}
 

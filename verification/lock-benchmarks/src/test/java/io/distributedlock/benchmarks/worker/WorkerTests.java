@@ -81,6 +81,14 @@ class WorkerTests {
 		assertThat(tally.micros(99)).isGreaterThan(39_000);
 	}
 
+	@Test
+	void latencyAtAFixedRateIncludesTheWaitForAThread() throws Exception {
+		// About 150 calls of 2 ms arrive within 30 ms, and one thread serves them.
+		Tally tally = run(WorkerTests::runWithoutLock, new Load(Kind.NEW_KEYS, 1, 2000, 5000));
+		assertThat(tally.get(Count.CYCLES)).isBetween(70L, 250L);
+		assertThat(tally.micros(50)).isGreaterThan(35_000);
+	}
+
 	/**
 	 * Runs one turn, and passes the request and the reply through the protocol.
 	 */
