@@ -25,6 +25,7 @@ import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDe
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HotLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.LockStatisticsDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.RejectionDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
 import io.distributedlock.spring.event.LockBreachEvent;
@@ -103,6 +104,12 @@ final class LockDescriptors {
 		return new BreachDescriptor(id(breach.key()), breach.store(), Long.toString(breach.fencingToken()),
 				breach.owner(), breach.noticedAt().truncatedTo(ChronoUnit.MILLIS), breach.cause(), breach.explanation(),
 				breach.otherHolders(), breach.overlap(), breach.running());
+	}
+
+	RejectionDescriptor rejection(RecentRejections.Rejection rejection) {
+		return new RejectionDescriptor(id(rejection.key()), rejection.store(),
+				rejection.time().truncatedTo(ChronoUnit.MILLIS), rejection.exception().reason(),
+				rejection.exception().holder(), rejection.exception().earlierCallCompleted());
 	}
 
 	FindingDescriptor finding(Finding finding) {

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 
 import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.spring.event.LockBreachEvent;
 import org.jspecify.annotations.Nullable;
 
@@ -29,11 +30,36 @@ import org.springframework.boot.actuate.endpoint.OperationResponseBody;
  * @param breaches the last locks that were lost under running work, newest first
  * @param error why this instance has no locks at all, null if it has: without locks
  * ({@code distributed-lock.enabled=false}) an application runs without a store too
+ * @param rejections the latest rejection of each recently rejected key, newest first
  */
 public record LocksDescriptor(String instance, List<String> stores, int heldCount, List<HeldLockDescriptor> held,
 		int waitingCount, List<WaitedLockDescriptor> waiting, List<HotLockDescriptor> hotKeys,
 		List<AdaptiveTtlDescriptor> adaptiveTtls, List<LockStatisticsDescriptor> statistics, int statisticsCount,
-		List<BreachDescriptor> breaches, @Nullable String error) implements OperationResponseBody {
+		List<BreachDescriptor> breaches, @Nullable String error,
+		List<RejectionDescriptor> rejections) implements OperationResponseBody {
+
+	/** Creates a descriptor without rejections. */
+	public LocksDescriptor(String instance, List<String> stores, int heldCount, List<HeldLockDescriptor> held,
+			int waitingCount, List<WaitedLockDescriptor> waiting, List<HotLockDescriptor> hotKeys,
+			List<AdaptiveTtlDescriptor> adaptiveTtls, List<LockStatisticsDescriptor> statistics, int statisticsCount,
+			List<BreachDescriptor> breaches, @Nullable String error) {
+		this(instance, stores, heldCount, held, waitingCount, waiting, hotKeys, adaptiveTtls, statistics,
+				statisticsCount, breaches, error, List.of());
+	}
+
+	/**
+	 * A call that did not acquire its lock.
+	 *
+	 * @param id the name and key of the lock
+	 * @param store the name of the store
+	 * @param rejectedAt the time of the rejection
+	 * @param reason why the lock was not acquired
+	 * @param holder the holder at that time, or null if none is known
+	 * @param earlierCallCompleted whether the key was only kept after an earlier call
+	 */
+	public record RejectionDescriptor(String id, String store, Instant rejectedAt,
+			LockNotAcquiredException.Reason reason, @Nullable String holder, boolean earlierCallCompleted) {
+	}
 
 	/**
 	 * A lock that this instance holds.

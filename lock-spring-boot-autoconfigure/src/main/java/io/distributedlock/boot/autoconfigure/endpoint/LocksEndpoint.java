@@ -82,6 +82,8 @@ public final class LocksEndpoint {
 
 	private final @Nullable LockAdvisor advisor;
 
+	private final RecentRejections rejections;
+
 	/**
 	 * Makes the endpoint.
 	 * @param inspector knows the locks
@@ -91,11 +93,13 @@ public final class LocksEndpoint {
 	 */
 	public LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
 			ApplicationEventPublisher publisher) {
-		this(inspector, instance, sanitizingFunctions, publisher, null, null);
+		this(inspector, instance, sanitizingFunctions, publisher, null, null, new RecentRejections());
 	}
 
 	LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
-			ApplicationEventPublisher publisher, @Nullable Breaches breaches, @Nullable LockAdvisor advisor) {
+			ApplicationEventPublisher publisher, @Nullable Breaches breaches, @Nullable LockAdvisor advisor,
+			RecentRejections rejections) {
+		this.rejections = rejections;
 		this.breaches = (breaches != null) ? breaches::recent : List::of;
 		this.advisor = advisor;
 		this.inspector = inspector;
@@ -132,7 +136,8 @@ public final class LocksEndpoint {
 					.map((name) -> this.descriptors.statistics(name, settings.get(name.name())))
 					.toList(),
 				statistics.size(), this.breaches.get().stream().limit(most).map(this.descriptors::breach).toList(),
-				(inspector instanceof UnavailableInspector unavailable) ? unavailable.error() : null);
+				(inspector instanceof UnavailableInspector unavailable) ? unavailable.error() : null,
+				this.rejections.newestFirst().stream().limit(most).map(this.descriptors::rejection).toList());
 	}
 
 	/**

@@ -32,13 +32,19 @@ public final class LocksEndpointAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
+	RecentRejections locksEndpointRejections() {
+		return new RecentRejections();
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
 	@ConditionalOnBean(LockInspector.class)
 	LocksEndpoint locksEndpoint(@Lazy LockInspector inspector, ObjectProvider<LockInstanceId> instance,
 			ObjectProvider<SanitizingFunction> sanitizingFunctions, ApplicationEventPublisher publisher,
-			ObjectProvider<Breaches> breaches, ObjectProvider<LockAdvisor> advisor) {
+			ObjectProvider<Breaches> breaches, ObjectProvider<LockAdvisor> advisor, RecentRejections rejections) {
 		return new LocksEndpoint(inspector, instance.getIfAvailable(() -> LockInstanceId.create(null)).value(),
 				sanitizingFunctions.orderedStream().toList(), publisher, breaches.getIfAvailable(),
-				advisor.getIfAvailable());
+				advisor.getIfAvailable(), rejections);
 	}
 
 	@Bean

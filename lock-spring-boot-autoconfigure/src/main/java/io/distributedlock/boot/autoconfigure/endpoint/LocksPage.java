@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -82,6 +83,11 @@ final class LocksPage {
 		table("Held", locks.held(), locks.heldCount(), List.of("Lock", "Owner", "Held for", "Token", "Waiters"),
 				(lock) -> List.of(Printable.ofId(lock.id()), lock.owner(), lock.held(),
 						lock.degraded() ? "none (local to this instance)" : lock.token(), lock.waiters()));
+		table("Latest rejections", locks.rejections(), locks.rejections().size(),
+				List.of("Lock", "Rejected at", "Reason", "Holder"),
+				(call) -> List.of(Printable.ofId(call.id()), call.rejectedAt(), call.reason(),
+						Objects.requireNonNullElse(call.holder(),
+								call.earlierCallCompleted() ? "none (kept after an earlier call)" : "unknown")));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
 				List.of("Lock", "Share of wait time", "Waits", "Longest wait"),
 				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(),
