@@ -219,7 +219,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 		// Not everybody who takes locks can have them renewed.
 		return "Renewal is disabled, so the lease expires after " + ttl
 				+ " even if the critical section is still running. Use a lease duration that"
-				+ " is longer than the critical section can take, or enable renewal.";
+				+ " is longer than the critical section can take.";
 	}
 
 	/**

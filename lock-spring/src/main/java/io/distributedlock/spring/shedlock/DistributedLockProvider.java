@@ -1,6 +1,7 @@
 package io.distributedlock.spring.shedlock;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -11,6 +12,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.job.JobRetry;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;
@@ -25,7 +27,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * <p>
  * A {@code lockAtMostFor} below {@link LockSettings#MIN_TTL} is raised to it. An outage
  * is thrown as {@link io.distributedlock.LockStoreException} and never answered with an
- * empty result, which would mean that another instance does the work.
+ * empty result, which would mean that another instance does the work. A transient failure
+ * is first retried for up to 30 seconds, but not beyond {@code lockAtLeastFor}.
  * <p>
  * Safe for use by many threads.
  */
@@ -65,7 +68,8 @@ public final class DistributedLockProvider implements ExtensibleLockProvider {
 	@Override
 	public Optional<SimpleLock> lock(LockConfiguration configuration) {
 		LockRequest request = request(configuration, LockOwner.create("shedlock"));
-		return this.locks.tryAcquire(isForTask() ? request.asWork() : request)
+		LockRequest attempt = isForTask() ? request.asWork() : request;
+		return JobRetry.acquire(List.of(attempt), () -> this.locks.tryAcquire(attempt))
 			.map((lease) -> new LeaseLock(this, configuration, lease));
 	}
 

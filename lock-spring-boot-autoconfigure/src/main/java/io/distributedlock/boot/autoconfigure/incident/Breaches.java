@@ -141,14 +141,16 @@ public final class Breaches implements LockListener, AutoCloseable {
 		}
 	}
 
-	private static void log(LockBreachEvent breach) {
+	private void log(LockBreachEvent breach) {
+		// The ShedLock adapter warns of an overrun itself. Only an overlap is new here.
+		boolean known = breach.cause() == LockBreachEvent.Cause.EXPIRED && breach.otherHolders().isEmpty()
+				&& this.remedies.of(breach.key().name(), LockSettings.DEFAULTS).shedLock();
 		String others = breach.otherHolders().isEmpty()
 				? "No other holder was observed, but one may have acquired and released the lock in the meantime."
 				: Printable.of(String.join(", ", breach.otherHolders()))
 						+ " acquired the lock in the meantime, and the holders overlapped for at least "
 						+ Times.text(breach.overlap()) + ".";
-		logger.atWarn()
-			.addKeyValue("lock.name", Printable.of(breach.key().name()))
+		(known ? logger.atInfo() : logger.atWarn()).addKeyValue("lock.name", Printable.of(breach.key().name()))
 			.addKeyValue("lock.key", breach.key().id())
 			.addKeyValue("lock.store", breach.store())
 			.addKeyValue("lock.cause", breach.cause())

@@ -42,7 +42,8 @@ record Diagnosis(Cause cause, String explanation) {
 	private static String expiry(Remedies.OfLock lock, boolean outage) {
 		if (!Boolean.TRUE.equals(lock.inForce().renew())) {
 			return "Renewal is disabled, and the critical section took longer than the ttl."
-					+ " /actuator/locks/advice shows how long it took. " + lock.renew();
+					+ " /actuator/locks/advice shows how long it took. "
+					+ (lock.shedLock() ? "Increase lockAtMostFor." : lock.renew());
 		}
 		if (outage) {
 			return "The lock could not be renewed because of an outage of the store."

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
@@ -38,7 +39,14 @@ final class KnownLockNames implements ApplicationListener<ContextRefreshedEvent>
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.toList();
 		declared.forEach((lock) -> register(lock.name(), lock.settings().store()));
-		context.getBeanProvider(AdapterLockName.class).stream().map(AdapterLockName::value).forEach(this::register);
+		// Other libraries bring Spring Integration along without using its lock registry.
+		boolean registryInjected = context instanceof ConfigurableApplicationContext configurable
+				&& configurable.getBeanFactory().getDependentBeans("distributedLockRegistry").length > 0;
+		context.getBeansOfType(AdapterLockName.class).forEach((bean, name) -> {
+			if (registryInjected || !bean.equals("integrationLockName")) {
+				register(name.value());
+			}
+		});
 		this.properties.locks()
 			.keySet()
 			.stream()
@@ -48,8 +56,7 @@ final class KnownLockNames implements ApplicationListener<ContextRefreshedEvent>
 	}
 
 	private void register(String name) {
-		DistributedLockProperties.Lock entry = this.properties.locks().get(name);
-		register(name, (entry != null) ? entry.store() : null);
+		register(name, this.properties.entryFor(name).map(DistributedLockProperties.Lock::store).orElse(null));
 	}
 
 	private void register(String name, @Nullable String store) {

@@ -4,8 +4,10 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 import io.distributedlock.spring.method.DurationText;
+import net.javacrumbs.shedlock.core.LockConfigurationExtractor;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -42,13 +45,25 @@ final class SchedulerLocks {
 			EnableSchedulerLock enabled = beanFactory.findAnnotationOnBean(name, EnableSchedulerLock.class, false);
 			byDefault = (enabled != null) ? enabled.defaultLockAtLeastFor() : byDefault;
 		}
+		String fallback = byDefault;
+		return find(beanFactory, (job) -> !isZero(beanFactory
+			.resolveEmbeddedValue(StringUtils.hasText(job.lockAtLeastFor()) ? job.lockAtLeastFor() : fallback)));
+	}
+
+	/** Finds all jobs if the beans of {@code @EnableSchedulerLock} are missing. */
+	static Set<String> notIntercepted(ConfigurableListableBeanFactory beanFactory) {
+		boolean enabled = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beanFactory,
+				LockConfigurationExtractor.class, true, false).length > 0;
+		return enabled ? Set.of() : find(beanFactory, (job) -> true);
+	}
+
+	private static Set<String> find(ConfigurableListableBeanFactory beanFactory, Predicate<SchedulerLock> filter) {
 		Set<String> found = new TreeSet<>();
 		for (String name : beanFactory.getBeanNamesForType(Object.class, true, false)) {
 			Class<?> type = type(beanFactory, name);
 			if (type != null && AnnotationUtils.isCandidateClass(type, SchedulerLock.class)) {
 				for (Map.Entry<Method, SchedulerLock> job : jobs(type).entrySet()) {
-					String least = job.getValue().lockAtLeastFor();
-					if (!isZero(beanFactory.resolveEmbeddedValue(StringUtils.hasText(least) ? least : byDefault))) {
+					if (filter.test(job.getValue())) {
 						found.add(ClassUtils.getUserClass(type).getName() + "." + job.getKey().getName());
 					}
 				}

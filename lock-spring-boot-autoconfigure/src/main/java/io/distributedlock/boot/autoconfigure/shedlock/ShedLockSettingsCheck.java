@@ -41,6 +41,13 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		Set<String> unlocked = ANNOTATIONS_PRESENT ? SchedulerLocks.notIntercepted(this.beanFactory) : Set.of();
+		if (!unlocked.isEmpty()) {
+			logger.warn(
+					"@SchedulerLock has no effect on {}, so every instance runs these jobs. Add"
+							+ " @EnableSchedulerLock(defaultLockAtMostFor = \"10m\") to a configuration class.",
+					unlocked);
+		}
 		this.properties.entryFor(this.name).ifPresent((entry) -> {
 			List<String> ignored = ignored(entry);
 			if (!ignored.isEmpty()) {

@@ -6,6 +6,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.integration.support.locks.LockRegistry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,6 +61,17 @@ class KnownLockNamesTests {
 			context.getBean(LockTemplate.class).acquire(LockRequest.of("used")).close();
 			assertThat(names()).containsExactlyInAnyOrder("export", "used", LockMetrics.OTHER);
 		});
+	}
+
+	@Test
+	void lockRegistryHasMetersInAdvanceOnlyIfItIsInjected() {
+		ApplicationContextRunner integration = this.runner
+			.withConfiguration(AutoConfigurations.of(IntegrationLockAutoConfiguration.class));
+		integration.run((context) -> assertThat(names()).doesNotContain("integration"));
+		integration.withBean(RegistryUser.class).run((context) -> assertThat(names()).contains("integration"));
+	}
+
+	record RegistryUser(LockRegistry<?> registry) {
 	}
 
 	static class Exports {

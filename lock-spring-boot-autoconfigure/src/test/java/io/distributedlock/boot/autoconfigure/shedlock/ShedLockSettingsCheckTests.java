@@ -10,13 +10,15 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.incident.LockIncidentAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.logging.LockLoggingAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -78,7 +80,30 @@ class ShedLockSettingsCheckTests {
 			lock.unlock();
 		});
 		assertThat(output).contains("the lease expires after 500ms even if", "Increase lockAtMostFor")
-			.doesNotContain("renew = true", "Increase the ttl");
+			.doesNotContain("renew = true", "Increase the ttl", "enable renewal");
+	}
+
+	@Test
+	@Tag("gate")
+	void reportOfAnOverrunIsNoFurtherWarning(CapturedOutput output) {
+		this.runner.withConfiguration(AutoConfigurations.of(LockIncidentAutoConfiguration.class)).run((context) -> {
+			SimpleLock lock = context.getBean(LockProvider.class)
+				.lock(new LockConfiguration(Instant.now(), "job", Duration.ofSeconds(2), Duration.ZERO))
+				.orElseThrow();
+			await().untilAsserted(
+					() -> assertThat(output).containsPattern("INFO.*Lock-loss report.*Increase lockAtMostFor"));
+			lock.unlock();
+		});
+	}
+
+	@Test
+	void jobWithoutEnableSchedulerLockIsReported(CapturedOutput output) {
+		this.runner.withUserConfiguration(Scheduling.class)
+			.withBean(Job.class)
+			.run((context) -> assertThat(context).hasNotFailed());
+		assertThat(output).doesNotContain("@EnableSchedulerLock");
+		this.runner.withBean(Job.class).run((context) -> assertThat(context).hasNotFailed());
+		assertThat(output).contains("@EnableSchedulerLock", Job.class.getName() + ".run");
 	}
 
 	@Test
