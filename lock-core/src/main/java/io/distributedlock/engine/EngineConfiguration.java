@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.LockPolicy;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param defaultStore the name of the store for requests that specify none
  * @param defaults the default settings, all specified except possibly the store
  * @param locks the settings by lock name
+ * @param entryNames returns the key in {@code locks} for a lock name
  * @param policies returns the policy of a lock name, or null if there are no policies
  * @param listeners the listeners of the application
  * @param options the intervals and limits of the engine
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param ticker the clock for deadlines
  */
 record EngineConfiguration(List<LockStore> stores, String defaultStore, LockSettings defaults,
-		Map<String, LockSettings> locks, @Nullable Function<String, LockPolicy> policies, List<LockListener> listeners,
-		EngineOptions options, HandoffRules handoff, @Nullable Duration probeInterval, Ticker ticker) {
+		Map<String, LockSettings> locks, UnaryOperator<String> entryNames,
+		@Nullable Function<String, LockPolicy> policies, List<LockListener> listeners, EngineOptions options,
+		HandoffRules handoff, @Nullable Duration probeInterval, Ticker ticker) {
 }

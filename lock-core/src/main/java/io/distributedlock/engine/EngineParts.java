@@ -72,8 +72,8 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		for (LockStore store : configuration.stores()) {
 			stores.put(store.name(), new StoreGates(context, store));
 		}
-		Targets targets = new Targets(configuration.defaults(), locks, Targets.limited(configuration.locks()), policies,
-				stores, configuration.defaultStore());
+		Targets targets = new Targets(configuration.defaults(), locks, Targets.limited(configuration.locks()),
+				configuration.entryNames(), policies, stores, configuration.defaultStore());
 		EngineParts parts = new EngineParts(context, stores, targets, callers, statistics, hotKeys,
 				List.of(callbacks, losses));
 		parts.activate(configuration);

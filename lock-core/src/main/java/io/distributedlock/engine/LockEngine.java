@@ -15,6 +15,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 import io.distributedlock.DeadlockDetectedException;
@@ -561,6 +562,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 		private Map<String, LockSettings> locks = Map.of();
 
+		private UnaryOperator<String> entryNames = UnaryOperator.identity();
+
 		private @Nullable Function<String, LockPolicy> policies;
 
 		private int handoffLeases = 64;
@@ -636,6 +639,18 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder locks(Map<String, LockSettings> settings) {
 			this.locks = Map.copyOf(settings);
+			return this;
+		}
+
+		/**
+		 * Sets how a lock finds its entry in {@link #locks}. By default, the exact name
+		 * is required.
+		 * @param entryNames returns the name of the entry for a lock name, on every
+		 * request
+		 * @return this builder
+		 */
+		public Builder entryNames(UnaryOperator<String> entryNames) {
+			this.entryNames = Objects.requireNonNull(entryNames, "entryNames");
 			return this;
 		}
 
@@ -837,8 +852,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 					this.deadlockDetection ? this.deadlockThreshold.toNanos() : Clock.NEVER, this.maxWaiters);
 			return new EngineConfiguration(this.stores,
 					(this.defaultStore != null) ? this.defaultStore : this.stores.get(0).name(),
-					this.defaults.orElse(LockSettings.DEFAULTS), this.locks, this.policies, this.listeners, options,
-					new HandoffRules(this.handoffLeases, this.handoffTime.toNanos()), this.probeInterval, this.ticker);
+					this.defaults.orElse(LockSettings.DEFAULTS), this.locks, this.entryNames, this.policies,
+					this.listeners, options, new HandoffRules(this.handoffLeases, this.handoffTime.toNanos()),
+					this.probeInterval, this.ticker);
 		}
 
 		private static Duration positive(String what, Duration value) {

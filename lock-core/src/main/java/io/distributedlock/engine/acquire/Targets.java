@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 import io.distributedlock.LockMode;
@@ -42,6 +43,8 @@ public final class Targets {
 
 	private final Set<String> limited;
 
+	private final UnaryOperator<String> entryNames;
+
 	private final Policies policies;
 
 	private final Map<String, StoreGates> stores;
@@ -55,11 +58,12 @@ public final class Targets {
 	 * @param locks the {@linkplain #resolve resolved} settings of single names
 	 * @param limited the names that have a {@linkplain #limited max-hold} of their own
 	 */
-	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Set<String> limited, Policies policies,
-			Map<String, StoreGates> stores, String defaultStore) {
+	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Set<String> limited,
+			UnaryOperator<String> entryNames, Policies policies, Map<String, StoreGates> stores, String defaultStore) {
 		this.defaults = defaults;
 		this.locks = locks;
 		this.limited = limited;
+		this.entryNames = entryNames;
 		this.policies = policies;
 		this.stores = stores;
 		this.defaultGates = gates(defaultStore);
@@ -98,11 +102,11 @@ public final class Targets {
 	 * Returns what holds for a name.
 	 */
 	public LockSettings settings(String name) {
-		return this.locks.getOrDefault(name, this.defaults);
+		return this.locks.getOrDefault(this.entryNames.apply(name), this.defaults);
 	}
 
 	public Map<String, LockSettings> settingsInForce() {
-		return this.inForce.snapshot(gates(null).name());
+		return this.inForce.snapshot((settings) -> gates(settings.store()).name());
 	}
 
 	/**
@@ -111,8 +115,9 @@ public final class Targets {
 	 * configuration of its name has does.
 	 */
 	public LockRequest untilUnlocked(LockRequest request) {
-		return (request.settings().maxHold() != null || this.limited.contains(request.key().name())) ? request
-				: request.withMaxHold(LockSettings.MAX_DURATION);
+		return (request.settings().maxHold() != null
+				|| this.limited.contains(this.entryNames.apply(request.key().name()))) ? request
+						: request.withMaxHold(LockSettings.MAX_DURATION);
 	}
 
 	/**
@@ -202,11 +207,13 @@ public final class Targets {
 			return this.defaultGates;
 		}
 		StoreGates gates = this.stores.get(store);
-		if (gates == null) {
-			throw new IllegalArgumentException("The lock store '" + Printable.of(store)
-					+ "' does not exist. Available stores: " + String.join(", ", this.stores.keySet()) + ".");
-		}
-		return gates;
+		return (gates != null) ? gates
+				: this.stores.values()
+					.stream()
+					.filter((each) -> each.name().equalsIgnoreCase(store))
+					.findFirst()
+					.orElseThrow(() -> new IllegalArgumentException("The lock store '" + Printable.of(store)
+							+ "' does not exist. Available stores: " + String.join(", ", this.stores.keySet()) + "."));
 	}
 
 	/**

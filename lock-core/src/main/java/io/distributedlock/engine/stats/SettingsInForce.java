@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 import io.distributedlock.LockSettings;
 
@@ -27,11 +28,11 @@ public final class SettingsInForce {
 		}
 	}
 
-	public Map<String, LockSettings> snapshot(String defaultStore) {
+	public Map<String, LockSettings> snapshot(Function<LockSettings, String> storeName) {
 		Map<String, LockSettings> byName = new TreeMap<>();
 		this.names.forEach((name, latest) -> {
 			LockSettings settings = latest.get();
-			byName.put(name, (settings.store() != null) ? settings : settings.withStore(defaultStore));
+			byName.put(name, settings.withStore(storeName.apply(settings)));
 		});
 		return Collections.unmodifiableMap(byName);
 	}

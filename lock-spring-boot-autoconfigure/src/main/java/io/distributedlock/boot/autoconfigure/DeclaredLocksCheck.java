@@ -114,7 +114,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				logger.warn(
 						"distributed-lock.locks.{} does not match the name of any"
 								+ " @DistributedLock.{} Ignore this warning if the lock is only"
-								+ " acquired through LockTemplate, with exactly this name.",
+								+ " acquired through LockTemplate.",
 						Printable.of(entry), Printable.of(hint(entry, locks, names)));
 			}
 			else {
@@ -192,7 +192,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private static boolean isMissing(@Nullable String store, List<String> stores) {
-		return store != null && !stores.contains(store);
+		return store != null && stores.stream().noneMatch(store::equalsIgnoreCase);
 	}
 
 	private static String useOneOf(List<String> stores, @Nullable String store) {

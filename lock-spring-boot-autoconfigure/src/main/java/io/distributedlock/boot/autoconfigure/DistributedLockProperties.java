@@ -262,6 +262,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		 */
 		@ConstructorBinding
 		public Lock {
+			store = (store != null) ? store.strip() : null;
 		}
 
 		/**

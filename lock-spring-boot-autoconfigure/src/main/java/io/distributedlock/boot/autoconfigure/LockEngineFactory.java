@@ -62,7 +62,7 @@ final class LockEngineFactory {
 				this.properties.transaction().forgetEarlierReads(), null);
 		builder.executions(new TransactionalExecutions(rule)).listener(rule);
 		if (!this.properties.locks().isEmpty()) {
-			builder.listener(new InexactEntryWarning(this.properties.toLockSettings()));
+			builder.entryNames(new EntryNames(this.properties.toLockSettings()));
 		}
 		stores.forEach(builder::store);
 		listeners.forEach(builder::listener);
@@ -74,10 +74,12 @@ final class LockEngineFactory {
 		if (names.isEmpty()) {
 			throw new NoLockStoreException(chosen);
 		}
-		if (chosen == null && names.size() > 1 || chosen != null && !names.contains(chosen)) {
+		if (chosen == null && names.size() > 1
+				|| chosen != null && names.stream().noneMatch(chosen::equalsIgnoreCase)) {
 			throw new LockStoreChoiceException(chosen, names);
 		}
-		return (chosen != null) ? chosen : names.get(0);
+		return (chosen != null && names.contains(chosen)) ? chosen
+				: names.stream().filter((name) -> name.equalsIgnoreCase(chosen)).findFirst().orElse(names.get(0));
 	}
 
 	private @Nullable String chosen() {

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -31,8 +32,8 @@ final class MissingDataSource {
 	static void tell(ConfigurableListableBeanFactory beans, Environment environment) {
 		ClassLoader loader = beans.getBeanClassLoader();
 		String store = environment.getProperty("distributed-lock.store", "jdbc").trim();
-		if ((store.isEmpty() || store.equals("jdbc"))
-				&& environment.getProperty("distributed-lock.jdbc.enabled", Boolean.class, true)
+		if ((store.isEmpty() || store.equalsIgnoreCase("jdbc"))
+				&& LockValues.readSwitch(environment, "jdbc.enabled").orElse(true)
 				&& ClassUtils.isPresent(STORE, loader) && ClassUtils.isPresent(R2DBC, loader)
 				&& has(beans, ClassUtils.resolveClassName(R2DBC, loader)) && !has(beans, DataSource.class)) {
 			throw new LockStoreSetupException(

@@ -1,8 +1,10 @@
 package io.distributedlock.boot.autoconfigure;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
+import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
@@ -11,6 +13,7 @@ import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
@@ -31,17 +34,21 @@ class OnLockStoreCondition extends SpringBootCondition {
 		Map<String, @Nullable Object> attributes = metadata
 			.getAnnotationAttributes(ConditionalOnLockStore.class.getName());
 		String name = (attributes != null) ? String.valueOf(attributes.get("value")) : "";
-		return outcome(name, Binder.get(context.getEnvironment()),
+		return outcome(name, context.getEnvironment(),
 				ConditionMessage.forCondition(ConditionalOnLockStore.class, name));
 	}
 
-	private static ConditionOutcome outcome(String name, Binder properties, ConditionMessage.Builder message) {
+	private static ConditionOutcome outcome(String name, Environment environment, ConditionMessage.Builder message) {
 		String enabled = "distributed-lock." + name + ".enabled";
-		@Nullable Boolean decided = properties.bind(enabled, Boolean.class).orElse(null);
+		@Nullable Boolean decided = LockValues.readSwitch(environment, name + ".enabled").orElse(null);
 		if (decided != null) {
 			return new ConditionOutcome(decided, message.because(enabled + " is " + decided));
 		}
-		String store = properties.bind("distributed-lock.store", String.class).orElse("").trim();
+		Binder properties = Binder.get(environment);
+		String store = properties.bind("distributed-lock.store", String.class)
+			.orElse("")
+			.trim()
+			.toLowerCase(Locale.ROOT);
 		if (name.equals(MEMORY) != store.equals(MEMORY)) {
 			return ConditionOutcome
 				.noMatch(message.because("distributed-lock.store is " + (store.isEmpty() ? "not set" : store)));

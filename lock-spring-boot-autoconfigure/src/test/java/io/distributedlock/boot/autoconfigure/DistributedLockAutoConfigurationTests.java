@@ -82,10 +82,11 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
-	void detachedLockWarnsOfEntryWithAnotherSpelling(CapturedOutput output) {
+	void detachedLockUsesEntryWithAnotherSpelling() {
 		this.memory.withPropertyValues("distributed-lock.locks.edit-document.ttl=10m")
-			.run((context) -> context.getBean(DetachedLocks.class).acquire(LockRequest.of("editDocument", 1)));
-		assertThat(output).contains("Lock 'editDocument' was acquired without the settings");
+			.run((context) -> assertThat(
+					context.getBean(DetachedLocks.class).acquire(LockRequest.of("editDocument", 1)).remaining())
+				.isGreaterThan(Duration.ofMinutes(9)));
 	}
 
 	@Test

@@ -9,6 +9,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.common.VirtualThreads;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.cache.LockingCaches;
 import io.micrometer.core.instrument.binder.MeterBinder;
 
@@ -21,7 +22,6 @@ import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -34,7 +34,7 @@ import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass(CacheManager.class)
-@Conditional(OnCacheLocksEnabledCondition.class)
+@ConditionalOnLockSwitches(onByDefault = "enabled", offByDefault = "cache.enabled")
 @EnableConfigurationProperties(CacheLockProperties.class)
 public final class CacheLockAutoConfiguration {
 

@@ -59,9 +59,9 @@ public enum KnownStore {
 	 */
 	public static Optional<String> needs(@Nullable String name) {
 		return Arrays.stream(values())
-			.filter((store) -> store.name().toLowerCase(Locale.ROOT).equals(name))
+			.filter((store) -> store.name().equalsIgnoreCase(name))
 			.map((store) -> "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock."
-					+ name + ".enabled must not be false.")
+					+ store.name().toLowerCase(Locale.ROOT) + ".enabled must not be false.")
 			.findFirst();
 	}
 

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.integration;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,7 +11,6 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -23,8 +23,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass({ LockRegistry.class, DistributedLock.class })
-@ConditionalOnProperty(name = { "distributed-lock.enabled", "distributed-lock.integration.enabled" },
-		havingValue = "true", matchIfMissing = true)
+@ConditionalOnLockSwitches(onByDefault = { "enabled", "integration.enabled" })
 @EnableConfigurationProperties(IntegrationLockProperties.class)
 public final class IntegrationLockAutoConfiguration {
 

@@ -88,9 +88,12 @@ public final class LockMetrics implements LockListener {
 	 */
 	void registerInAdvance(String name, @Nullable String store) {
 		List<String> stores = this.storeNames;
-		if (!stores.isEmpty() && (store == null || stores.contains(store)) && admitInAdvance(name)) {
-			meters((store != null) ? store : stores.get(0)).of(name);
-		}
+		stores.stream()
+			.filter((each) -> store == null
+					|| (stores.contains(store) ? each.equals(store) : each.equalsIgnoreCase(store)))
+			.findFirst()
+			.filter((found) -> admitInAdvance(name))
+			.ifPresent((found) -> meters(found).of(name));
 	}
 
 	private boolean admitInAdvance(String name) {

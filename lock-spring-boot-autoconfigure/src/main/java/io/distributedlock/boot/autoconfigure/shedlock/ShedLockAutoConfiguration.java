@@ -4,6 +4,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 
@@ -14,7 +15,6 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -24,8 +24,7 @@ import org.springframework.context.annotation.Lazy;
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass(LockProvider.class)
-@ConditionalOnProperty(name = { "distributed-lock.enabled", "distributed-lock.shedlock.enabled" }, havingValue = "true",
-		matchIfMissing = true)
+@ConditionalOnLockSwitches(onByDefault = { "enabled", "shedlock.enabled" })
 @EnableConfigurationProperties(ShedLockProperties.class)
 public final class ShedLockAutoConfiguration {
 

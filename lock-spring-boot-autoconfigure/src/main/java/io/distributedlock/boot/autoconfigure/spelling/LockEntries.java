@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.PlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -101,7 +103,8 @@ final class LockEntries<T> {
 				spellings.forEach((spelling) -> views.add(source.withPrefix(spelling.prefix())));
 				warnOfConflicts(source, spellings);
 			}
-			T entry = new Binder(views, this.placeholders).bindOrCreate("", this.type);
+			T entry = new Binder(views, this.placeholders).bindOrCreate("", Bindable.of(this.type),
+					new LockValues(BindHandler.DEFAULT, ConfigurationPropertyName.EMPTY));
 			this.validator.accept(entry);
 			warnOfSeveralSpellings(spellings, sources);
 			return entry;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 import io.distributedlock.text.Printable;
@@ -20,27 +21,17 @@ import org.springframework.boot.context.properties.bind.PlaceholdersResolver;
 import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.core.env.Environment;
 
 /**
  * Takes part in the binding of {@code distributed-lock.*}. It {@linkplain LockEntries
- * combines the spellings} of a lock name, and warns about durations that have no unit and
- * are implausible as milliseconds.
+ * combines the spellings} of a lock name, and warns about durations that have no unit.
  */
 public final class LockPropertiesBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockPropertiesBinding.class);
 
 	private static final ConfigurationPropertyName ROOT = LockEntries.LOCKS.getParent();
-
-	/**
-	 * The fewest plausible milliseconds of the properties that are often below a second,
-	 * by the last element of their name.
-	 */
-	private static final Map<String, Integer> SHORT_DURATIONS = Map.of("time", 10, "threshold", 10, "commitmargin", 10,
-			"waittime", 100, "maxwait", 100, "recheck", 100, "reservation", 100, "commandtimeout", 100,
-			"replicatimeout", 100, "nodetimeout", 100);
 
 	private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
@@ -60,44 +51,40 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 
 	@Override
 	public BindHandler apply(BindHandler parent) {
-		return new AbstractBindHandler(parent) {
+		return new AbstractBindHandler(new LockValues(parent, ROOT)) {
 
 			@Override
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Object result) {
 				Object bound = result;
+				checkUnit(name, context, result);
 				if (name.equals(LockEntries.LOCKS) && result instanceof Map<?, ?> map
 						&& LockPropertiesBinding.this.entries.isEntryType(target.getType().asMap().resolveGeneric(1))) {
 					bound = LockPropertiesBinding.this.entries.combine(map, context.getSources());
 				}
-				else if (result instanceof Duration duration && ROOT.isAncestorOf(name)) {
-					checkUnit(name, context.getConfigurationProperty(), duration);
-				}
 				return super.onSuccess(name, target, context, bound);
+			}
+
+			@Override
+			public @Nullable Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+					Exception error) throws Exception {
+				return checkUnit(name, context, super.onFailure(name, target, context, error));
 			}
 
 		};
 	}
 
-	private void checkUnit(ConfigurationPropertyName name, @Nullable ConfigurationProperty property,
-			Duration duration) {
-		if (property == null) {
-			return;
+	private @Nullable Object checkUnit(ConfigurationPropertyName name, BindContext context, @Nullable Object result) {
+		ConfigurationProperty property = context.getConfigurationProperty();
+		if (property != null && result instanceof Duration duration && !duration.isZero() && ROOT.isAncestorOf(name)) {
+			String text = String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).strip();
+			if (text.matches("\\+?\\d+")) {
+				warn("%1$s is %2$s without a unit, which means %3$d milliseconds (%4$s). Write %2$ss for seconds, or %2$sms"
+					.formatted(name, text, TimeUnit.MILLISECONDS.convert(duration), property.getOrigin())
+						+ " for milliseconds.");
+			}
 		}
-		String text = String.valueOf(this.placeholders.resolvePlaceholders(property.getValue())).trim();
-		// A class of the application may declare another default unit.
-		if (text.matches("\\+?\\d{1,18}") && duration.equals(Duration.ofMillis(Long.parseLong(text)))
-				&& !isPlausible(name, duration.toMillis())) {
-			warn("%1$s is %2$d without a unit, which means %2$d milliseconds (%3$s). Write %2$ds for seconds, or %2$dms to"
-				.formatted(name, duration.toMillis(), property.getOrigin()) + " confirm milliseconds.");
-		}
-	}
-
-	private static boolean isPlausible(ConfigurationPropertyName name, long millis) {
-		Integer fewest = SHORT_DURATIONS.get(name.getLastElement(Form.UNIFORM));
-		// Numbers such as 3600 and 86400 are whole minutes in seconds.
-		boolean minutesInSeconds = millis > 1000 && millis % 60 == 0 && millis % 500 != 0;
-		return millis == 0 || (millis >= ((fewest != null) ? fewest : 1000) && !minutesInSeconds);
+		return result;
 	}
 
 	private void warn(String message) {

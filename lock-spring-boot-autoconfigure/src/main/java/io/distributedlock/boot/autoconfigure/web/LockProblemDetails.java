@@ -69,14 +69,18 @@ public final class LockProblemDetails {
 				"The request conflicts with another request that is in progress or has just completed.", locale);
 		ProblemDetail problem = problem(this.properties.contentionStatus(), detail);
 		problem.setProperty("earlierCallCompleted", rejection != null && rejection.earlierCallCompleted());
-		return ResponseEntity.of(problem).build();
+		boolean invitesRetry = problem.getStatus() == 429 || problem.getStatus() == 503;
+		return invitesRetry ? withRetryAfter(problem) : ResponseEntity.of(problem).build();
 	}
 
 	private ResponseEntity<ProblemDetail> unavailable(Locale locale) {
+		return withRetryAfter(problem(this.properties.unavailableStatus(),
+				detail("unavailable", "The service is temporarily unavailable. Try again later.", locale)));
+	}
+
+	private ResponseEntity<ProblemDetail> withRetryAfter(ProblemDetail problem) {
 		Duration retryAfter = this.properties.retryAfter();
-		return ResponseEntity
-			.of(problem(this.properties.unavailableStatus(),
-					detail("unavailable", "The service is temporarily unavailable. Try again later.", locale)))
+		return ResponseEntity.of(problem)
 			.header(HttpHeaders.RETRY_AFTER,
 					Long.toString(retryAfter.getSeconds() + Integer.signum(retryAfter.getNano())))
 			.build();

@@ -1,10 +1,11 @@
 package io.distributedlock.boot.autoconfigure.web;
 
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
+
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -22,7 +23,7 @@ import org.springframework.http.ProblemDetail;
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnWebApplication
 @ConditionalOnClass(ProblemDetail.class)
-@ConditionalOnProperty(name = LockProblemDetailsProperties.PREFIX + ".enabled", havingValue = "true")
+@ConditionalOnLockSwitches(offByDefault = "problem-details.enabled")
 @EnableConfigurationProperties(LockProblemDetailsProperties.class)
 public final class LockProblemDetailsAutoConfiguration {
 

@@ -17,7 +17,7 @@ import org.springframework.boot.convert.DurationUnit;
  * shutdown.
  * @param lostStatus HTTP status for a lock that was lost while the method ran.
  * @param retryAfter Value of the Retry-After header for an outage, load shedding or
- * shutdown. Rounded up to seconds.
+ * shutdown, and for contention with status 429 or 503. Rounded up to seconds.
  */
 @ConfigurationProperties(LockProblemDetailsProperties.PREFIX)
 public record LockProblemDetailsProperties(@DefaultValue("false") boolean enabled,

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.locks.Lock;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockRequest;
@@ -148,28 +149,40 @@ class DroppedSettingsTests {
 		assertThat(output).contains("does not use all settings in " + LOCKS + "[Order.serviceBuy].*");
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "order-import", "order.import", "orderImport" })
+	void environmentVariableAppliesToLockOfTemplate(String name) {
+		withVariables(Map.of("DISTRIBUTEDLOCK_LOCKS_ORDERIMPORT_TTL", "11s",
+				"DISTRIBUTEDLOCK_LOCKS_ORDERIMPORT_MAXHOLD", "2m"))
+			.run((context) -> {
+				Lock lock = context.getBean(LockTemplate.class).asLock(LockRequest.of(name));
+				lock.lock();
+				lock.unlock();
+				LockSettings settings = context.getBean(LockInspector.class).settingsInForce().get(name);
+				assertThat(settings.ttl()).hasSeconds(11);
+				assertThat(settings.maxHold()).hasMinutes(2);
+			});
+	}
+
 	@Test
-	void entryThatLockTemplateDoesNotUseIsReportedWithARemedyThatWorks(CapturedOutput output) {
-		ApplicationContextRunner variable = withVariables(Map.of("DISTRIBUTEDLOCK_LOCKS_ORDERIMPORT_TTL", "11s",
-				"DISTRIBUTEDLOCK_LOCKS_ORDERSERVICEBUY_TTL", "12s"));
-		withFile(variable, Map.of(LOCKS + ".order-import.renew", "true")).run((context) -> {
-			context.getBean(OrderService.class).buy();
-			context.getBean(LockTemplate.class).acquire(LockRequest.of("order-import")).close();
-			assertThat(context.getBean(LockInspector.class).settingsInForce().get("order-import").ttl()).hasSeconds(11);
-		});
-		assertThat(output).doesNotContain("was acquired without");
-		variable.run((context) -> context.getBean(LockTemplate.class).acquire(LockRequest.of("order-import")).close());
-		assertThat(output)
-			.contains("Lock 'order-import' was acquired without the settings in " + LOCKS + ".orderimport.*");
+	void storeNamesAndCombinedSpellingsTolerateCapitalsAndBlanks() {
+		withFile(withVariables(Map.of("DISTRIBUTEDLOCK_LOCKS_ORDERSERVICEBUY_TTL", "11s ")),
+				Map.of(LOCKS + "[OrderService.buy].store", "MEMORY "))
+			.withPropertyValues("distributed-lock.store=Memory")
+			.run((context) -> {
+				context.getBean(OrderService.class).buy();
+				assertThat(settingsOfBuy(context).ttl()).hasSeconds(11);
+				assertThat(settingsOfBuy(context).store()).isEqualTo("memory");
+			});
 	}
 
 	@ParameterizedTest
 	@CsvSource({ "max-hold=60, true", "max-hold=3600, true", "locks.pay.keep-for=600, true",
 			"locks.pay.keep-for=86400, true", "locks.pay.min-hold=30, true", "ttl=600, true", "wait-time=5, true",
 			"shutdown.timeout=${unset:30}, true", "leak-detection-threshold=60, true", "command-timeout=2, true",
-			"locks.pay.needs.max-wait=3, true", "max-hold=60ms, false", "ttl=30000, false", "wait-time=0, false",
-			"wait-time=500, false", "handoff.time=50, false", "handoff.leases=5, false" })
-	void durationWithoutUnitIsReportedIfImplausible(String setting, boolean reported, CapturedOutput output) {
+			"locks.pay.needs.max-wait=3, true", "max-hold=60ms, false", "ttl=30000, true", "wait-time=0, false",
+			"wait-time=500, true", "handoff.time=50, true", "handoff.leases=5, false" })
+	void durationWithoutUnitIsReportedUnlessZero(String setting, boolean reported, CapturedOutput output) {
 		this.runner.withPropertyValues("distributed-lock." + setting)
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output.getAll().matches("(?s).*" + setting.split("=")[0] + " is \\d+ without a unit.*"))

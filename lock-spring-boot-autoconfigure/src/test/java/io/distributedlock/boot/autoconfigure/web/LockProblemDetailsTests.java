@@ -83,7 +83,7 @@ class LockProblemDetailsTests {
 	void statusesAndRetryAfterAreConfigurable(Stack stack) {
 		stack.run(List.of("contention-status=429", "unavailable-status=599", "lost-status=409", "retry-after=1500ms"),
 				List.of(), (client) -> {
-					expect(client, rejection(Reason.BUSY), 429, null);
+					expect(client, rejection(Reason.BUSY), 429, "2");
 					expect(client, outage(), 599, "2");
 					expect(client, loss(), 409, null);
 				});
