@@ -12,6 +12,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
+import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
@@ -19,6 +20,7 @@ import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.LockedBeans;
+import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -109,6 +111,9 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	private void warnOfUnusedEntries(List<DeclaredLock> locks, List<String> adapters) {
 		Set<String> names = locks.stream().map(DeclaredLock::name).collect(Collectors.toCollection(TreeSet::new));
 		names.addAll(adapters);
+		// Also creates lazy elections, which Spring is about to start anyway.
+		this.beanFactory.getBeansOfType(LeaderElection.class, false, false);
+		names.addAll(Elections.lockNames(this.beanFactory));
 		for (String entry : new TreeSet<>(this.properties.locks().keySet())) {
 			if (names.stream().noneMatch((name) -> LockNames.matches(name, entry))) {
 				logger.warn(

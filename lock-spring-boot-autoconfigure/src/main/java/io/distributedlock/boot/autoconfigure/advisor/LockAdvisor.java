@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.advisor;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,9 +13,11 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.common.Background;
+import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -45,6 +48,8 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 
 	private volatile @Nullable Pools pools;
 
+	private volatile Collection<LeaderElection> elections = List.of();
+
 	private volatile List<StoreActivity> atPreviousPeriod = List.of();
 
 	private volatile List<StoreActivity> atCurrentPeriod = List.of();
@@ -60,6 +65,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		this.elections = this.beans.getBeansOfType(LeaderElection.class, false, false).values();
 		if (ClassUtils.isPresent(POOL_METADATA, this.beans.getBeanClassLoader())) {
 			this.pools = new Pools(this.beans);
 		}
@@ -81,7 +87,9 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		this.usage.overruns().sample();
 		Pools known = this.pools;
 		if (known != null) {
-			known.sample(this.usage.waiters());
+			// Followers wait permanently, but without a connection.
+			long followers = this.elections.stream().filter((each) -> each.isRunning() && !each.isLeader()).count();
+			known.sample(this.usage.waiters() - followers);
 		}
 	}
 
@@ -107,7 +115,8 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 			.sorted()
 			.forEach((entry) -> findings.couldNotCheck("Lock '" + entry + "' has not been requested yet."));
 		List<HeldLock> held = inspector.held();
-		load.checkHolders(held);
+		List<String> leaderLocks = Elections.lockNames(this.beans);
+		load.checkHolders(held.stream().filter((lock) -> !leaderLocks.contains(lock.key().name())).toList());
 		load.checkWaiters(inspector, held);
 		load.checkNames(inspector.statistics(), this.mostNames);
 		ScheduleRule.check(this.beans, findings);

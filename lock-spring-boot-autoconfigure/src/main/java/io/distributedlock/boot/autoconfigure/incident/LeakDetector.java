@@ -15,6 +15,7 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.common.Background;
+import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.common.LeaseId;
 import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
@@ -24,6 +25,7 @@ import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ConcurrentLruCache;
 
 /**
@@ -50,7 +52,10 @@ final class LeakDetector implements LockListener, AutoCloseable {
 
 	private final boolean enabled;
 
-	LeakDetector(DistributedLockProperties properties) {
+	private final ConfigurableListableBeanFactory beans;
+
+	LeakDetector(DistributedLockProperties properties, ConfigurableListableBeanFactory beans) {
+		this.beans = beans;
 		this.thresholds = new ConcurrentLruCache<>(NAMES, properties::leakDetectionThresholdOf);
 		this.enabled = !properties.leakDetectionThreshold().isZero()
 				|| properties.locks().values().stream().anyMatch((lock) -> lock.leakDetectionThreshold() != null);
@@ -118,6 +123,9 @@ final class LeakDetector implements LockListener, AutoCloseable {
 		}
 
 		private void report(Duration threshold) {
+			if (Elections.lockNames(LeakDetector.this.beans).contains(this.lease.key().name())) {
+				return;
+			}
 			long skipped = this.decided.getAndSet(true) ? -1 : LeakDetector.this.limit.tryPass();
 			this.logged = skipped >= 0;
 			if (this.logged) {

@@ -5,6 +5,7 @@ import io.distributedlock.boot.autoconfigure.event.LockEventsProperties;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -20,8 +21,8 @@ public final class LockIncidentAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	LeakDetector lockLeakDetector(DistributedLockProperties properties) {
-		return new LeakDetector(properties);
+	LeakDetector lockLeakDetector(DistributedLockProperties properties, ConfigurableListableBeanFactory beans) {
+		return new LeakDetector(properties, beans);
 	}
 
 	@Bean

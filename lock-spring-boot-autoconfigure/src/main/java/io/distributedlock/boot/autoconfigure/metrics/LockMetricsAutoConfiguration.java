@@ -1,11 +1,14 @@
 package io.distributedlock.boot.autoconfigure.metrics;
 
+import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
+import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -30,12 +33,13 @@ public final class LockMetricsAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	LockMetrics lockMetrics(MeterRegistry registry, LockMetricsProperties properties, DistributedLockProperties locks,
-			ObjectProvider<LockInstanceId> instance) {
+			ObjectProvider<LockInstanceId> instance, ConfigurableListableBeanFactory beans) {
 		instance.ifAvailable((id) -> Gauge.builder("lock.instance", () -> 1)
 			.description("Id under which this instance holds locks")
 			.tag("id", id.value())
 			.register(registry));
-		return new LockMetrics(registry, properties.maxNames(), locks::leakDetectionThresholdOf);
+		return new LockMetrics(registry, properties.maxNames(), (name) -> Elections.lockNames(beans).contains(name)
+				? LockSettings.MAX_DURATION : locks.leakDetectionThresholdOf(name));
 	}
 
 	@Bean

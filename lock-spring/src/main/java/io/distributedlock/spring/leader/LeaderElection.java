@@ -1,0 +1,278 @@
+package io.distributedlock.spring.leader;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongConsumer;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockKey;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
+import io.distributedlock.LockTemplate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Runs work on the one instance that holds a lock. Declare it as a bean. The leader stops
+ * its work on shutdown, when the lock is lost, when the start callback throws, and when
+ * only a third of the ttl remains because renewals fail.
+ */
+public final class LeaderElection implements SmartLifecycle, DisposableBean {
+
+	private static final Logger logger = LoggerFactory.getLogger(LeaderElection.class);
+
+	private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
+
+	private static final LockSettings SETTINGS = LockSettings.DEFAULTS.withTtl(null)
+		.withFair(null)
+		.withWaitTime(LockSettings.MAX_DURATION)
+		.withMaxHold(LockSettings.MAX_DURATION);
+
+	private final ThreadLocal<Boolean> onElectionThread = ThreadLocal.withInitial(() -> false);
+
+	private final LockTemplate locks;
+
+	private final LockRequest request;
+
+	private final String displayName;
+
+	private final LongConsumer onStart;
+
+	private final AutoCloseable onStop;
+
+	private volatile CompletableFuture<Boolean> stopRequest = CompletableFuture.completedFuture(true);
+
+	private CompletableFuture<?> latestRun = this.stopRequest;
+
+	private volatile @Nullable Lease leadership;
+
+	/**
+	 * Creates an election that starts and stops with the application context.
+	 * @param locks the template that acquires the lock
+	 * @param name the name of the lock, which all tenants share
+	 * @param onStart starts the work with the fencing token, and is interrupted if it is
+	 * still running when the leadership ends
+	 * @param onStop blocks until the work has ended. If {@code onStart} ignores the
+	 * interrupt, it is called both before and after {@code onStart} returns
+	 */
+	public LeaderElection(LockTemplate locks, String name, LongConsumer onStart, AutoCloseable onStop) {
+		this.locks = locks;
+		this.request = LockRequest.of(LockKey.of(name), SETTINGS).asGlobal().asWork();
+		this.displayName = this.request.key().toDisplayString();
+		this.onStart = Objects.requireNonNull(onStart, "onStart");
+		this.onStop = Objects.requireNonNull(onStop, "onStop");
+		locks.check(this.request);
+	}
+
+	/**
+	 * Returns the name of the lock.
+	 * @return the name
+	 */
+	public String name() {
+		return this.request.key().name();
+	}
+
+	/**
+	 * Returns whether this instance leads, without querying the store.
+	 * @return false as soon as the lock is lost or the work is being stopped
+	 */
+	public boolean isLeader() {
+		Lease lease = this.leadership;
+		return lease != null && lease.isHeld();
+	}
+
+	/**
+	 * Queries the store for the instance that holds the lock.
+	 * @return the id of the instance, or empty if no instance holds the lock
+	 * @throws io.distributedlock.LockStoreException if the store is unavailable
+	 */
+	public Optional<String> leader() {
+		if (!(this.locks instanceof LockInspector inspector)) {
+			throw new IllegalStateException("The leader of '" + this.displayName
+					+ "' cannot be queried. Use a LockTemplate that implements LockInspector, such as LockEngine.");
+		}
+		return inspector.find(this.request.key(), inspector.settingsInForce().getOrDefault(name(), SETTINGS).store())
+			.filter((lock) -> lock.state() == StoredLock.State.HELD)
+			.map(StoredLock::instance);
+	}
+
+	@Override
+	public synchronized void start() {
+		if (!isRunning()) {
+			CompletableFuture<Boolean> stop = new CompletableFuture<>();
+			this.stopRequest = stop;
+			this.latestRun = this.latestRun.whenCompleteAsync((result, failure) -> run(stop), this::startThread);
+		}
+	}
+
+	/** Leaves the election. Waits for the release, unless a callback is the caller. */
+	@Override
+	public void stop() {
+		CountDownLatch stopped = new CountDownLatch(this.onElectionThread.get() ? 0 : 1);
+		stop(stopped::countDown);
+		try {
+			stopped.await();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+	@Override
+	public void stop(Runnable callback) {
+		requestStop().whenComplete((result, failure) -> callback.run());
+	}
+
+	/** Ends the election after a failed startup, when Spring may not call stop. */
+	@Override
+	public void destroy() {
+		requestStop();
+	}
+
+	private synchronized CompletableFuture<?> requestStop() {
+		this.stopRequest.complete(true);
+		return this.latestRun;
+	}
+
+	@Override
+	public boolean isRunning() {
+		return !this.stopRequest.isDone();
+	}
+
+	// One thread performs all transitions in order: acquire, start, stop, release. Other
+	// threads only complete futures, and a restart waits for the previous run. The start
+	// callback has a separate thread, so that it cannot prevent the stop.
+	private void run(CompletableFuture<Boolean> stop) {
+		while (!stop.isDone()) {
+			try {
+				CompletableFuture<Lease> acquisition = this.locks
+					.acquireAsync(this.request.withOwner(LockOwner.create("leader election")));
+				CompletableFuture.anyOf(acquisition, stop).join();
+				if (!acquisition.cancel(false)) {
+					Lease lease = acquisition.join();
+					try {
+						lead(lease, stop);
+					}
+					finally {
+						lease.release();
+					}
+				}
+			}
+			catch (Throwable ex) {
+				logger.warn("The election of a leader for '{}' failed and will be repeated", this.displayName, ex);
+			}
+			await(stop, Duration.ofSeconds(1));
+		}
+	}
+
+	private void lead(Lease lease, CompletableFuture<Boolean> stop) {
+		// Throws for a local lease (on-outage = local), which excludes no other instance.
+		long token = lease.fencingToken();
+		Duration margin = lease.remaining().dividedBy(3);
+		if (stop.isDone() || margin.isZero()) {
+			return;
+		}
+		CompletableFuture<Object> failed = new CompletableFuture<>();
+		CompletableFuture<Object> ended = CompletableFuture.anyOf(stop, failed);
+		CompletableFuture<Boolean> started = new CompletableFuture<>();
+		lease.onLost(failed::complete);
+		logger.info("This instance is the leader of '{}' with token {}", this.displayName, token);
+		this.leadership = lease;
+		Thread starter = startThread(() -> startWork(token, started, failed));
+		try {
+			while (!await(ended, CHECK_INTERVAL) && lease.remaining().compareTo(margin) > 0) {
+				// A slow acquisition understates the ttl until the first renewal.
+				margin = Collections.max(List.of(margin, lease.remaining().dividedBy(3)));
+			}
+		}
+		finally {
+			this.leadership = null;
+			starter.interrupt();
+			stepDown(started, margin);
+		}
+		if (failed.complete(true) && !stop.isDone()) {
+			logger.warn("This instance stopped leading '{}' because the lock was not renewed in time."
+					+ " Check the connection to the store '{}'.", this.displayName, lease.store());
+		}
+	}
+
+	private void startWork(long token, CompletableFuture<Boolean> started, CompletableFuture<Object> failed) {
+		try {
+			this.onStart.accept(token);
+		}
+		catch (Throwable ex) {
+			// An exception is expected if the election has interrupted the callback.
+			if (this.leadership != null) {
+				logger.error("The start callback of '{}' failed, so this instance steps down", this.displayName, ex);
+				failed.complete(ex);
+			}
+		}
+		finally {
+			started.complete(true);
+		}
+	}
+
+	private void stepDown(CompletableFuture<Boolean> started, Duration margin) {
+		CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+		stopped.orTimeout(margin.toNanos(), TimeUnit.NANOSECONDS).exceptionally((timeout) -> {
+			logger.warn("The leader of '{}' is still stopping, and does not release the lock until its callbacks"
+					+ " return. Look for the threads 'lock-leader-*' in a thread dump.", this.displayName);
+			return false;
+		});
+		if (!await(started, margin.dividedBy(10))) {
+			stopWork();
+			started.join();
+		}
+		stopWork();
+		stopped.complete(true);
+	}
+
+	private void stopWork() {
+		try {
+			this.onStop.close();
+		}
+		catch (Throwable ex) {
+			logger.error("The stop callback of '{}' failed, so its work may still be running", this.displayName, ex);
+		}
+		// An interrupt that the callback has restored concerns only that callback.
+		Thread.interrupted();
+	}
+
+	private static boolean await(CompletableFuture<?> event, Duration timeout) {
+		try {
+			event.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+			return true;
+		}
+		catch (InterruptedException | ExecutionException | TimeoutException ex) {
+			// The election owns this thread, and ends it through the stop request only.
+			return false;
+		}
+	}
+
+	private Thread startThread(Runnable task) {
+		Thread thread = new Thread(() -> {
+			this.onElectionThread.set(true);
+			task.run();
+		}, "lock-leader-" + this.displayName);
+		// Keeps a follower without a web server alive.
+		thread.setDaemon(false);
+		thread.start();
+		return thread;
+	}
+
+}
