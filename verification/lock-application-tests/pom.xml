@@ -255,7 +255,7 @@
 
 	<profiles>
 		<profile>
-			<!-- For LeaderElectionDrill. -->
+			<!-- For LeaderAlertDrill. -->
 			<id>prometheus</id>
 			<dependencies>
 				<dependency>

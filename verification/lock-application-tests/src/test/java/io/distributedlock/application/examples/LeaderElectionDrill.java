@@ -1,152 +1,234 @@
 package io.distributedlock.application.examples;
 
 import java.io.IOException;
-import java.net.URI;
-import java.net.URLEncoder;
+import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
-import io.distributedlock.store.redis.server.RedisServerProcess;
-import org.awaitility.Awaitility;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockKey;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.application.Servers;
+import io.distributedlock.test.contract.Seeds;
+import io.distributedlock.testsupport.ChildJvm;
+import io.distributedlock.testsupport.TcpProxy;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
-import org.springframework.boot.WebApplicationType;
-import org.springframework.test.util.TestSocketUtils;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.io.ClassPathResource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
- * Runs the leader election recipe in real time, which takes 17 minutes. It requires
- * {@code prometheus} on the PATH, and {@code -Pprometheus -Dtest=LeaderElectionDrill}.
+ * Three JVMs per store elect a leader, which is killed, stopped or disconnected in each
+ * round. {@code -Dlock.test.rounds} sets the number of rounds. The drill compares
+ * {@code System.nanoTime()} between processes, which share that clock on Linux.
  */
-@Timeout(1500)
+@Timeout(3600)
+@EnabledOnOs(OS.LINUX)
 class LeaderElectionDrill {
 
-	private static final Duration LENGTH = Duration.ofMinutes(15);
+	private static final int ROUNDS = Integer.getInteger("lock.test.rounds", 100);
 
-	private static final String WAITING = "--distributed-lock.locks.leader.wait-time=3s";
-
-	private final String prometheus = "127.0.0.1:" + TestSocketUtils.findAvailableTcpPort();
-
-	/**
-	 * The control pair has no threshold, and shows that the drill detects alerts.
-	 */
 	@Test
-	@Example(page = Page.RECIPES, section = "Leader election",
-			classes = { "LeaderElection", "JobConsumer", "LeaderHealthIndicator" })
-	void healthyLeaderCausesNoAlertAndNoAdvice(ExampleProject project, @TempDir Path directory) throws IOException {
-		Pair recipe = startPair(project, "recipe");
-		Pair waiting = startPair(project, "waiting", WAITING);
-		Pair control = startPair(project, "control", WAITING,
-				"--distributed-lock.locks.leader.leak-detection-threshold=0s");
-		Process process = startPrometheus(directory, recipe, waiting, control);
+	void leadersNeverOverlapAndTokensRise() throws Exception {
+		long seed = Seeds.fresh();
+		String schema = new ClassPathResource("io/distributedlock/store/jdbc/schema-postgresql.sql")
+			.getContentAsString(StandardCharsets.UTF_8);
+		Servers.POSTGRES.query(schema.replace("@@table@@", "distributed_lock"));
+		int database = Servers.POSTGRES.port();
+		Cluster redis = new Cluster("Redis", Servers.REDIS.port(), String::valueOf, seed);
+		Cluster postgres = new Cluster("PostgreSQL", database,
+				(port) -> Servers.POSTGRES.url().replace(":" + database, ":" + port), seed);
+		ExecutorService threads = Executors.newCachedThreadPool();
 		try {
-			await().ignoreExceptions().until(() -> labels("lock_held{lock_name='leader'}", "instance").size() == 6);
-			await().during(LENGTH)
-				.atMost(LENGTH.plusMinutes(1))
-				.pollInterval(Duration.ofSeconds(10))
-				.untilAsserted(() -> List.of(recipe, waiting).forEach(this::assertHealthy));
-			assertThat(labels("lock_held_longest_seconds > " + LENGTH.toSeconds(), "job")).contains("recipe");
-			assertThat(firedAlerts(control)).containsExactlyInAnyOrder("LockHolderHangs", "LockStarving");
-			assertThat(advice(control.leader())).contains("HOLDER_HANGS");
-			assertThat(advice(control.follower())).contains("NOBODY_SERVED");
+			for (Future<Void> result : threads.invokeAll(List.of(redis, postgres))) {
+				result.get();
+			}
 		}
 		finally {
-			process.destroyForcibly().onExit().join();
+			threads.shutdownNow();
 		}
 	}
 
-	@Test
-	@Example(page = Page.RECIPES, section = "Leader election",
-			classes = { "LeaderElection", "JobConsumer", "LeaderHealthIndicator" })
-	void leaderStopsDuringOutageAndResumesAfterIt(ExampleProject project) {
-		try (RedisServerProcess redis = RedisServerProcess.start()) {
-			ExampleInstance leader = project.start(WebApplicationType.SERVLET,
-					"--spring.data.redis.port=" + redis.port());
-			await().until(() -> isConsuming(leader));
-			redis.kill();
-			await().atMost(Duration.ofSeconds(28)).until(() -> !isConsuming(leader));
-			Map<String, Object> details = leader.read("/actuator/health/leader", "$.details");
-			assertThat(details).containsEntry("leader", "unknown");
-			redis.restart();
-			await().until(() -> isConsuming(leader));
+	private static ConditionFactory eventually() {
+		return await().pollInSameThread().pollInterval(Duration.ofMillis(25)).atMost(Duration.ofMinutes(1));
+	}
+
+	private enum Event {
+
+		KILL, GRACEFUL_STOP, CLOSED_CONNECTIONS, SILENT_CONNECTIONS
+
+	}
+
+	private record Term(Cluster.Member member, long token, long first, AtomicLong last) {
+	}
+
+	private static final class Cluster implements Callable<Void> {
+
+		private final List<Member> members = new ArrayList<>();
+
+		private final List<Term> terms = new CopyOnWriteArrayList<>();
+
+		private final Map<Event, List<Long>> takeovers = new TreeMap<>();
+
+		private final String name;
+
+		private final int port;
+
+		private final IntFunction<String> address;
+
+		private final List<Event> events = new ArrayList<>();
+
+		Cluster(String name, int port, IntFunction<String> address, long seed) {
+			this.name = name;
+			this.port = port;
+			this.address = address;
+			IntStream.range(0, ROUNDS)
+				.forEach((round) -> this.events.add(Event.values()[round % Event.values().length]));
+			Collections.shuffle(this.events, new Random(seed));
 		}
-	}
 
-	private void assertHealthy(Pair pair) {
-		assertThat(isConsuming(pair.leader())).isTrue();
-		assertThat(isConsuming(pair.follower())).isFalse();
-		assertThat(firedAlerts(pair)).isEmpty();
-		assertThat(advice(pair.leader())).isEmpty();
-		assertThat(advice(pair.follower())).isEmpty();
-	}
-
-	private static Pair startPair(ExampleProject project, String job, String... overrides) {
-		String[] arguments = Stream
-			.concat(Stream.of(overrides),
-					Stream.of("--distributed-lock.redis.prefix=" + job + ":",
-							"--management.endpoints.web.exposure.include=health,locks,prometheus"))
-			.toArray(String[]::new);
-		ExampleInstance leader = project.start(WebApplicationType.SERVLET, arguments);
-		await().until(() -> isConsuming(leader));
-		return new Pair(job, leader, project.start(WebApplicationType.SERVLET, arguments));
-	}
-
-	private Process startPrometheus(Path directory, Pair... pairs) throws IOException {
-		StringBuilder configuration = new StringBuilder("""
-				global: { scrape_interval: 15s, evaluation_interval: 15s }
-				rule_files: [ '%s' ]
-				scrape_configs:
-				""".formatted(Page.REPOSITORY.resolve("docs/dashboards/prometheus-rules.yml").toRealPath()));
-		for (Pair pair : pairs) {
-			configuration.append("""
-					- job_name: %s
-					  metrics_path: /actuator/prometheus
-					  static_configs: [ { targets: [ '%s', '%s' ] } ]
-					""".formatted(pair.job(), pair.leader().address(), pair.follower().address()));
+		@Override
+		public Void call() throws IOException {
+			try (AnnotationConfigApplicationContext observer = LeaderCandidate
+				.createContext(this.address.apply(this.port), "observer")) {
+				observer.refresh();
+				LockInspector inspector = observer.getBean(LockInspector.class);
+				for (Event event : this.events) {
+					while (this.members.size() < 3) {
+						this.members.add(new Member());
+					}
+					eventually().ignoreExceptionsInstanceOf(LockStoreException.class)
+						.until(() -> inspector.find(LockKey.of("leader"), null).filter(this::isComplete).isPresent());
+					round(event);
+				}
+			}
+			finally {
+				this.members.forEach(Member::kill);
+			}
+			verify();
+			return null;
 		}
-		Files.writeString(directory.resolve("prometheus.yml"), configuration);
-		return new ProcessBuilder("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data",
-				"--web.listen-address=" + this.prometheus)
-			.directory(directory.toFile())
-			.redirectErrorStream(true)
-			.redirectOutput(directory.resolve("log").toFile())
-			.start();
-	}
 
-	private List<String> firedAlerts(Pair pair) {
-		return labels("max_over_time(ALERTS{alertstate='firing',job='" + pair.job() + "'}[1h])", "alertname");
-	}
+		/** Returns whether one member works and both others wait in the store. */
+		private boolean isComplete(StoredLock lock) {
+			return !this.terms.isEmpty() && latest().member().id.equals(lock.instance())
+					&& this.members.stream()
+						.allMatch((member) -> member == latest().member() || lock.queue()
+							.stream()
+							.anyMatch((entry) -> entry.alive() && entry.instance().equals(member.id)));
+		}
 
-	private List<String> labels(String query, String label) {
-		String path = "/api/v1/query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8);
-		return ExampleInstance.read(URI.create("http://" + this.prometheus + path), "$.data.result[*].metric." + label);
-	}
+		private Term latest() {
+			return this.terms.get(this.terms.size() - 1);
+		}
 
-	/**
-	 * Returns the findings about the lock, but not those about the test's Redis server.
-	 */
-	private static List<String> advice(ExampleInstance instance) {
-		return instance.read("/actuator/locks/advice", "$.findings[?(@.subject != 'redis')].rule");
-	}
+		private void round(Event event) {
+			Member leader = latest().member();
+			long start = System.nanoTime();
+			switch (event) {
+				case KILL -> leader.kill();
+				case GRACEFUL_STOP -> leader.toggleContext();
+				case CLOSED_CONNECTIONS -> leader.proxy.disconnect();
+				case SILENT_CONNECTIONS -> leader.proxy.holdTraffic();
+			}
+			eventually().until(() -> latest().member() != leader);
+			this.takeovers.computeIfAbsent(event, (key) -> new ArrayList<>())
+				.add(TimeUnit.NANOSECONDS.toMillis(latest().first() - start));
+			switch (event) {
+				case KILL -> this.members.remove(leader);
+				case GRACEFUL_STOP -> leader.toggleContext();
+				case CLOSED_CONNECTIONS -> leader.proxy.restore();
+				case SILENT_CONNECTIONS -> leader.proxy.resume();
+			}
+		}
 
-	private static boolean isConsuming(ExampleInstance instance) {
-		return (Boolean) instance.call("JobConsumer", "isRunning");
-	}
+		private void verify() {
+			List<Term> ordered = this.terms.stream().sorted(Comparator.comparingLong(Term::first)).toList();
+			assertThat(ordered).hasSizeGreaterThan(ROUNDS).extracting(Term::token).isSorted().doesNotHaveDuplicates();
+			for (int i = 1; i < ordered.size(); i++) {
+				assertThat(ordered.get(i).first()).as("start of term %d on %s", i, this.name)
+					.isGreaterThan(ordered.get(i - 1).last().get());
+			}
+			System.out.println(this.name + ": " + ordered.size() + " terms in " + ROUNDS + " rounds");
+			this.takeovers.forEach((event, times) -> System.out
+				.println(this.name + ": takeovers in ms after " + event + ": " + times.stream().sorted().toList()));
+		}
 
-	private static ConditionFactory await() {
-		return Awaitility.await().atMost(Duration.ofMinutes(2));
-	}
+		private final class Member {
 
-	private record Pair(String job, ExampleInstance leader, ExampleInstance follower) {
+			private final String id = UUID.randomUUID().toString();
+
+			private final TcpProxy proxy = new TcpProxy(Cluster.this.port);
+
+			private final Map<Long, Term> ownTerms = new HashMap<>();
+
+			private final Process process;
+
+			private final CompletableFuture<Void> output;
+
+			Member() throws IOException {
+				this.process = ChildJvm
+					.of(LeaderCandidate.class, Cluster.this.address.apply(this.proxy.port()), this.id)
+					.redirectError(ProcessBuilder.Redirect.INHERIT)
+					.start();
+				this.output = CompletableFuture.runAsync(() -> this.process.inputReader().lines().forEach(this::read),
+						(task) -> new Thread(task).start());
+			}
+
+			private void read(String line) {
+				if (!line.startsWith("work ")) {
+					System.out.println(line);
+					return;
+				}
+				String[] fields = line.split(" ");
+				long time = Long.parseLong(fields[2]);
+				this.ownTerms.computeIfAbsent(Long.valueOf(fields[1]), (token) -> {
+					Term term = new Term(this, token, time, new AtomicLong());
+					Cluster.this.terms.add(term);
+					return term;
+				}).last().set(time);
+			}
+
+			void toggleContext() {
+				new PrintWriter(this.process.outputWriter(), true).println();
+			}
+
+			void kill() {
+				// Unlike the process, its handle leaves the remaining output readable.
+				this.process.toHandle().destroyForcibly();
+				this.output.join();
+				this.proxy.close();
+			}
+
+		}
+
 	}
 
 }

@@ -25,6 +25,8 @@ final class Page {
 
 	static final String RECIPES = "docs/recipes.md";
 
+	static final String RELEASED_RECIPES = "verification/lock-application-tests/src/test/resources/released-recipes.md";
+
 	static final String MIGRATION = "docs/migration.md";
 
 	private static final Pattern HEADING_OR_BLOCK = Pattern

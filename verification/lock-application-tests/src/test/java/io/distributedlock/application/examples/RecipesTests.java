@@ -15,9 +15,12 @@ import java.util.stream.IntStream;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockKey;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.Filter;
@@ -262,9 +265,25 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Leader election",
+	@Example(page = Page.RECIPES, section = "Leader election", classes = { "LeaderConfiguration", "JobConsumer" })
+	void electionNeedsNoPropertiesAndLogsNoWarning(ExampleProject project, CapturedOutput output) {
+		ExampleInstance first = project.start(WebApplicationType.NONE);
+		await(() -> (Boolean) first.call("JobConsumer", "isRunning"));
+		ExampleInstance second = project.start(WebApplicationType.NONE);
+		await(() -> !second.bean(LockInspector.class).waiting().isEmpty());
+		assertThat(second.call("JobConsumer", "isRunning")).isEqualTo(false);
+		first.shutDown();
+		await(() -> (Boolean) second.call("JobConsumer", "isRunning"));
+		second.shutDown();
+		assertThat(output.getAll()).doesNotContainPattern("(?i)(WARN|ERROR).*leader");
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	@Example(page = Page.RELEASED_RECIPES, section = "Leader election",
 			classes = { "LeaderElection", "JobConsumer", "LeaderHealthIndicator" })
-	void onlyLeaderConsumesAndFollowerTakesOver(ExampleProject project, CapturedOutput output) {
+	void releasedLeaderRecipeStillWorksAndSharesItsLockWithLeaderElection(ExampleProject project,
+			CapturedOutput output) {
 		ExampleInstance first = project.start(WebApplicationType.NONE, LOG_EXAMPLE,
 				"--distributed-lock.instance-id=first", "--distributed-lock.command-timeout=10s");
 		await(() -> output.getOut().contains("Polling for jobs"));
@@ -285,6 +304,30 @@ class RecipesTests {
 		assertThat(second.bean(LockInspector.class).find(lock.key(), null).map(StoredLock::instance).orElse("none"))
 			.doesNotStartWith("first");
 		await(() -> showsLeader(second, "second", true));
+		assertSharesLockWithLeaderElection(project, second);
+	}
+
+	private static void assertSharesLockWithLeaderElection(ExampleProject project, ExampleInstance leader) {
+		ExampleInstance third = project.start(WebApplicationType.NONE, "--distributed-lock.command-timeout=10s");
+		LeaderElection election = new LeaderElection(third.bean(LockTemplate.class), "leader", (token) -> {
+		}, () -> {
+		});
+		election.start();
+		try {
+			await(() -> third.bean(LockInspector.class)
+				.find(LockKey.of("leader"), null)
+				.filter((lock) -> !lock.queue().isEmpty())
+				.isPresent());
+			assertThat(election.isLeader()).isFalse();
+			assertThat(election.leader().orElseThrow()).startsWith("second");
+			leader.shutDown();
+			await(election::isLeader);
+			assertThat(third.call("JobConsumer", "isRunning")).isEqualTo(false);
+		}
+		finally {
+			election.stop();
+		}
+		await(() -> (Boolean) third.call("JobConsumer", "isRunning"));
 	}
 
 	@Test
