@@ -133,7 +133,7 @@
 				<configuration>
 					<!-- They share their application and servers. -->
 					<forkCount>1</forkCount>
-					<!-- No test uses Mockito, and each instance in a separate JVM would attach its agent. -->
+					<!-- No test uses Mockito. -->
 					<classpathDependencyExcludes>
 						<classpathDependencyExclude>org.mockito:mockito-core</classpathDependencyExclude>
 					</classpathDependencyExcludes>

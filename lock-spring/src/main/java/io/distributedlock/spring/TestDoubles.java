@@ -1,8 +1,7 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
-import java.util.List;
-import java.util.Objects;
+import java.lang.reflect.Proxy;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,21 +13,11 @@ import org.springframework.util.ClassUtils;
  */
 public final class TestDoubles {
 
-	private static final @Nullable Class<?> MOCKITO = find("org.mockito.Mockito");
+	private static final String MOCKITO = "org.mockito.Mockito";
 
-	private static final @Nullable Class<?> DETAILS = find("org.mockito.MockingDetails");
+	private static final boolean PRESENT = ClassUtils.isPresent(MOCKITO, TestDoubles.class.getClassLoader());
 
 	private TestDoubles() {
-	}
-
-	private static @Nullable Class<?> find(String name) {
-		try {
-			return ClassUtils.forName(name, TestDoubles.class.getClassLoader());
-		}
-		catch (ClassNotFoundException | LinkageError ex) {
-			// This is no test.
-			return null;
-		}
 	}
 
 	/**
@@ -37,16 +26,16 @@ public final class TestDoubles {
 	 * @return always false where there is no Mockito
 	 */
 	public static boolean isMock(@Nullable Object object) {
-		if (MOCKITO == null || DETAILS == null || object == null) {
-			return false;
-		}
-		try {
-			Object details = MOCKITO.getMethod("mockingDetails", Object.class).invoke(null, object);
-			return (boolean) DETAILS.getMethod("isMock").invoke(details);
-		}
-		catch (ReflectiveOperationException ex) {
-			throw new IllegalStateException("This version of Mockito cannot be used to detect mocks", ex);
-		}
+		return PRESENT && object != null && isMockitoInUse(object) && query(object, "isMock");
+	}
+
+	// Any query would initialize Mockito, which attaches an agent. The inline mock maker
+	// defines this package when it starts, and the other mock makers generate classes.
+	@SuppressWarnings("deprecation") // The replacement ignores the bootstrap loader.
+	private static boolean isMockitoInUse(Object object) {
+		return Package.getPackage("org.mockito.internal.creation.bytebuddy.inject") != null
+				|| object.getClass().getName().contains("$MockitoMock$") || Proxy.isProxyClass(object.getClass())
+						&& Proxy.getInvocationHandler(object).getClass().getName().startsWith("org.mockito.");
 	}
 
 	/**
@@ -55,11 +44,13 @@ public final class TestDoubles {
 	static boolean isBeingStubbed(Object mock) {
 		// Mockito's API has no such query, so a version without it only acquires the
 		// lock.
+		return query(mock, "getMockHandler", "getInvocationContainer", "hasAnswersForStubbing");
+	}
+
+	private static boolean query(Object mock, String... methods) {
 		try {
-			Object result = Objects.requireNonNull(MOCKITO)
-				.getMethod("mockingDetails", Object.class)
-				.invoke(null, mock);
-			for (String name : List.of("getMockHandler", "getInvocationContainer", "hasAnswersForStubbing")) {
+			Object result = Class.forName(MOCKITO).getMethod("mockingDetails", Object.class).invoke(null, mock);
+			for (String name : methods) {
 				Method method = ClassUtils.getInterfaceMethodIfPossible(result.getClass().getMethod(name),
 						result.getClass());
 				result = method.invoke(result);
