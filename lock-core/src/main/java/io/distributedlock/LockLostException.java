@@ -3,7 +3,7 @@ package io.distributedlock;
 /**
  * The lock was held and is gone: others may hold it now. Work that was done under it must
  * not count as safely done. A transaction rolls back if the loss was known before its
- * commit; if it was noticed after the method had returned, the message says so.
+ * commit. If the method ran to completion, the message states that.
  */
 public class LockLostException extends LockException {
 

@@ -29,12 +29,12 @@ public final class Losses {
 	}
 
 	/**
-	 * Tells of a loss that nobody knew of before the method had returned, and so after
-	 * its transaction. One that is known rolls the transaction back.
+	 * Reports the loss of a lock whose method has returned normally. The loss may have
+	 * been detected at any time before.
 	 */
 	public static LockLostException noticedAtTheEnd(LockLostException loss) {
 		LockLostException late = new LockLostException(Objects.requireNonNull(loss.key()), loss.reason(),
-				loss.fencingToken(), "The loss was detected after the method had returned, so changes that the"
+				loss.fencingToken(), "The method ran to completion, so changes that the"
 						+ " method committed remain committed. Check its result before you retry.");
 		late.addSuppressed(loss);
 		return late;

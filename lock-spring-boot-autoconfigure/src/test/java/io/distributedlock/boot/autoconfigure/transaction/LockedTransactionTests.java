@@ -116,7 +116,7 @@ class LockedTransactionTests {
 					}
 				});
 			assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> bench.shop.buy("42"))
-				.withMessageContaining("after the method had returned, so changes that the method committed remain");
+				.withMessageContaining("The method ran to completion, so changes that the method committed remain");
 			assertThat(bench.sales()).isOne();
 		});
 	}
