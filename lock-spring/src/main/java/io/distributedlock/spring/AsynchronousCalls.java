@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs annotated methods whose work goes on after they have returned, without blocking
- * any thread while they wait for their lock.
+ * any thread while they wait for their lock, except that of an {@code @Async} method.
  */
 final class AsynchronousCalls {
 

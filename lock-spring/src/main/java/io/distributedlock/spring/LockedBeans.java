@@ -17,6 +17,7 @@ import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.method.OuterAdvice;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -204,6 +205,11 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			try {
 				LockedClass locked = advisor.source().inspect(bean.type());
 				findings.addAll(locked.findings());
+				if (bean.instance() instanceof Advised proxy) {
+					for (MethodLock lock : locked.locks()) {
+						OuterAdvice.check(proxy, advisor.getAdvice(), lock.operation(), bean.type());
+					}
+				}
 				if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
 					findings.addAll(this.checks.check(audited(bean, locked, advisor)));
 				}

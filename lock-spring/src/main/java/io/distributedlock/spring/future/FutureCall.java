@@ -5,6 +5,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
@@ -44,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * work goes on. Then the caller gets it at once, and {@link OwnFutures} tell when the
  * lock can be released.</li>
  * </ul>
+ * The thread of an {@code @Async} method waits for the result anyway. It therefore runs
+ * the method itself, so that outer advice observes its duration and its exception.
  */
 public final class FutureCall {
 
@@ -72,6 +75,9 @@ public final class FutureCall {
 	// The outcome of the transactions on the method's thread; null if there were none.
 	private volatile @Nullable Boolean committed;
 
+	// The exception of the acquisition, or one that was thrown instead of a future.
+	private volatile @Nullable Throwable startFailure;
+
 	public FutureCall(LockOperation operation, LockedCall call, MethodThreads threads, TransactionRule transactions) {
 		this.transactions = transactions;
 		this.operation = operation;
@@ -86,27 +92,58 @@ public final class FutureCall {
 	 * Begins the call.
 	 * @return what the method returns to its caller
 	 */
-	public CompletableFuture<@Nullable Object> start(LockTemplate locks, List<LockRequest> requests) {
+	public CompletableFuture<@Nullable Object> start(LockTemplate locks, List<LockRequest> requests) throws Throwable {
+		boolean awaited = this.call.isAwaited();
+		// An executor may use the caller's thread. The method must not join a transaction
+		// there, because that would commit after the release.
+		CompletableFuture<Runnable> handoff = (awaited && !this.transactions.isBoundToThread())
+				? new CompletableFuture<>() : null;
 		Acquisition acquiring = this.operation.locksSeveral() ? Acquisition.all(locks, requests, this.owner)
 				: Acquisition.one(locks, requests.get(0), this.owner);
 		this.result.whenComplete((value, thrown) -> acquiring.cancel());
 		acquiring.whenComplete((held, thrown) -> {
 			if (held != null) {
-				granted(held);
+				dispatch(handoff, () -> run(held), (ex) -> {
+					held.releaseAsync();
+					this.result.completeExceptionally(ex);
+				});
 			}
 			else if (thrown != null && !this.result.isDone()) {
-				execute(this.beginning, () -> this.caller.run(() -> refused(this.operation.forCaller(thrown))),
+				dispatch(handoff, () -> this.caller.run(() -> refused(this.operation.forCaller(thrown))),
 						(ex) -> this.result.completeExceptionally(thrown));
 			}
 		});
+		if (handoff != null) {
+			await(handoff).run();
+		}
+		if (awaited && (handoff == null || this.startFailure != null)) {
+			// The result completes after the release, so a retry finds the lock free.
+			this.result.handle((value, thrown) -> true).join();
+			Throwable failure = this.startFailure;
+			if (failure != null) {
+				throw failure;
+			}
+		}
 		return this.result;
 	}
 
-	private void granted(HeldLocks held) {
-		execute(this.beginning, () -> run(held), (ex) -> {
-			held.releaseAsync();
-			this.result.completeExceptionally(ex);
-		});
+	private Runnable await(CompletableFuture<Runnable> handoff) throws InterruptedException, ExecutionException {
+		try {
+			return handoff.get();
+		}
+		catch (InterruptedException ex) {
+			this.result.cancel(false);
+			// If the lock was acquired first, the step only releases it.
+			handoff.thenAcceptAsync(Runnable::run, this.threads);
+			Thread.currentThread().interrupt();
+			throw ex;
+		}
+	}
+
+	private void dispatch(@Nullable CompletableFuture<Runnable> handoff, Runnable step, Consumer<Throwable> otherwise) {
+		if (handoff == null || !handoff.complete(step)) {
+			execute(this.beginning, step, otherwise);
+		}
 	}
 
 	private void run(HeldLocks held) {
@@ -122,6 +159,7 @@ public final class FutureCall {
 					(outcome) -> this.committed = outcome) : begin();
 		}
 		catch (Throwable ex) {
+			this.startFailure = ex;
 			ended(held, null, ex);
 			return;
 		}
@@ -214,10 +252,11 @@ public final class FutureCall {
 				this.result.complete(SkippedCalls.skip(this.operation, this.call.invocation(), failure));
 			}
 			else {
-				this.result.completeExceptionally(failure);
+				throw failure;
 			}
 		}
 		catch (Throwable ex) {
+			this.startFailure = ex;
 			this.result.completeExceptionally(ex);
 		}
 	}

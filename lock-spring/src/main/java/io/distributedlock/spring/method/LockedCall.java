@@ -13,6 +13,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.DefaultAdvisorChainFactory;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+import org.springframework.aop.support.AopUtils;
 
 /**
  * What stands behind the lock in the call of a proxy: the rest of the advice, and the
@@ -38,6 +39,8 @@ public final class LockedCall {
 	// Null if the proxy does not tell; then all that follows counts as the method.
 	private final @Nullable List<Object> advice;
 
+	private final List<Object> outer;
+
 	/**
 	 * Remembers a call.
 	 * @param invocation the call, as the interceptor of the lock got it
@@ -53,6 +56,7 @@ public final class LockedCall {
 				? Map.copyOf(reflective.getUserAttributes()) : Map.of();
 		List<Object> all = advice(proxied);
 		int position = all.indexOf(lock);
+		this.outer = all.subList(0, position + 1);
 		this.advice = (position >= 0) ? List.copyOf(all.subList(position + 1, all.size())) : null;
 		if (proxied.getProxy() instanceof Advised advised && advised.isExposeProxy()) {
 			this.exposure.add(new ProxyExposure());
@@ -75,6 +79,14 @@ public final class LockedCall {
 	 */
 	public MethodInvocation invocation() {
 		return this.invocation;
+	}
+
+	/**
+	 * Returns whether {@code @Async} blocks this thread until the future completes.
+	 */
+	public boolean isAwaited() {
+		return OuterAdvice.waitsForResult(this.outer, this.invocation.getMethod(),
+				AopUtils.getTargetClass(this.invocation.getProxy()));
 	}
 
 	public @Nullable Object[] arguments() {

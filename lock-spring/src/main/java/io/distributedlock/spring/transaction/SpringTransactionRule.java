@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The {@link TransactionRule} for Spring's thread-bound transactions.
@@ -115,6 +116,12 @@ final class SpringTransactionRule implements TransactionRule {
 		if (thread != null && !thread.open().stream().allMatch(ThreadTransaction::isFollowUp)) {
 			rejectIfConfigured(location, lockName);
 		}
+	}
+
+	@Override
+	public boolean isBoundToThread() {
+		return TransactionSynchronizationManager.isSynchronizationActive()
+				|| !TransactionSynchronizationManager.getResourceMap().isEmpty();
 	}
 
 	@Override

@@ -68,4 +68,11 @@ public interface TransactionRule extends LockListener {
 		};
 	}
 
+	/**
+	 * Returns whether this thread has a transaction or a persistence context.
+	 */
+	default boolean isBoundToThread() {
+		return false;
+	}
+
 }
