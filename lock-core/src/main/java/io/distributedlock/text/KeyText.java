@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,15 +44,18 @@ public final class KeyText {
 
 	private static final String DELIMITERS = "\\,=[]{}()";
 
-	private final UnaryOperator<Object> converter;
+	private final BiFunction<Object, Integer, Object> converter;
 
 	private final int maxValues;
 
+	private final int maxDepth;
+
 	private int values;
 
-	private KeyText(UnaryOperator<Object> converter, int maxValues) {
+	private KeyText(BiFunction<Object, Integer, Object> converter, int maxValues, int maxDepth) {
 		this.converter = converter;
 		this.maxValues = maxValues;
+		this.maxDepth = maxDepth;
 	}
 
 	/**
@@ -63,7 +67,15 @@ public final class KeyText {
 	 * @throws UnusableValueException if the value has no such text
 	 */
 	public static @Nullable String of(@Nullable Object value, UnaryOperator<Object> converter, int maxValues) {
-		return new KeyText(converter, maxValues).text(value, 0, false);
+		return new KeyText((part, depth) -> converter.apply(part), maxValues, MAX_DEPTH).text(value, 0, false);
+	}
+
+	/**
+	 * Returns the text of a value of any depth. The converter receives the values
+	 * depth-first, each with its depth, and must limit that depth.
+	 */
+	public static @Nullable String ofTree(Object value, BiFunction<Object, Integer, Object> converter, int maxValues) {
+		return new KeyText(converter, maxValues, Integer.MAX_VALUE).text(value, 0, false);
 	}
 
 	/**
@@ -97,8 +109,8 @@ public final class KeyText {
 	}
 
 	private @Nullable String text(@Nullable Object original, int depth, boolean nested) {
-		if (depth > MAX_DEPTH) {
-			throw new UnusableValueException("refers to itself or is nested more than " + MAX_DEPTH
+		if (depth > this.maxDepth) {
+			throw new UnusableValueException("refers to itself or is nested more than " + this.maxDepth
 					+ " levels deep. Use the id of the object instead.");
 		}
 		if (++this.values > this.maxValues) {
@@ -108,7 +120,7 @@ public final class KeyText {
 		if (original == null) {
 			return nested ? "\\0" : null;
 		}
-		Object value = this.converter.apply(original);
+		Object value = this.converter.apply(original, depth);
 		String scalar = scalar(value);
 		if (scalar != null) {
 			return nested ? escape(scalar) : scalar;

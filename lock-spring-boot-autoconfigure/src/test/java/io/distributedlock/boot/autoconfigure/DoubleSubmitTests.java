@@ -84,7 +84,8 @@ class DoubleSubmitTests {
 			Form cyclic = new Form("x");
 			cyclic.lines.add(cyclic);
 			assertThatIllegalArgumentException().isThrownBy(() -> submit(forms, cyclic, "file"))
-				.withMessageContainingAll("refers to itself", "transient");
+				.withMessageContainingAll("refers to itself", "LockKeyConverter")
+				.withMessageNotContaining("transient");
 		});
 	}
 

@@ -6,10 +6,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.ServerValues.Source;
 import io.distributedlock.spring.key.LockUserResolver;
 import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,13 @@ final class CurrentUser {
 
 	static final String REQUESTS = "org.springframework.web.context.request.RequestContextHolder";
 
+	static final String AUTHENTICATION = "org.springframework.security.core.Authentication";
+
+	static final List<String> IDS = List.of("userId", "id", "username", "userName");
+
+	private static final String REMEDY = " Declare a LockUserResolver bean that returns the id of the user"
+			+ " (in WebFlux, pass an Authentication whose getName() returns it).";
+
 	private static final Logger logger = LoggerFactory.getLogger(CurrentUser.class);
 
 	private static final @Nullable Method SECURITY_CONTEXT = find(SECURITY, "getContext");
@@ -43,7 +52,7 @@ final class CurrentUser {
 	private static final Set<String> NAMED = Set.of(USER_DETAILS,
 			"org.springframework.security.core.AuthenticatedPrincipal", Principal.class.getName());
 
-	private final AtomicBoolean warned = new AtomicBoolean();
+	private final Set<Class<?>> warned = ConcurrentHashMap.newKeySet();
 
 	private final ExpressionSite site;
 
@@ -69,63 +78,115 @@ final class CurrentUser {
 				.orElseThrow(
 						() -> new EvaluationException("The LockUserResolver returned no user, and callers without a"
 								+ " user must not share a lock. Require a login for this method, or"
-								+ " return an id for anonymous callers, such as their session id."));
+								+ " return a constant such as \"anonymous\" if the arguments distinguish the callers."));
 		}
-		return name(call(invoke(SECURITY_CONTEXT), "getAuthentication"))
-			.or(() -> name(call(call(invoke(REQUEST_ATTRIBUTES), "getRequest"), "getUserPrincipal")))
-			.or(() -> Arrays.stream(arguments).flatMap((argument) -> name(argument).stream()).findFirst())
-			.orElseThrow(() -> new EvaluationException("There is no authenticated user, and callers without a user"
-					+ " must not share a lock. Require a login for this method. If the user is not bound to the"
-					+ " thread, as in WebFlux, add a java.security.Principal parameter. If the application has its"
-					+ " own login, declare a LockUserResolver bean."));
+		return users(arguments).map(this::name)
+			.flatMap(Optional::stream)
+			.findFirst()
+			.orElseThrow(() -> new EvaluationException(users(arguments).findAny().isEmpty()
+					? "There is no authenticated user, and callers without a user"
+							+ " must not share a lock. Require a login for this method. If the user is not bound to the"
+							+ " thread, as in WebFlux, add a java.security.Principal parameter. If the application has its"
+							+ " own login, declare a LockUserResolver bean."
+					: "The authenticated user has no name, as with a token without a subject." + REMEDY));
 	}
 
-	private Optional<String> name(@Nullable Object candidate) {
-		if (!(candidate instanceof Principal principal)
-				|| RequestDigest.isA(principal.getClass(),
-						"org.springframework.security.authentication.AnonymousAuthenticationToken"::equals)
-				|| Boolean.FALSE.equals(call(principal, "isAuthenticated"))) {
-			return Optional.empty();
-		}
+	// The request is read lazily, because it may have ended before an asynchronous call.
+	private static Stream<Principal> users(@Nullable Object[] arguments) {
+		Stream<Object> bound = Stream
+			.<Supplier<Optional<Object>>>of(
+					() -> Optional.ofNullable(call(invoke(SECURITY_CONTEXT), "getAuthentication")),
+					() -> Optional.ofNullable(call(call(invoke(REQUEST_ATTRIBUTES), "getRequest"), "getUserPrincipal")))
+			.flatMap((source) -> source.get().stream());
+		return Stream.concat(bound, Arrays.stream(arguments))
+			.filter(Principal.class::isInstance)
+			.map(Principal.class::cast)
+			.filter(CurrentUser::isAuthenticated);
+	}
+
+	private static boolean isAuthenticated(Principal principal) {
+		return !RequestDigest.isA(principal.getClass(),
+				"org.springframework.security.authentication.AnonymousAuthenticationToken"::equals)
+				&& !Boolean.FALSE.equals(call(principal, "isAuthenticated"));
+	}
+
+	private Optional<String> name(Principal principal) {
 		Object custom = customPrincipal(principal);
 		Optional<String> id = idOf(custom);
-		if (id.isPresent()) {
+		if (custom != null && id.isPresent()) {
+			if (!property(custom, "id").isEmpty()) {
+				warn("identifies its user by the id", custom, "That may be the id of a token or session." + REMEDY);
+			}
 			return id;
 		}
 		Optional<String> name = Optional.ofNullable(principal.getName()).filter(StringUtils::hasText);
 		if (name.isPresent() && UnstableText.findIdentity(principal, name.get()) != null) {
 			throw new EvaluationException("The name of the authenticated user contains an identity hash code, so"
-					+ " each request would get a different lock. Declare a LockUserResolver bean that returns the id"
-					+ " of the user.");
+					+ " each request would get a different lock." + REMEDY);
 		}
 		if (name.isPresent() && UnstableText.containsDefaultText(principal, name.get())) {
 			throw new EvaluationException("The name of the authenticated user consists of a class name and a hash code,"
-					+ " so different users could share a lock. Declare a LockUserResolver bean that returns the id of"
-					+ " the user.");
+					+ " so different users could share a lock." + REMEDY);
 		}
-		if (custom != null && !this.warned.getAndSet(true)) {
-			logger.warn("{} identifies its user by the toString() of {}, because that principal has no public"
-					+ " property userId, id or username. If the result changes between two requests, a duplicate is not"
-					+ " recognized. Declare a LockUserResolver bean that returns the id of the user.",
-					this.site.location(), custom.getClass().getName());
+		if (custom != null) {
+			warn("identifies its user by the toString()", custom,
+					"It has no property userId, id or username." + REMEDY);
+		}
+		else if (name.isPresent() && !RequestDigest.isA(principal.getClass(), AUTHENTICATION::equals)) {
+			warn("identifies its user by the name", principal, "That may be the toString() of an entity." + REMEDY);
 		}
 		return name;
+	}
+
+	private void warn(String action, Object value, String advice) {
+		if (this.warned.add(value.getClass())) {
+			logger.warn("{} {} of {}. {} Otherwise, a duplicate is not recognized if that value changes.",
+					this.site.location(), action, value.getClass().getName(), advice);
+		}
+	}
+
+	private boolean isResolved() {
+		return this.site.beans().userResolver().isPresent();
+	}
+
+	/**
+	 * Returns the value that replaces an argument if a resolver identifies the user, and
+	 * warns about any other argument that may be the user.
+	 */
+	Optional<Object> replacement(Object argument, Source source, String id) {
+		if (source == Source.CLIENT || KeyText.isScalar(argument.getClass())) {
+			return Optional.empty();
+		}
+		if (argument instanceof Principal) {
+			// The id preserves the released key if the resolver returns the name.
+			return (isResolved() && source == Source.PRINCIPAL) ? Optional.of(id) : Optional.empty();
+		}
+		Optional<String> ids = (isResolved() && source == Source.USER) ? idOf(argument) : Optional.empty();
+		if (ids.isEmpty()) {
+			warn("compares all fields", argument, "If that argument is the user, identify the user with a"
+					+ " LockUserResolver bean, and declare a LockKeyConverter bean that returns the id of the argument.");
+		}
+		return ids.map(Object.class::cast);
 	}
 
 	/**
 	 * Returns the text that represents a {@link Principal} among the arguments.
 	 */
-	static @Nullable String nameOf(Principal principal) {
+	@Nullable String nameOf(Principal principal) {
+		if (isResolved() && users(new Object[0]).limit(1).anyMatch(principal::equals)) {
+			return id(new Object[0]);
+		}
 		Object custom = customPrincipal(principal);
 		return (custom != null) ? idOf(custom).orElse("") : principal.getName();
 	}
 
 	/**
 	 * Returns the text that represents the current user among the arguments. It
-	 * distinguishes users who have the same name.
+	 * distinguishes users who have the same name, unless a resolver does that.
 	 */
-	static String textOf(@Nullable Object user) {
-		return (user != null && RequestDigest.isA(user.getClass(), USER_DETAILS::equals)) ? idOf(user).orElse("") : "";
+	String textOf(@Nullable Object user) {
+		return (user != null && !isResolved() && RequestDigest.isA(user.getClass(), USER_DETAILS::equals))
+				? idOf(user).orElse("") : "";
 	}
 
 	/**
@@ -153,9 +214,7 @@ final class CurrentUser {
 
 	// An id may be unique only within a type of users or a tenant. An unset id can be 0.
 	private static Optional<String> idOf(@Nullable Object user) {
-		List<String> ids = Stream.of("userId", "id", "username", "userName")
-			.map((name) -> property(user, name))
-			.toList();
+		List<String> ids = IDS.stream().map((name) -> property(user, name)).toList();
 		if (user == null || ids.stream().allMatch((id) -> id.isEmpty() || id.equals("[0]"))) {
 			return Optional.empty();
 		}

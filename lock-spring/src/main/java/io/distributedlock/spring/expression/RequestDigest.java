@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.io.InputStreamSource;
 import org.springframework.expression.EvaluationException;
+import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -42,6 +43,11 @@ final class RequestDigest implements LockExpression.Evaluator {
 	static final String HTTP_ENTITY = "org.springframework.http.HttpEntity";
 
 	private static final int MAX_VALUES = 1_000_000;
+
+	// Enough for 100 levels of a JsonNode, each of which is an object and a container.
+	private static final int MAX_DEPTH = 210;
+
+	private static final Set<String> BACK_REFERENCE = Set.of("com.fasterxml.jackson.annotation.JsonBackReference");
 
 	// Arguments that the framework supplies, and that differ for each request.
 	private static final Pattern IGNORED = Pattern
@@ -112,17 +118,24 @@ final class RequestDigest implements LockExpression.Evaluator {
 	@Override
 	public Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
 		@Nullable Object[] sent = this.site.declaredArguments(arguments);
+		String id = this.user.id(arguments);
+		Object principal = CurrentUser.principal();
 		for (int i = 0; i < sent.length; i++) {
-			Object value = sent[i];
-			if (value != null && this.serverValues.includes(i)
-					&& this.site.beans().converter(value.getClass()) == null) {
-				sent[i] = CurrentUser.textOf(value);
+			Object value = ObjectUtils.unwrapOptional(sent[i]);
+			if (sent[i] != null && !isConverted(sent[i]) && this.serverValues.includes(i)) {
+				sent[i] = this.user.textOf(sent[i]);
+			}
+			else if (value != null && value != principal && !isConverted(value)
+					&& TREATMENTS.get(value.getClass()) == Treatment.CONTENT) {
+				sent[i] = this.user.replacement(value, this.serverValues.source(i), id).orElse(sent[i]);
 			}
 		}
-		List<Object> request = List.of(this.user.id(arguments), this.method, sent);
-		Object principal = CurrentUser.principal();
+		List<Object> path = new ArrayList<>();
 		try {
-			String text = String.valueOf(KeyText.of(request, (value) -> content(value, principal), MAX_VALUES));
+			String text = String.valueOf(KeyText.ofTree(List.of(id, this.method, sent), (value, depth) -> {
+				enter(path, value, depth);
+				return content(value, principal, path);
+			}, MAX_VALUES));
 			// UTF-8 would replace unpaired surrogates, and so equate different strings.
 			ByteBuffer bytes = ByteBuffer.allocate(2 * text.length());
 			bytes.asCharBuffer().put(text);
@@ -130,11 +143,30 @@ final class RequestDigest implements LockExpression.Evaluator {
 		}
 		catch (UnusableValueException ex) {
 			throw new EvaluationException("An argument " + ex.getMessage()
-					+ " To exclude a field, declare it transient, or declare a LockKeyConverter bean for its class.");
+					+ " To exclude a field, declare a LockKeyConverter bean for the class that contains it.");
 		}
 	}
 
-	private Object content(Object original, @Nullable Object principal) {
+	private boolean isConverted(@Nullable Object value) {
+		return value != null && this.site.beans().converter(value.getClass()) != null;
+	}
+
+	private static void enter(List<Object> path, Object value, int depth) {
+		path.subList(depth, path.size()).clear();
+		if (depth > MAX_DEPTH || isOn(path, value)) {
+			// The path starts with the request and the array of its arguments.
+			throw new EvaluationException("An argument of type " + path.get(2).getClass().getName()
+					+ ((depth > MAX_DEPTH) ? " is nested more than 100 levels deep." : " refers to itself.")
+					+ " Declare a LockKeyConverter bean that returns its significant values.");
+		}
+		path.add(value);
+	}
+
+	private static boolean isOn(List<Object> path, @Nullable Object value) {
+		return path.stream().anyMatch((parent) -> parent == value);
+	}
+
+	private Object content(Object original, @Nullable Object principal, List<Object> path) {
 		Object value = this.site.beans().convert(original);
 		return switch (TREATMENTS.get(value.getClass())) {
 			case IGNORE -> "";
@@ -143,14 +175,14 @@ final class RequestDigest implements LockExpression.Evaluator {
 			case BODY -> Optional.ofNullable(CurrentUser.call(value, "getBody"));
 			case PRINT -> value.toString();
 			// A controller passes the user on to a service without an annotation.
-			case CONTENT -> (value == principal) ? CurrentUser.textOf(value) : structure(value);
+			case CONTENT -> (value == principal) ? this.user.textOf(value) : structure(value, path);
 		};
 	}
 
-	private Object structure(Object value) {
+	private Object structure(Object value, List<Object> path) {
 		Class<?> type = value.getClass();
 		if (value instanceof Principal principal) {
-			return String.valueOf(CurrentUser.nameOf(principal));
+			return String.valueOf(this.user.nameOf(principal));
 		}
 		if (value instanceof byte[] bytes) {
 			return sha256(() -> new ByteArrayInputStream(bytes));
@@ -178,7 +210,10 @@ final class RequestDigest implements LockExpression.Evaluator {
 				throw new EvaluationException("The fields of an argument of type " + type.getName()
 						+ " are not accessible. Declare a LockKeyConverter bean for the type.");
 			}
-			fields.put(field.getDeclaringClass().getSimpleName() + "." + field.getName(), field.get(value));
+			// A back reference that does not lead to a parent was sent by the client.
+			Object content = field.get(value);
+			boolean parent = isOn(path, content) && Annotations.find(type, field, BACK_REFERENCE).isPresent();
+			fields.put(field.getDeclaringClass().getSimpleName() + "." + field.getName(), parent ? null : content);
 		}, (field) -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !field.isSynthetic()
 				&& !this.serverValues.includes(type, field));
 		return fields;

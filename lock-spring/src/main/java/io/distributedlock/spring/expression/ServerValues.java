@@ -2,12 +2,14 @@ package io.distributedlock.spring.expression;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.security.Principal;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedMethod;
@@ -32,6 +34,15 @@ final class ServerValues {
 	private static final Set<String> INPUT = Set.of(JSON + "JsonProperty", JSON + "JsonSetter", JSON + "JsonAnySetter",
 			JSON + "JsonCreator");
 
+	private static final Pattern NAMES_USER = Pattern
+		.compile(".*([.$]Current[A-Z]\\w*|User|Member|Login|Auth|Principal)");
+
+	private static final Pattern FROM_CLIENT = Pattern.compile(WEB + "(?!RequestAttribute|SessionAttribute).*");
+
+	// Annotations that validate or document a parameter.
+	private static final Pattern DESCRIPTIVE = Pattern
+		.compile(".*(valid|Valid|Null|Nonnull|swagger|springdoc|springfox).*");
+
 	private static final ClassValue<Set<Field>> NOT_IN_JSON = new ClassValue<>() {
 		@Override
 		protected Set<Field> computeValue(Class<?> type) {
@@ -48,6 +59,8 @@ final class ServerValues {
 
 	private final Set<Integer> parameters = new HashSet<>();
 
+	private final List<Source> sources;
+
 	/** Form and query parameters are bound regardless of Jackson's annotations. */
 	private final boolean bindsForm;
 
@@ -55,7 +68,8 @@ final class ServerValues {
 		boolean json = false;
 		boolean form = false;
 		// AnnotatedMethod includes the parameter annotations of interfaces.
-		for (MethodParameter parameter : new AnnotatedMethod(method).getMethodParameters()) {
+		MethodParameter[] all = new AnnotatedMethod(method).getMethodParameters();
+		for (MethodParameter parameter : all) {
 			Class<?> type = parameter.getParameterType();
 			if (has(parameter, USER)
 					|| Map.class.isAssignableFrom(type) && has(parameter, Set.of(WEB + "RequestHeader"))) {
@@ -67,7 +81,32 @@ final class ServerValues {
 							&& !parameter.getGenericParameterType().getTypeName().contains("MultipartFile");
 			form |= has(parameter, Set.of(WEB + "ModelAttribute"));
 		}
-		this.bindsForm = form || !json && Annotations.isOn(method, Set.of(WEB + "RequestMapping"));
+		boolean handler = Annotations.isOn(method, Set.of(WEB + "RequestMapping"));
+		this.bindsForm = form || !json && handler;
+		this.sources = Arrays.stream(all).map((parameter) -> sourceOf(parameter, handler)).toList();
+	}
+
+	private Source sourceOf(MethodParameter parameter, boolean handler) {
+		Class<?> type = parameter.nestedIfOptional().getNestedParameterType();
+		List<String> names = Arrays.stream(parameter.getParameterAnnotations())
+			.map((annotation) -> annotation.annotationType().getName())
+			.filter(DESCRIPTIVE.asMatchPredicate().negate())
+			.toList();
+		if (type == Principal.class || RequestDigest.isA(type, CurrentUser.AUTHENTICATION::equals)) {
+			return Source.PRINCIPAL;
+		}
+		if (names.stream().anyMatch(FROM_CLIENT.asMatchPredicate())) {
+			return Source.CLIENT;
+		}
+		if (names.stream().anyMatch(NAMES_USER.asMatchPredicate())) {
+			return Source.USER;
+		}
+		// An object without an annotation is usually a form, unless the request has a
+		// body.
+		boolean resolved = !names.isEmpty() || !this.bindsForm
+				&& CurrentUser.IDS.stream().anyMatch((id) -> ReflectionUtils.findField(type, id) != null);
+		return (handler && resolved && !type.getName().startsWith("org.springframework.data.")) ? Source.UNKNOWN
+				: Source.CLIENT;
 	}
 
 	private static boolean has(MethodParameter parameter, Set<String> names) {
@@ -114,6 +153,16 @@ final class ServerValues {
 
 	boolean includes(Class<?> type, Field field) {
 		return !this.bindsForm && NOT_IN_JSON.get(type).contains(field);
+	}
+
+	Source source(int parameter) {
+		return this.sources.get(parameter);
+	}
+
+	enum Source {
+
+		CLIENT, PRINCIPAL, USER, UNKNOWN
+
 	}
 
 }

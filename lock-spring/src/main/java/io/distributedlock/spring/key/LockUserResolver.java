@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
  * A bean that identifies the current user for double-submit protection
  * ({@code keyGenerator = DistributedLock.USER_AND_ARGUMENTS}). It replaces the default
  * lookup, which uses Spring Security, the servlet request and {@code Principal}
- * arguments.
+ * arguments. A {@code Principal} parameter then no longer distinguishes users, so the id
+ * must be unique.
  */
 @FunctionalInterface
 public interface LockUserResolver {
