@@ -9,6 +9,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.TenantKeys;
+import io.distributedlock.job.JobRetry;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.LossInterrupter;
 import io.distributedlock.spring.method.LockOperation;
@@ -81,8 +82,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			scope = this.transactions.get()
 				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, locks, requests,
 						operation.kept(requests)));
-			held = operation.locksSeveral() ? new HeldLocks.Several(locks.acquireAll(requests), requests)
-					: new HeldLocks.One(locks.acquire(requests.get(0)));
+			held = operation.scheduled() ? acquireForJob(operation, locks, requests)
+					: acquire(operation, locks, requests);
 		}
 		catch (LockNotAcquiredException ex) {
 			return refused(operation, invocation, (LockNotAcquiredException) operation.forCaller(ex));
@@ -119,6 +120,15 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return SkippedCalls.skip(operation, invocation, ex);
 		}
 		throw ex;
+	}
+
+	private static HeldLocks acquireForJob(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {
+		return JobRetry.acquire(requests, () -> acquire(operation, locks, requests));
+	}
+
+	private static HeldLocks acquire(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {
+		return operation.locksSeveral() ? new HeldLocks.Several(locks.acquireAll(requests), requests)
+				: new HeldLocks.One(locks.acquire(requests.get(0)));
 	}
 
 	private static @Nullable Object run(HeldLocks held, LockOperation operation, MethodInvocation invocation)

@@ -7,6 +7,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 
@@ -130,7 +133,8 @@ final class LockOperationParser {
 				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				message(annotation, method, targetClass), interruptsLost(annotation, style),
 				annotation.getEnum("mode", LockMode.class), annotation.getBoolean("global"), style,
-				ReturnTypes.of(method, targetClass), List.of());
+				ReturnTypes.of(method, targetClass), List.of(),
+				!AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).isEmpty());
 	}
 
 	// The text of an amount stays what it is, since instances of earlier versions lock by
@@ -262,10 +266,10 @@ final class LockOperationParser {
 	}
 
 	private @Nullable Boolean bool(MergedAnnotation<DistributedLock> annotation, String attribute) {
-		return switch (text(annotation, attribute)) {
+		return switch (text(annotation, attribute).toLowerCase(Locale.ROOT)) {
 			case "" -> null;
-			case "true" -> true;
-			case "false" -> false;
+			case "true", "yes", "on", "1" -> true;
+			case "false", "no", "off", "0" -> false;
 			default -> throw new AnnotationProblem(
 					attribute + " = \"" + text(annotation, attribute) + "\" is neither true nor false.",
 					"Specify \"true\" or \"false\", or remove the attribute.");

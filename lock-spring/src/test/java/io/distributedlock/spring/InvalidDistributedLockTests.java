@@ -225,12 +225,12 @@ class InvalidDistributedLockTests {
 
 	@Test
 	void wordThatIsNoBoolean() {
-		assertRefused(NoBoolean.class, "buy()", "renew = \"yes\" is neither true nor false", "\"true\"");
+		assertRefused(NoBoolean.class, "buy()", "renew = \"maybe\" is neither true nor false", "\"true\"");
 	}
 
 	static class NoBoolean {
 
-		@DistributedLock(renew = "yes")
+		@DistributedLock(renew = "maybe")
 		public void buy() {
 		}
 

@@ -50,11 +50,13 @@ import org.springframework.util.ObjectUtils;
  * @param returnType type of what the method returns, as the class declares it
  * @param parts the operations of all annotations if the method has several, otherwise
  * empty
+ * @param scheduled whether the method has {@code @Scheduled}
  */
 public record LockOperation(Method method, String location, KeyNotes notes, String name, List<LockExpression> key,
 		List<LockExpression> lockAll, @Nullable LockExpression condition, LockSettings settings, boolean skipsRefused,
 		@Nullable Object skipResult, FallbackMethods fallback, @Nullable UserMessage message, boolean interruptsLost,
-		LockMode mode, boolean global, MethodStyle style, Class<?> returnType, List<LockOperation> parts) {
+		LockMode mode, boolean global, MethodStyle style, Class<?> returnType, List<LockOperation> parts,
+		boolean scheduled) {
 
 	/**
 	 * Combines the annotations of one method. Their locks are acquired like those of
@@ -71,7 +73,7 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 				parts.stream().map(LockOperation::name).distinct().collect(Collectors.joining(", ")), List.of(),
 				List.of(), null, first.settings, false, skipResult, FallbackMethods.of(parts), null,
 				parts.stream().anyMatch(LockOperation::interruptsLost), first.mode, first.global, first.style,
-				first.returnType, List.copyOf(parts));
+				first.returnType, List.copyOf(parts), first.scheduled);
 	}
 
 	boolean isConcernedBy(LockException failure) {
