@@ -1,5 +1,5 @@
 /**
- * Internal support for the locks of scheduled jobs. Not part of the API.
+ * Support for the locks of scheduled jobs. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.job;

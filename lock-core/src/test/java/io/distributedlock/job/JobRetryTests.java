@@ -43,7 +43,7 @@ class JobRetryTests {
 
 	@Test
 	void noRetryStartsAfterTheKeyOfAnotherRunCouldHaveExpired() {
-		Duration kept = Duration.ofMillis(500);
+		Duration kept = Duration.ofSeconds(1);
 		for (LockRequest job : List.of(JOB.withMinHold(kept), JOB.withKeepFor(kept),
 				JOB.withKeep(true).withTtl(kept))) {
 			assertOutage(() -> failOnce(job, false, true, () -> Optional.of("lease")));

@@ -145,6 +145,10 @@ final class CurrentUser {
 		}
 	}
 
+	private boolean isCurrent(Principal principal) {
+		return users(new Object[0]).limit(1).anyMatch(principal::equals);
+	}
+
 	private boolean isResolved() {
 		return this.site.beans().userResolver().isPresent();
 	}
@@ -157,9 +161,13 @@ final class CurrentUser {
 		if (source == Source.CLIENT || KeyText.isScalar(argument.getClass())) {
 			return Optional.empty();
 		}
-		if (argument instanceof Principal) {
+		if (argument instanceof Principal principal) {
+			if (isResolved() && source == Source.UNKNOWN && !isCurrent(principal)) {
+				warn("compares the name", argument,
+						"The LockUserResolver does not apply to that argument. Pass the id of the user instead.");
+			}
 			// The id preserves the released key if the resolver returns the name.
-			return (isResolved() && source == Source.PRINCIPAL) ? Optional.of(id) : Optional.empty();
+			return (isResolved() && source != Source.UNKNOWN) ? Optional.of(id) : Optional.empty();
 		}
 		Optional<String> ids = (isResolved() && source == Source.USER) ? idOf(argument) : Optional.empty();
 		if (ids.isEmpty()) {
@@ -173,7 +181,7 @@ final class CurrentUser {
 	 * Returns the text that represents a {@link Principal} among the arguments.
 	 */
 	@Nullable String nameOf(Principal principal) {
-		if (isResolved() && users(new Object[0]).limit(1).anyMatch(principal::equals)) {
+		if (isResolved() && isCurrent(principal)) {
 			return id(new Object[0]);
 		}
 		Object custom = customPrincipal(principal);

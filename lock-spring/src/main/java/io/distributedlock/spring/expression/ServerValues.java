@@ -34,8 +34,7 @@ final class ServerValues {
 	private static final Set<String> INPUT = Set.of(JSON + "JsonProperty", JSON + "JsonSetter", JSON + "JsonAnySetter",
 			JSON + "JsonCreator");
 
-	private static final Pattern NAMES_USER = Pattern
-		.compile(".*([.$]Current[A-Z]\\w*|User|Member|Login|Auth|Principal)");
+	private static final Pattern NAMES_USER = Pattern.compile(".*(User|Member|Login|Auth|Principal)");
 
 	private static final Pattern FROM_CLIENT = Pattern.compile(WEB + "(?!RequestAttribute|SessionAttribute).*");
 
@@ -93,7 +92,8 @@ final class ServerValues {
 			.filter(DESCRIPTIVE.asMatchPredicate().negate())
 			.toList();
 		if (type == Principal.class || RequestDigest.isA(type, CurrentUser.AUTHENTICATION::equals)) {
-			return Source.PRINCIPAL;
+			// A service can also receive another user, such as a recipient.
+			return handler ? Source.PRINCIPAL : Source.UNKNOWN;
 		}
 		if (names.stream().anyMatch(FROM_CLIENT.asMatchPredicate())) {
 			return Source.CLIENT;

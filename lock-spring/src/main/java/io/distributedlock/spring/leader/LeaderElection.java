@@ -23,6 +23,7 @@ import io.distributedlock.LockTemplate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
@@ -120,7 +121,11 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 		}
 	}
 
-	/** Leaves the election. Waits for the release, unless a callback is the caller. */
+	/**
+	 * Leaves the election. Waits for the release, unless a callback is the caller. The
+	 * leader's work must call {@link #stop(Runnable)} instead, because the release waits
+	 * for that work.
+	 */
 	@Override
 	public void stop() {
 		CountDownLatch stopped = new CountDownLatch(this.onElectionThread.get() ? 0 : 1);
@@ -158,6 +163,7 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	// threads only complete futures, and a restart waits for the previous run. The start
 	// callback has a separate thread, so that it cannot prevent the stop.
 	private void run(CompletableFuture<Boolean> stop) {
+		Level level = Level.WARN;
 		while (!stop.isDone()) {
 			try {
 				CompletableFuture<Lease> acquisition = this.locks
@@ -167,6 +173,7 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 					Lease lease = acquisition.join();
 					try {
 						lead(lease, stop);
+						level = Level.WARN;
 					}
 					finally {
 						lease.release();
@@ -174,7 +181,11 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 				}
 			}
 			catch (Throwable ex) {
-				logger.warn("The election of a leader for '{}' failed and will be repeated", this.displayName, ex);
+				logger.atLevel(level)
+					.setCause(ex)
+					.log("The election of a leader for '{}' failed and is repeated every second. Further failures are logged at DEBUG until this instance has led.",
+							this.displayName);
+				level = Level.DEBUG;
 			}
 			await(stop, Duration.ofSeconds(1));
 		}

@@ -54,7 +54,7 @@ public final class OuterAdvice {
 			if (outer.stream().anyMatch((advice) -> name.startsWith(advice.getClass().getPackageName() + "."))
 					&& !(future ? waitsForResult(outer, operation.method(), type) : name.equals(RETRYABLE))) {
 				logger.warn("@{} has no effect on {}, because the call returns before the lock '{}' is acquired."
-						+ " Move that annotation to a method of another bean, and call it from the locked method.",
+						+ " Move that annotation to a synchronous method of another bean, and call it from the locked method.",
 						ClassUtils.getShortName(name), operation.location(), Printable.of(operation.name()));
 			}
 		}

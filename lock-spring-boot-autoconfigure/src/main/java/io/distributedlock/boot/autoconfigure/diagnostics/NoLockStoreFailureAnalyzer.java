@@ -15,7 +15,7 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, NoLockStoreException cause) {
-		if ("memory".equals(cause.chosen())) {
+		if ("memory".equalsIgnoreCase(cause.chosen())) {
 			return new FailureAnalysis(
 					"distributed-lock.store is 'memory', but the module that provides"
 							+ " this store, lock-test, is not on the classpath.",

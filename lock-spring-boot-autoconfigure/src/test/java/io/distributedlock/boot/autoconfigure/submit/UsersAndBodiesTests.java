@@ -104,6 +104,17 @@ class UsersAndBodiesTests {
 	}
 
 	@Test
+	void principalOfAServiceIsReplacedOnlyIfItIsTheCurrentUser(CapturedOutput output) {
+		run(this.resolved, (payments) -> {
+			assertDuplicate((balance) -> payments.grant(bind(new Wrapper(new Member(7, balance)))));
+			assertDuplicate((balance) -> payments.annotatedPrincipal(new Wrapper(new Member(7, balance))));
+			assertThat(output).doesNotContain("LockUserResolver");
+			assertThat(payments.grant(new Wrapper("bob"))).isNotEqualTo(payments.grant(new Wrapper("eve")));
+			assertThat(output).contains("The LockUserResolver does not apply");
+		});
+	}
+
+	@Test
 	void resolverThatReturnsTheNamePreservesTheKey() {
 		run(this.standard, (first) -> run(this.resolved,
 				(second) -> assertThat(first.principal(() -> "ann")).isEqualTo(second.principal(() -> "ann"))));
@@ -224,6 +235,15 @@ class UsersAndBodiesTests {
 
 	@Submissions.Once
 	static class Payments {
+
+		public String grant(Principal recipient) {
+			return AuditedApplications.heldLocks().get(0);
+		}
+
+		@PostMapping
+		public String annotatedPrincipal(@LoginUser Wrapper user) {
+			return AuditedApplications.heldLocks().get(0);
+		}
 
 		@PostMapping
 		public String body(@RequestBody Object body) {
