@@ -226,12 +226,25 @@ public final class Session implements AutoCloseable {
 				this.sessions.stalledCommits().commitAbandoned();
 			}
 			abort();
+			reportAbortToPool();
 		}
 		try {
 			this.connection.close();
 		}
 		catch (SQLException | RuntimeException ex) {
 			logger.debug("A connection could not be closed", ex);
+		}
+	}
+
+	/**
+	 * HikariCP evicts an aborted connection only if a call fails with a connection error.
+	 */
+	private void reportAbortToPool() {
+		try {
+			this.connection.prepareStatement("SELECT 1").close();
+		}
+		catch (SQLException | RuntimeException ex) {
+			logger.trace("The aborted connection is closed", ex);
 		}
 	}
 
