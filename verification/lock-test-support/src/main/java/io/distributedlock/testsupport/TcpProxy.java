@@ -41,6 +41,8 @@ public final class TcpProxy implements AutoCloseable {
 
 	private final AtomicInteger accepted = new AtomicInteger();
 
+	private final AtomicInteger roundTrips = new AtomicInteger();
+
 	private final ReentrantLock mutex = new ReentrantLock();
 
 	private final Condition resumed = this.mutex.newCondition();
@@ -115,6 +117,14 @@ public final class TcpProxy implements AutoCloseable {
 	 */
 	public int acceptedConnections() {
 		return this.accepted.get();
+	}
+
+	/**
+	 * Returns how often the server has begun to reply after receiving data.
+	 * @return the number of round trips on all connections
+	 */
+	public int roundTrips() {
+		return this.roundTrips.get();
 	}
 
 	public boolean hasOpenConnections() {
@@ -306,6 +316,8 @@ public final class TcpProxy implements AutoCloseable {
 
 		private final Socket server = new Socket();
 
+		private volatile boolean awaitingReply;
+
 		Connection(Socket client) {
 			this.client = client;
 		}
@@ -356,6 +368,7 @@ public final class TcpProxy implements AutoCloseable {
 					discardReplies();
 				}
 				waitWhile(() -> TcpProxy.this.holdingRequests);
+				this.awaitingReply = true;
 				this.server.getOutputStream().write(buffer, 0, count);
 			}
 		}
@@ -365,6 +378,10 @@ public final class TcpProxy implements AutoCloseable {
 				InputStream input = this.server.getInputStream();
 				byte[] buffer = new byte[8192];
 				for (int count = input.read(buffer); count >= 0; count = input.read(buffer)) {
+					if (this.awaitingReply) {
+						this.awaitingReply = false;
+						TcpProxy.this.roundTrips.incrementAndGet();
+					}
 					waitWhile(() -> this.number <= TcpProxy.this.lastHeldConnection);
 					waitWhile(() -> this.triggeredHold && TcpProxy.this.holdTrigger != null);
 					if (!TcpProxy.this.discardingReplies) {

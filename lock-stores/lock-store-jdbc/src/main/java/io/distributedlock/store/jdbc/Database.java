@@ -16,6 +16,7 @@ import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
+import io.distributedlock.store.jdbc.database.SqlDialect.FastPath;
 import io.distributedlock.store.jdbc.database.SqlDialect.Pipelining;
 import io.distributedlock.store.jdbc.database.TableNames;
 
@@ -24,10 +25,10 @@ import io.distributedlock.store.jdbc.database.TableNames;
  *
  * @param sessions connections to it
  * @param severalStatements whether one call may contain several statements
- * @param joinsStatements whether the driver sends several statements as one transaction
+ * @param fastPath the statements for uncontended locks
  * @param tables names of the tables, with the schema in which they were found
  */
-record Database(Sessions sessions, boolean severalStatements, boolean joinsStatements, TableNames tables) {
+record Database(Sessions sessions, boolean severalStatements, FastPath fastPath, TableNames tables) {
 
 	private static final int MOST_LOOKS = 3;
 
@@ -64,7 +65,7 @@ record Database(Sessions sessions, boolean severalStatements, boolean joinsState
 			sessions.learn(connection);
 			Pipelining pipelining = dialect.sql().pipelining(connection);
 			Database found = new Database(sessions, pipelining != Pipelining.NONE,
-					pipelining == Pipelining.ONE_TRANSACTION, find(connection, dialect, names));
+					dialect.sql().fastPath(connection, pipelining), find(connection, dialect, names));
 			if (autoCommit) {
 				return found;
 			}

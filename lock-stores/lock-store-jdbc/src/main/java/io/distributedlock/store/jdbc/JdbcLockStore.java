@@ -28,8 +28,10 @@ import io.distributedlock.store.jdbc.signal.PostgresListener;
 import io.distributedlock.store.jdbc.signal.Signals;
 import io.distributedlock.store.jdbc.sql.CleanUp;
 import io.distributedlock.store.jdbc.sql.LockReader;
+import io.distributedlock.store.jdbc.sql.LockStatements;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.MessageTable;
+import io.distributedlock.store.jdbc.sql.MySqlLockStatements;
 import io.distributedlock.store.jdbc.sql.PostgresLockStatements;
 import io.distributedlock.store.jdbc.sql.SkipLockedCheck;
 import io.distributedlock.store.jdbc.sql.StartupChecks;
@@ -87,8 +89,12 @@ public final class JdbcLockStore extends JdbcCommands
 		LockReader reader = LockReader.of(tables, database.severalStatements(),
 				new SkipLockedCheck(this.sessions, tables, this.options.commandTimeout()));
 		LockTransaction transaction = new LockTransaction(tables, reader, this.clock, this.options, this.signals);
-		PostgresLockStatements fast = database.joinsStatements()
-				? new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId()) : null;
+		LockStatements fast = switch (database.fastPath()) {
+			case NONE -> null;
+			case POSTGRESQL -> new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId());
+			case MYSQL -> new MySqlLockStatements(database.tables(), this.clock, this.options.instanceId(), false);
+			case MARIADB -> new MySqlLockStatements(database.tables(), this.clock, this.options.instanceId(), true);
+		};
 		Duration idle = builder.intervals.idle();
 		this.dispatcher = new Dispatcher(this.sessions, transaction, fast, idle, builder.parallelism, this.name);
 		this.idle = new IdleConnections(this.sessions, idle, this.name);

@@ -130,7 +130,7 @@ final class RecordingDatabase implements AutoCloseable {
 		if (has(Trait.NO_TABLES)) {
 			throw new SQLException("no table", "42S02");
 		}
-		if (sql.contains(" RETURNING ")) {
+		if (sql.contains(" RETURNING ") || sql.contains("UTC_TIMESTAMP")) {
 			// The fast path changes no row, so that the full transaction follows.
 			return new Result(List.of(), 0);
 		}
@@ -161,7 +161,7 @@ final class RecordingDatabase implements AutoCloseable {
 				row("'fsync'", has(Trait.UNUSUAL_SETTINGS) ? "off" : "on"),
 				row("current_setting('distributed_lock.joined'", has(Trait.SEPARATE_TRANSACTIONS) ? "" : "1"));
 		if (sql.startsWith("SHOW") && !has(Trait.UNUSUAL_SETTINGS)) {
-			return List.<Object[]>of(new Object[0]);
+			return List.<Object[]>of(new Object[] { "name", this.product });
 		}
 		if (sql.contains("has_schema_privilege")) {
 			return List.of(new Object[] { "first" }, new Object[] { "second" });
@@ -322,6 +322,9 @@ final class RecordingDatabase implements AutoCloseable {
 				}
 				case "getResultSet" -> {
 					return this.results.element().open();
+				}
+				case "getGeneratedKeys" -> {
+					return new Result(List.of(), 0).open();
 				}
 				case "getWarnings" -> {
 					return null;

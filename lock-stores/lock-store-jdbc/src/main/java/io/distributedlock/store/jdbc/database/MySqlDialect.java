@@ -76,6 +76,26 @@ class MySqlDialect implements SqlDialect {
 	}
 
 	@Override
+	public FastPath fastPath(Connection connection, Pipelining pipelining) throws SQLException {
+		// A proxy reports its own version to the driver.
+		String reported = connection.getMetaData().getDatabaseProductVersion();
+		String version;
+		try (Statement statement = connection.createStatement();
+				ResultSet result = statement.executeQuery("SHOW SESSION VARIABLES LIKE 'version'")) {
+			version = result.next() ? result.getString(2) : "";
+		}
+		// The statements rely on the order in which the server evaluates expressions.
+		if ((reported + version).matches("(?i).*(TiDB|OceanBase|Vitess).*")) {
+			return FastPath.NONE;
+		}
+		if (version.contains("MariaDB")) {
+			// SET STATEMENT would pin the connection in ProxySQL.
+			return reported.contains(version) ? FastPath.MARIADB : FastPath.NONE;
+		}
+		return FastPath.MYSQL;
+	}
+
+	@Override
 	public String longestCommitWait() {
 		// Only the first commit waits for the replica. The others wait for that commit.
 		return "SELECT MAX(TIME) * 1000 FROM information_schema.PROCESSLIST"

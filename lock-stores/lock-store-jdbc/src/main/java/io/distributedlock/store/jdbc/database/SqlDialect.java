@@ -229,6 +229,17 @@ public interface SqlDialect {
 	}
 
 	/**
+	 * Determines which statements can change uncontended locks with auto-commit.
+	 * @param connection a connection of the pool
+	 * @param pipelining the result of {@link #pipelining}
+	 * @return the fast path of the server
+	 * @throws SQLException if a query fails
+	 */
+	default FastPath fastPath(Connection connection, Pipelining pipelining) throws SQLException {
+		return (pipelining == Pipelining.ONE_TRANSACTION) ? FastPath.POSTGRESQL : FastPath.NONE;
+	}
+
+	/**
 	 * Returns whether the database supports PostgreSQL's {@code LISTEN} and
 	 * {@code NOTIFY}.
 	 * @return {@code false} if waiting instances poll
@@ -276,6 +287,25 @@ public interface SqlDialect {
 	 */
 	default List<Integer> codesInMessage(String message) {
 		return List.of();
+	}
+
+	/**
+	 * The statements for uncontended locks.
+	 */
+	enum FastPath {
+
+		/** Every command needs a full transaction. */
+		NONE,
+
+		/** PostgreSQL's statements. */
+		POSTGRESQL,
+
+		/** MySQL's statements. */
+		MYSQL,
+
+		/** MySQL's statements with MariaDB's timeouts. */
+		MARIADB
+
 	}
 
 	/**

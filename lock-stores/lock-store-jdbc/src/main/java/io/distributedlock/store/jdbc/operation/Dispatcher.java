@@ -4,10 +4,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.HashSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
@@ -25,9 +27,9 @@ import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.operation.WaitingOperations.Batch;
-import io.distributedlock.store.jdbc.sql.PostgresLockStatements;
-import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Kind;
-import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Request;
+import io.distributedlock.store.jdbc.sql.LockStatements;
+import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
+import io.distributedlock.store.jdbc.sql.LockStatements.Request;
 
 /**
  * Runs operations on threads of its own, each with a connection of its own for as long as
@@ -51,7 +53,7 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final LockTransaction transaction;
 
-	private final @Nullable PostgresLockStatements fast;
+	private final @Nullable LockStatements fast;
 
 	private final Duration idle;
 
@@ -74,15 +76,15 @@ public final class Dispatcher implements AutoCloseable {
 	 * @param parallelism how many connections are used at once
 	 * @param store name of the store
 	 */
-	public Dispatcher(Sessions sessions, LockTransaction transaction, @Nullable PostgresLockStatements fast,
-			Duration idle, int parallelism, String store) {
+	public Dispatcher(Sessions sessions, LockTransaction transaction, @Nullable LockStatements fast, Duration idle,
+			int parallelism, String store) {
 		this.sessions = sessions;
 		this.transaction = transaction;
 		this.fast = fast;
 		this.idle = idle;
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
-		this.waiting = new WaitingOperations(this.parallelism);
+		this.waiting = new WaitingOperations(this.parallelism, (fast != null && fast.isDurable(Kind.RELEASE)) ? 2 : 1);
 		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger.getName(),
 				(sent) -> JdbcErrors.timedOut(sessions.address(), sent, sessions.failures().lately()),
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent));
@@ -116,7 +118,27 @@ public final class Dispatcher implements AutoCloseable {
 	 * never queues behind what waits for locked rows.
 	 */
 	private boolean hasLane(Lane lane) {
-		return this.fast != null || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.SHARES;
+		return usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.SHARES;
+	}
+
+	private boolean usesSeparateLanes() {
+		return this.fast != null && this.fast.usesSeparateLanes();
+	}
+
+	/**
+	 * Returns the statement of the fast path that can execute a whole batch, if any.
+	 */
+	private @Nullable Kind quickKind(Batch batch) {
+		if (usesSeparateLanes()) {
+			return batch.lane().kind();
+		}
+		Kind kind = batch.operations().get(0).lane().kind();
+		Set<String> keys = new HashSet<>();
+		return (this.fast != null && kind != null && this.fast.supports(kind)
+				&& batch.operations()
+					.stream()
+					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && keys.add(each.id()))) ? kind
+							: null;
 	}
 
 	/**
@@ -176,13 +198,18 @@ public final class Dispatcher implements AutoCloseable {
 	 */
 	private List<Operation<?>> run(Batch batch) throws InterruptedException {
 		List<Operation<?>> operations = batch.operations();
+		Kind quick = quickKind(batch);
 		for (int tries = 0;; tries++) {
 			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
 			if (operations.isEmpty()) {
 				return List.of();
 			}
 			List<Runnable> answers = new ArrayList<>();
-			Failure failure = attempt(batch.lane(), operations, answers);
+			Failure failure = attempt(batch.lane(), quick, operations, answers);
+			if (failure == null && quick != null && answers.isEmpty() && !usesSeparateLanes()) {
+				quick = null;
+				continue;
+			}
 			if (failure == null) {
 				// Before the batch ends, so that what these callers ask for next is part
 				// of the next one.
@@ -205,14 +232,15 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private @Nullable Failure attempt(Lane lane, List<Operation<?>> operations, List<Runnable> answers) {
+	private @Nullable Failure attempt(Lane lane, @Nullable Kind quick, List<Operation<?>> operations,
+			List<Runnable> answers) {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
 			.reduce((a, b) -> (a - b > 0) ? a : b)
 			.orElse(0);
-		Kind quick = lane.kind();
-		PostgresLockStatements fast = (quick != null) ? this.fast : null;
-		boolean durable = (fast != null) ? quick != Kind.RELEASE : !operations.stream().allMatch(Operation::isReadOnly);
+		LockStatements fast = (quick != null) ? this.fast : null;
+		boolean durable = (fast != null && quick != null) ? fast.isDurable(quick)
+				: !operations.stream().allMatch(Operation::isReadOnly);
 		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
@@ -262,7 +290,7 @@ public final class Dispatcher implements AutoCloseable {
 	 * Tries operations of different locks in one statement.
 	 * @return what to tell those for whom that was enough
 	 */
-	private static List<Runnable> runQuickly(PostgresLockStatements fast, Session session, Kind kind,
+	private static List<Runnable> runQuickly(LockStatements fast, Session session, Kind kind,
 			List<Operation<?>> operations, long deadline) throws SQLException {
 		Map<String, QuickOperation<?>> byKey = new HashMap<>();
 		List<Request> requests = new ArrayList<>(operations.size());
@@ -274,6 +302,9 @@ public final class Dispatcher implements AutoCloseable {
 		List<Runnable> answers = new ArrayList<>(operations.size());
 		fast.run(session, kind, requests, deadline)
 			.forEach((done) -> answers.add(() -> byKey.get(done.key()).answeredDone(done.firstToken())));
+		if (session.phase() == Phase.COMMITTING) {
+			operations.forEach(Operation::markPossiblyExecuted);
+		}
 		return answers;
 	}
 

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.jdbc.row.LockRow;
-import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Kind;
+import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
 
 /**
  * One command for one lock. It is its own result, and ends by its deadline.

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.store.jdbc.sql.PostgresLockStatements.Request;
+import io.distributedlock.store.jdbc.sql.LockStatements.Request;
 
 /**
  * An operation that one statement can do for many locks, if nobody waits for them.

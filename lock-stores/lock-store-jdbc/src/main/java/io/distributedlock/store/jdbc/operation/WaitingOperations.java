@@ -59,17 +59,19 @@ final class WaitingOperations {
 	/**
 	 * Makes the lanes.
 	 * @param parallelism how many batches are under way at once
+	 * @param releases how many of them may be releases
 	 */
-	WaitingOperations(int parallelism) {
+	WaitingOperations(int parallelism, int releases) {
 		for (Lane lane : this.order) {
-			this.tracks.put(lane, new Track(Math.min(parallelism, window(lane, parallelism))));
+			this.tracks.put(lane, new Track(Math.min(parallelism, window(lane, parallelism, releases))));
 		}
 	}
 
-	private static int window(Lane lane, int parallelism) {
+	private static int window(Lane lane, int parallelism, int releases) {
 		return switch (lane) {
 			case ACQUIRE, RENEW -> 2;
-			case RELEASE, EXTEND, SHARES -> 1;
+			case RELEASE -> releases;
+			case EXTEND, SHARES -> 1;
 			// Rows that somebody else has locked must not stop everything.
 			case LOOK -> Math.max(1, parallelism - 1);
 		};

@@ -49,7 +49,7 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * of dead rows makes the database read all of it.
  * </ul>
  */
-public final class PostgresLockStatements {
+public final class PostgresLockStatements implements LockStatements {
 
 	private static final String NOW = "(EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000)::BIGINT";
 
@@ -123,14 +123,17 @@ public final class PostgresLockStatements {
 				+ " ORDER BY l.lock_key FOR UPDATE OF l) " + update + "g i WHERE l.lock_key = i.lock_key" + returning;
 	}
 
-	/**
-	 * Tries to do the same for many locks. It only ever says yes: the others have to be
-	 * looked at.
-	 * @param session a connection with auto-commit
-	 * @param requests for different locks, sorted by key
-	 * @param deadline when nobody waits for the answer any more
-	 * @return for which locks it was done
-	 */
+	@Override
+	public boolean usesSeparateLanes() {
+		return true;
+	}
+
+	@Override
+	public boolean isDurable(Kind kind) {
+		return kind != Kind.RELEASE;
+	}
+
+	@Override
 	public List<Done> run(Session session, Kind kind, List<Request> requests, long deadline) throws SQLException {
 		List<Done> all = new ArrayList<>(requests.size());
 		String sql = ((requests.size() == 1) ? this.forOne : this.forMany).get(kind);
@@ -190,47 +193,6 @@ public final class PostgresLockStatements {
 		statement.setArray(5, connection.createArrayOf("int8",
 				requests.stream().map((request) -> (long) request.tokens()).toArray()));
 		statement.setArray(6, connection.createArrayOf("int8", requests.stream().map(Request::ttlMicros).toArray()));
-	}
-
-	/**
-	 * What a statement does.
-	 */
-	public enum Kind {
-
-		/** Takes locks that are free. */
-		ACQUIRE,
-
-		/** Gives back grants that nobody waits for. */
-		RELEASE,
-
-		/** Keeps grants. */
-		RENEW,
-
-		/** Gives more tokens to grants that nobody waits for. */
-		EXTEND
-
-	}
-
-	/**
-	 * What is asked for one lock.
-	 *
-	 * @param key which lock
-	 * @param attempt who has it or wants it
-	 * @param tokens how many it is to get
-	 * @param ttlMicros how long it is to have the lock
-	 * @param deadline reading of {@link System#nanoTime()} after which an acquire must
-	 * not take effect
-	 */
-	public record Request(String key, String attempt, int tokens, long ttlMicros, long deadline) {
-	}
-
-	/**
-	 * A lock for which it was done.
-	 *
-	 * @param key which lock
-	 * @param firstToken of those that it gave, if it gave any
-	 */
-	public record Done(String key, long firstToken) {
 	}
 
 }

@@ -28,7 +28,7 @@ class WaitingOperationsTests {
 	/** The common pool may have only one thread, which a waiting task would occupy. */
 	private static final Executor NEW_THREAD = (task) -> new Thread(task).start();
 
-	private final WaitingOperations waiting = new WaitingOperations(4);
+	private final WaitingOperations waiting = new WaitingOperations(4, 1);
 
 	@AfterEach
 	void close() {

@@ -9,9 +9,11 @@ import java.util.List;
 import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.wall.WallFilter;
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +47,14 @@ class DruidTests {
 			assertThat(holder.renew(key, held)).isEqualTo(RenewReply.RENEWED);
 			holder.release(key, held);
 			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Granted.class);
+			List<AcquireCommand> batch = List.of(Commands.command(LockKey.of("stock", 2), held, TIMEOUT),
+					Commands.command(LockKey.of("stock", 3), held, TIMEOUT));
+			assertThat(holder.store.acquireEach(batch)).allMatch((reply) -> Commands.get(reply) instanceof Granted);
+			assertThat(holder
+				.renew(batch.stream().map((each) -> new RenewCommand(each.key(), held, Commands.TTL, TIMEOUT))))
+				.containsOnly(RenewReply.RENEWED);
+			assertThat(holder.acquire(LockKey.of("stock", 4), held)).isInstanceOf(Granted.class);
+			assertThat(hasRun(pool, "LAST_INSERT_ID")).isTrue();
 			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
 		}
 	}

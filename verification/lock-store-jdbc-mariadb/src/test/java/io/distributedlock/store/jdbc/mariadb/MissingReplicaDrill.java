@@ -13,7 +13,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -34,10 +34,14 @@ class MissingReplicaDrill {
 			: MariaDbServer.start("--log-bin", "--server-id=1");
 
 	@ParameterizedTest
-	@ValueSource(strings = { "mysql", "mariadb" })
-	void abandonedCommitsDoNotAccumulateAndLockingResumes(String driver) throws SQLException {
+	@CsvSource({ "mysql, false", "mysql, true", "mariadb, false", "mariadb, true" })
+	void abandonedCommitsDoNotAccumulateAndLockingResumes(String driver, boolean fastPath) throws SQLException {
 		try (HikariDataSource pool = server.poolOfUserOfTables(driver);
 				Commands commands = new Commands(JdbcLockStore.builder(pool).build())) {
+			if (fastPath) {
+				// The first command of a store is a full transaction.
+				acquireNewKey(commands);
+			}
 			server.execute(SET + "timeout = 60000", SET + "enabled = 1");
 			try {
 				for (int i = 0; i < 20; i++) {
@@ -63,7 +67,8 @@ class MissingReplicaDrill {
 		try (Connection connection = pool.getConnection();
 				Statement statement = connection.createStatement();
 				ResultSet result = statement
-					.executeQuery("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO = 'commit'")) {
+					.executeQuery("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO = 'commit'"
+							+ " OR (INFO LIKE '%LAST_INSERT_ID%' AND ID <> CONNECTION_ID())")) {
 			result.next();
 			return result.getInt(1);
 		}

@@ -153,7 +153,7 @@ class ReadOnlyServerTests {
 	private static DataSource withoutRowLocks(DataSource source) {
 		return Proxies.connections(source, (connection, method, arguments) -> {
 			if (method.getName().equals("prepareStatement")) {
-				arguments[0] = ((String) arguments[0]).replaceAll("FOR UPDATE( SKIP LOCKED)?", "");
+				arguments[0] = ((String) arguments[0]).replaceAll("FOR UPDATE( SKIP LOCKED|$)", "");
 			}
 			return method.invoke(connection, arguments);
 		});

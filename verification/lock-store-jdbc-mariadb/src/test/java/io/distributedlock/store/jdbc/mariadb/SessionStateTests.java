@@ -39,7 +39,7 @@ class SessionStateTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "mariadb", "mysql" })
-	void setsOnlyTrackedVariablesAndReadsVariablesOnlyWithTheDocumentedPrefix(String driver) {
+	void setsOnlyTrackedVariablesAndReadsVariablesOnlyWithinTheDocumentedRule(String driver) {
 		List<String> statements = new CopyOnWriteArrayList<>();
 		try (HikariDataSource pool = MariaDbServer.shared().pool(driver);
 				Commands commands = commands(recording(pool, statements))) {
@@ -50,12 +50,13 @@ class SessionStateTests {
 			commands.renew(KEY, attempt);
 			commands.release(KEY, attempt);
 		}
-		assertThat(statements).filteredOn((sql) -> sql.startsWith("SET"))
+		assertThat(statements).filteredOn((sql) -> sql.startsWith("SET") && !sql.startsWith("SET STATEMENT "))
 			.isNotEmpty()
 			.allMatch((sql) -> sql
 				.matches("SET SESSION wait_timeout = \\d+, SESSION (tx|transaction)_isolation = '[A-Z-]+'"));
 		assertThat(statements).filteredOn((sql) -> sql.contains("@"))
-			.allMatch((sql) -> sql.startsWith("SELECT @@") && !sql.replace("@@", "").contains("@"));
+			.allMatch((sql) -> (sql.startsWith("SELECT @@") || sql.contains("@@read_only"))
+					&& !sql.replace("@@", "").contains("@"));
 	}
 
 	@ParameterizedTest
@@ -86,13 +87,19 @@ class SessionStateTests {
 
 	/** Without a limit, the server would wait for 50 seconds. */
 	@ParameterizedTest
-	@CsvSource({ "mariadb, distributed_lock", "mariadb, distributed_lock_waiter", "mysql, distributed_lock",
-			"mysql, distributed_lock_waiter" })
-	void serverStopsWaitingForABlockedWriteAfterTheCommandTimeout(String driver, String table) throws SQLException {
+	@CsvSource({ "mariadb, distributed_lock, false", "mariadb, distributed_lock, true",
+			"mariadb, distributed_lock_waiter, false", "mysql, distributed_lock, false",
+			"mysql, distributed_lock, true", "mysql, distributed_lock_waiter, false" })
+	void serverStopsWaitingForABlockedWriteAfterTheCommandTimeout(String driver, String table, boolean fastPath)
+			throws SQLException {
 		try (HikariDataSource pool = MariaDbServer.shared().pool(driver);
 				Commands commands = commands(pool);
 				Connection blocker = pool.getConnection();
 				Statement statement = blocker.createStatement()) {
+			if (fastPath) {
+				// The first command of a store is a full transaction.
+				commands.release(KEY, AttemptId.random());
+			}
 			if (table.endsWith("waiter")) {
 				commands.acquire(KEY, AttemptId.random());
 			}
