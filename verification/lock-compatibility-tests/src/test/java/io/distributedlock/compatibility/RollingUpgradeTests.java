@@ -4,6 +4,9 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +56,29 @@ class RollingUpgradeTests {
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
 			shareLocks(Store.POSTGRESQL, server.url());
+		}
+	}
+
+	@Test
+	void instancesShareLocksInMySqlWithTheTablesOfTheRelease() throws Exception {
+		Integer port = Integer.getInteger("lock.test.mysql.port");
+		assumeTrue(port != null, "Set lock.test.mysql.port, as .ci/steps/real-servers.sh does");
+		String server = "jdbc:mysql://127.0.0.1:" + port + "/";
+		String database = "upgrade" + ProcessHandle.current().pid();
+		Path schema = Release.all()
+			.get(0)
+			.released("lock-stores/lock-store-jdbc")
+			.resolve("io/distributedlock/store/jdbc/schema-mysql.sql");
+		try (Connection connection = DriverManager.getConnection(server + "?user=root&allowMultiQueries=true");
+				Statement statement = connection.createStatement()) {
+			statement.execute("CREATE DATABASE " + database);
+			try {
+				statement.execute(Files.readString(schema).replace("@@table@@", database + ".distributed_lock"));
+				shareLocks(Store.MYSQL, server + database + "?user=root");
+			}
+			finally {
+				statement.execute("DROP DATABASE " + database);
+			}
 		}
 	}
 

@@ -1,5 +1,6 @@
 package io.distributedlock.compatibility;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.etcd.jetcd.Client;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -34,6 +35,15 @@ enum Store {
 		LockStore connect(String url) {
 			PGSimpleDataSource source = new PGSimpleDataSource();
 			source.setUrl(url);
+			return JdbcLockStore.builder(source).build();
+		}
+	},
+
+	MYSQL {
+		@Override
+		LockStore connect(String url) {
+			HikariDataSource source = new HikariDataSource();
+			source.setJdbcUrl(url);
 			return JdbcLockStore.builder(source).build();
 		}
 	},
