@@ -11,6 +11,7 @@ readonly MYSQL=mysql-server=9 REDIS=redis-server=8 VALKEY=valkey-server=9
 readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-application-tests
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
+  io.distributedlock.store.jdbc.mariadb.{FastPath,RoundTrip}Tests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
 )
 readonly REDIS_TESTS=(io.distributedlock.store.redis.client.Redis{Lettuce,Jedis}ContractTests)
@@ -68,6 +69,13 @@ test_server() {
   require_classes "$server" "$@"
 }
 
+test_mysql_upgrade() {
+  .ci/compile-release.sh "$work/release" latest || fail "the latest release could not be compiled"
+  run_named_tests mysql-upgrade verification/lock-compatibility-tests 'RollingUpgradeTests#*MySql*' \
+    "-Dlock.test.mysql.port=$mysql_port" "-Dlock.test.release=$work/release" -Dlock.test.seconds=10
+  require_classes mysql-upgrade RollingUpgradeTests
+}
+
 test_redis() {
   local name=$1 package=$2
   install_server "$name" "$package"
@@ -76,9 +84,11 @@ test_redis() {
 }
 
 command -v micromamba >/dev/null || skip "the tests on MySQL, Redis 8 and Valkey 9 need micromamba on the PATH"
+require_history
 install_server mysql "$MYSQL"
 start_mysql || { tail -n 20 "$work/mysql.log"; fail "MySQL could not be started"; }
 test_server "$(installed mysql "$MYSQL")" "$MYSQL_MODULES" "-Dlock.test.mysql.port=$mysql_port" "${MYSQL_TESTS[@]}"
+test_mysql_upgrade
 stop_servers
 test_redis redis "$REDIS"
 test_redis valkey "$VALKEY"

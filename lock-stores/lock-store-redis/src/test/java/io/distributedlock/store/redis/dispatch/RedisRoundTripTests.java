@@ -20,6 +20,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.RoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,6 +60,14 @@ class RedisRoundTripTests {
 			assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
 			this.network.resume();
 			assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lettuce", "jedis" })
+	void eachCommandOfAnUncontendedCycleTakesOneRoundTrip(String client) {
+		try (RedisLockStore store = store(client)) {
+			assertThat(RoundTrips.count(this.network, store, 1, false)).isEqualTo(new RoundTrips(1, 1, 1));
 		}
 	}
 
