@@ -513,7 +513,7 @@
 				<timing-tests.phase>test</timing-tests.phase>
 			</properties>
 		</profile>
-		<!-- What a public repository asks for; see "A release" in docs/ci-and-releases.md. -->
+		<!-- What a public repository asks for; see "A release" in docs/design/ci-and-releases.md. -->
 		<profile>
 			<id>release</id>
 			<properties>

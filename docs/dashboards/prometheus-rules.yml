@@ -35,7 +35,7 @@ groups:
           severity: critical
         annotations:
           summary: "Store '{{ $labels.store }}' has been unavailable for {{ $value | humanizeDuration }}"
-          runbook_url: docs/operations.md#lockstoreout
+          runbook_url: docs/reference/operations.md#lockstoreout
 
       - alert: LockLeaseLost
         expr: |-
@@ -45,7 +45,7 @@ groups:
           severity: critical
         annotations:
           summary: "Store '{{ $labels.store }}' has lost locks that were held"
-          runbook_url: docs/operations.md#lockleaselost
+          runbook_url: docs/reference/operations.md#lockleaselost
 
       - alert: LockLeaseExpired
         expr: |-
@@ -56,7 +56,7 @@ groups:
           severity: warning
         annotations:
           summary: "Locks in store '{{ $labels.store }}' expired while their holders were running"
-          runbook_url: docs/operations.md#lockleaseexpired
+          runbook_url: docs/reference/operations.md#lockleaseexpired
 
       - alert: LockStoreErrors
         expr: |-
@@ -67,7 +67,7 @@ groups:
           severity: warning
         annotations:
           summary: "Some commands to store '{{ $labels.store }}' keep failing"
-          runbook_url: docs/operations.md#lockstoreerrors
+          runbook_url: docs/reference/operations.md#lockstoreerrors
 
       - alert: LockStoreSlow
         expr: |-
@@ -78,7 +78,7 @@ groups:
           severity: warning
         annotations:
           summary: "Commands to store '{{ $labels.store }}' take {{ $value | humanizeDuration }} on average"
-          runbook_url: docs/operations.md#lockstoreslow
+          runbook_url: docs/reference/operations.md#lockstoreslow
 
       - alert: LockDegraded
         expr: |-
@@ -88,7 +88,7 @@ groups:
           severity: warning
         annotations:
           summary: "Store '{{ $labels.store }}' is unavailable, and locks with on-outage: local do not exclude other instances"
-          runbook_url: docs/operations.md#lockdegraded
+          runbook_url: docs/reference/operations.md#lockdegraded
 
       - alert: LockHolderHangs
         expr: |-
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has held lock '{{ $labels.lock_name }}' for {{ $value | humanizeDuration }}"
           description: "If the long hold is intended, as in leader election, increase the leak-detection-threshold of this lock."
-          runbook_url: docs/operations.md#lockholderhangs
+          runbook_url: docs/reference/operations.md#lockholderhangs
 
       - alert: LockMaxHoldExceeded
         expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="max_hold"})
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "A holder lost lock '{{ $labels.lock_name }}' because it exceeded max-hold"
-          runbook_url: docs/operations.md#lockmaxholdexceeded
+          runbook_url: docs/reference/operations.md#lockmaxholdexceeded
 
       - alert: LockOwnerGone
         expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="owner_gone"})
@@ -116,7 +116,7 @@ groups:
           severity: warning
         annotations:
           summary: "A thread ended without releasing lock '{{ $labels.lock_name }}'"
-          runbook_url: docs/operations.md#lockownergone
+          runbook_url: docs/reference/operations.md#lockownergone
 
       - alert: LockForceReleased
         expr: sum by (job, lock_name) (lock_name:lock_lost:increase5m{reason="force_released"})
@@ -124,7 +124,7 @@ groups:
           severity: info
         annotations:
           summary: "An operator force released lock '{{ $labels.lock_name }}'"
-          runbook_url: docs/operations.md#lockforcereleased
+          runbook_url: docs/reference/operations.md#lockforcereleased
 
       - alert: LockDeadlocks
         expr: |-
@@ -135,7 +135,7 @@ groups:
           severity: warning
         annotations:
           summary: "A deadlock was detected that involves lock '{{ $labels.lock_name }}'"
-          runbook_url: docs/operations.md#lockdeadlocks
+          runbook_url: docs/reference/operations.md#lockdeadlocks
 
       - alert: LockAlwaysRefused
         expr: |-
@@ -148,7 +148,7 @@ groups:
           severity: warning
         annotations:
           summary: "Every attempt to acquire lock '{{ $labels.lock_name }}' has been rejected for an hour"
-          runbook_url: docs/operations.md#lockalwaysrefused
+          runbook_url: docs/reference/operations.md#lockalwaysrefused
 
       - alert: LockStarving
         expr: |-
@@ -161,7 +161,7 @@ groups:
         annotations:
           summary: "All callers that wait for lock '{{ $labels.lock_name }}' are timing out"
           description: "If the long hold is intended, as in leader election, increase the leak-detection-threshold of this lock."
-          runbook_url: docs/operations.md#lockstarving
+          runbook_url: docs/reference/operations.md#lockstarving
 
       - alert: LockContention
         expr: |-
@@ -173,7 +173,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of the callers of lock '{{ $labels.lock_name }}' are timing out"
-          runbook_url: docs/operations.md#lockcontention
+          runbook_url: docs/reference/operations.md#lockcontention
 
       - alert: LockWaitersPileUp
         expr: max by (job, lock_name) (lock_waiting) > 100
@@ -182,4 +182,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} callers on one instance are waiting for lock '{{ $labels.lock_name }}'"
-          runbook_url: docs/operations.md#lockwaiterspileup
+          runbook_url: docs/reference/operations.md#lockwaiterspileup

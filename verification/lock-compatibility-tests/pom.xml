@@ -145,7 +145,7 @@
 			<plugin>
 				<artifactId>maven-surefire-plugin</artifactId>
 				<configuration>
-					<!-- Needs compiled checkouts of the releases; see docs/ci-and-releases.md. -->
+					<!-- Needs compiled checkouts of the releases; see docs/design/ci-and-releases.md. -->
 					<skip>${without-release}</skip>
 				</configuration>
 			</plugin>

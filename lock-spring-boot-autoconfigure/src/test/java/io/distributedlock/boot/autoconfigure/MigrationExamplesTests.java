@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * Runs the examples of docs/migration.md for aspects and for duplicate requests, and of
+ * Runs the examples of docs/reference/migration.md for aspects and for duplicate requests, and of
  * the attribute {@code global}.
  */
 class MigrationExamplesTests {
@@ -44,7 +44,7 @@ class MigrationExamplesTests {
 
 	@Test
 	void annotationsOfThePageAreThoseOfThisTest() throws IOException {
-		String page = Files.readString(Path.of("../docs/migration.md"));
+		String page = Files.readString(Path.of("../docs/reference/migration.md"));
 		String sections = page.substring(page.indexOf("## Hand-written aspects"), page.indexOf("## klock"));
 		String source = Files.readString(Path.of("src/test/java", getClass().getName().replace('.', '/') + ".java"))
 			.replaceAll("\\s", "");

@@ -19,7 +19,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 
 /**
- * The smallest store that passes the contract: what docs/writing-a-store.md walks
+ * The smallest store that passes the contract: what docs/reference/writing-a-store.md walks
  * through. Its server is a {@link SmallServer} in the same JVM.
  */
 final class SmallStore implements LockStore {

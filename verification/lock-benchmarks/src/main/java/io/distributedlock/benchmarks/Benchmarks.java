@@ -58,7 +58,7 @@ public final class Benchmarks {
 		}
 		List<Results> runs = resultFiles(arguments, file, "all").stream().map(Results::read).toList();
 		if (command.equals("docs")) {
-			DocsPage.write(runs, root.resolve("docs/benchmarks.md"),
+			DocsPage.write(runs, root.resolve("docs/reference/benchmarks.md"),
 					root.resolve("verification/lock-benchmarks/results.md"));
 		}
 		else {
@@ -76,7 +76,7 @@ public final class Benchmarks {
 		Path file = module.resolve("target/benchmarks/fleet/results.json");
 		if (command.equals("fleet-docs")) {
 			List<FleetResults> runs = resultFiles(arguments, file, "fleet").stream().map(FleetResults::read).toList();
-			FleetReport.write(runs, root.resolve("docs/benchmarks.md"), module.resolve("fleet-results.md"));
+			FleetReport.write(runs, root.resolve("docs/reference/benchmarks.md"), module.resolve("fleet-results.md"));
 			return runs.stream().flatMap((run) -> run.failures().stream()).toList();
 		}
 		FleetOptions options = FleetOptions.parse(arguments, file);

@@ -55,7 +55,7 @@ class GettingStartedGuideTests {
 	@ParameterizedTest
 	@FieldSource("io.distributedlock.installed.Programs#SPRING_BOOT_VERSIONS")
 	void secondInstanceRespondsWithConflict(String boot) throws Exception {
-		createProject(boot, Files.readString(Path.of("../../docs/getting-started.md")));
+		createProject(boot, Files.readString(Path.of("../../docs/guide/getting-started.md")));
 		Programs.maven(this.project, "package",
 				"-DargLine=-XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1");
 		assertThat(this.project.resolve("target/surefire-reports/com.example.demo.ReportControllerTests.txt")).content()

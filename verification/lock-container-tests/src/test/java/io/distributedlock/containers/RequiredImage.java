@@ -29,7 +29,7 @@ final class RequiredImage implements ExecutionCondition {
 
 	private static final String ENGINE = "the engine";
 
-	private static final String ADVICE = "for an engine without a registry see docs/ci-and-releases.md";
+	private static final String ADVICE = "for an engine without a registry see docs/design/ci-and-releases.md";
 
 	/** What is wrong with the engine or an image; empty if nothing is. */
 	private static final Map<String, String> KNOWN = new ConcurrentHashMap<>();

@@ -83,7 +83,7 @@ final class NeedRules {
 		}
 		else if (servers.isEmpty()) {
 			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' retains lock '" + this.name
-					+ "' after a restart or failover. See docs/stores.md.");
+					+ "' after a restart or failover. See docs/reference/stores.md.");
 		}
 		if (mustSurvive(StoreFailure.RESTART) && !servers.stream().allMatch(StoreServer::persistent)) {
 			notMet("The lock must survive a restart, but its server has no append-only file.",

@@ -129,12 +129,12 @@ class AlertRulesTests {
 	@Test
 	void everyAlertHasADayAndAPlaceInTheRunbook() throws IOException {
 		String rules = Files.readString(RULES);
-		String runbook = Files.readString(Path.of("..", "docs", "operations.md"));
+		String runbook = Files.readString(Path.of("..", "docs", "reference", "operations.md"));
 		assertThat(Pattern.compile("alert: (\\w+)").matcher(rules).results().map((alert) -> alert.group(1)))
 			.isNotEmpty()
 			.allSatisfy((alert) -> {
 				assertThat(days()).anyMatch((day) -> day.alerts.containsKey(labelsOf(alert)));
-				assertThat(rules).contains("runbook_url: docs/operations.md#" + alert.toLowerCase(Locale.ROOT));
+				assertThat(rules).contains("runbook_url: docs/reference/operations.md#" + alert.toLowerCase(Locale.ROOT));
 				assertThat(runbook).contains("<a id=\"" + alert.toLowerCase(Locale.ROOT) + "\">");
 			});
 	}

@@ -93,7 +93,7 @@ class LockMetricsAutoConfigurationTests {
 
 	@Test
 	void documentedHistogramsAddFiftySeriesForALockName() throws IOException {
-		String page = Files.readString(Path.of("../docs/operations.md"));
+		String page = Files.readString(Path.of("../docs/reference/operations.md"));
 		int start = page.indexOf("management.metrics.distribution");
 		byte[] yaml = page.substring(start, page.indexOf("```", start)).getBytes(StandardCharsets.UTF_8);
 		PropertySource<?> snippet = new YamlPropertySourceLoader().load("snippet", new ByteArrayResource(yaml)).get(0);

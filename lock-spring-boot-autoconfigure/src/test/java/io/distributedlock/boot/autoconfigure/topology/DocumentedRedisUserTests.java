@@ -30,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * The Redis user from {@code docs/stores/redis.md} is sufficient for locks and for the
+ * The Redis user from {@code docs/reference/stores/redis.md} is sufficient for locks and for the
  * health indicators, including the one that Spring Boot provides for Redis.
  */
 @Tag("all")
@@ -60,7 +60,7 @@ class DocumentedRedisUserTests {
 	}
 
 	private static void permit(RedisTopology.Servers servers, String firstRule) throws IOException {
-		List<String> lines = Files.readAllLines(Path.of("../docs/stores/redis.md"))
+		List<String> lines = Files.readAllLines(Path.of("../docs/reference/stores/redis.md"))
 			.stream()
 			.filter((line) -> line.startsWith("ACL SETUSER locks " + firstRule))
 			.toList();

@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * The statements of docs/fencing.md, as they stand there, on H2.
+ * The statements of docs/reference/fencing.md, as they stand there, on H2.
  */
 class FencingRecipeTests {
 
@@ -147,7 +147,7 @@ class FencingRecipeTests {
 	}
 
 	private static String page() throws IOException {
-		return Files.readString(Path.of("../../docs/fencing.md"));
+		return Files.readString(Path.of("../../docs/reference/fencing.md"));
 	}
 
 }

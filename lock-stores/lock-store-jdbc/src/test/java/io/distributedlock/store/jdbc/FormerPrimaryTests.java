@@ -162,7 +162,7 @@ class FormerPrimaryTests {
 		assertThat(log.list).anyMatch((event) -> event.getFormattedMessage().contains("stop the former primary"));
 	}
 
-	/** The limit that docs/stores/database.md states. */
+	/** The limit that docs/reference/stores/database.md states. */
 	@Test
 	void writableFormerPrimaryGrantsLocksUntilItIsMadeReadOnly() {
 		try (StoreFixture early = store(false, NEVER)) {

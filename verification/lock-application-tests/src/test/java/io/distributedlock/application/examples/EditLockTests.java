@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("gate")
 class EditLockTests {
 
-	private static final String PAGE = "docs/detached-locks.md";
+	private static final String PAGE = "docs/reference/detached-locks.md";
 
 	private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 

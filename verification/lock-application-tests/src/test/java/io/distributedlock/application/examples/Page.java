@@ -21,13 +21,13 @@ final class Page {
 
 	static final String README = "README.md";
 
-	static final String GETTING_STARTED = "docs/getting-started.md";
+	static final String GETTING_STARTED = "docs/guide/getting-started.md";
 
-	static final String RECIPES = "docs/recipes.md";
+	static final String RECIPES = "docs/reference/recipes.md";
 
 	static final String RELEASED_RECIPES = "verification/lock-application-tests/src/test/resources/released-recipes.md";
 
-	static final String MIGRATION = "docs/migration.md";
+	static final String MIGRATION = "docs/reference/migration.md";
 
 	private static final Pattern HEADING_OR_BLOCK = Pattern
 		.compile("(?ms)^## (?<heading>[^\\n]+)|^ *```(?<language>\\w*)[^\\n]*\\n(?<code>.*?)^ *```$");

@@ -34,11 +34,11 @@ class TroubleshootingTests {
 				.filter((line) -> line.contains("\"") && !line.strip().startsWith("*"))
 				.forEach((line) -> missing.removeIf(line::contains));
 		}
-		assertThat(missing).as("Messages in docs/troubleshooting.md that no main source contains").isEmpty();
+		assertThat(missing).as("Messages in docs/reference/troubleshooting.md that no main source contains").isEmpty();
 	}
 
 	private static List<String> quotedMessages() throws IOException {
-		return Files.readAllLines(Page.REPOSITORY.resolve("docs/troubleshooting.md"))
+		return Files.readAllLines(Page.REPOSITORY.resolve("docs/reference/troubleshooting.md"))
 			.stream()
 			.dropWhile((line) -> !line.equals("## Error messages"))
 			.dropWhile((line) -> !line.startsWith("| ---"))

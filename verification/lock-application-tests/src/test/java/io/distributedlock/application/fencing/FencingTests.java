@@ -39,7 +39,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The recipe of docs/fencing.md, with holders that are paused past their ttl.
+ * The recipe of docs/reference/fencing.md, with holders that are paused past their ttl.
  */
 @Tag("gate")
 class FencingTests {
@@ -200,7 +200,7 @@ class FencingTests {
 			}
 		}
 		List<String> snippets = Pattern.compile("```java\\s(.*?)```", Pattern.DOTALL)
-			.matcher(Files.readString(Path.of("../../docs/fencing.md")))
+			.matcher(Files.readString(Path.of("../../docs/reference/fencing.md")))
 			.results()
 			.map((block) -> withoutSpace(block.group(1).replaceAll("(?m)^import .*", "")))
 			.toList();

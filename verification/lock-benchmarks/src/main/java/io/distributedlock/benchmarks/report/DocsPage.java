@@ -23,7 +23,7 @@ public final class DocsPage {
 	private static final String TABLES_INTRODUCTION = """
 			# Benchmark results
 
-			`run.sh docs` generates this file. It has the figures of the runs that [Benchmarks](../../docs/benchmarks.md) describes. A ratio is the median
+			`run.sh docs` generates this file. It has the figures of the runs that [Benchmarks](../../docs/reference/benchmarks.md) describes. A ratio is the median
 			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p99 is the 99th percentile of
 			a cycle's duration, including the wait for the lock.
 

@@ -40,7 +40,7 @@ class FleetReportTests {
 
 	@Test
 	void pageGetsAChartWithoutTheReleaseAndKeepsTheOtherResults(@TempDir Path directory) throws Exception {
-		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), directory.resolve("benchmarks.md"));
+		Path page = Files.copy(Path.of("../../docs/reference/benchmarks.md"), directory.resolve("benchmarks.md"));
 		Path file = directory.resolve("results.json");
 		this.results.write(file);
 		FleetReport.write(List.of(FleetResults.read(file)), page, directory.resolve("tables.md"));

@@ -113,7 +113,7 @@ class ReportTests {
 
 	@Test
 	void publishedPageHasValidMarkers() throws IOException {
-		Path page = Files.copy(Path.of("../../docs/benchmarks.md"), this.directory.resolve("benchmarks.md"));
+		Path page = Files.copy(Path.of("../../docs/reference/benchmarks.md"), this.directory.resolve("benchmarks.md"));
 		DocsPage.write(List.of(results(false, ROWS)), page, tables());
 		assertThat(page).content().contains("commit `abc-dirty`");
 	}

@@ -56,7 +56,7 @@ public enum RedisErrors {
 
 	NOPERM(true, false,
 			"The Redis user lacks a permission that locks require: %s."
-					+ " Grant it as described in docs/stores/redis.md (Redis user)."),
+					+ " Grant it as described in docs/reference/stores/redis.md (Redis user)."),
 
 	MAXCLIENTS(false, true,
 			"Redis has reached its maximum number of clients. Increase maxclients, or use CLIENT LIST to"
@@ -87,7 +87,7 @@ public enum RedisErrors {
 	FORBIDDEN(false, false,
 			"Redis does not allow a script operation that locks require: %s."
 					+ " Allow it if the server or service has a setting for it."
-					+ " Otherwise, use another Redis server (6.0 or later) or another store (docs/stores.md)."),
+					+ " Otherwise, use another Redis server (6.0 or later) or another store (docs/reference/stores.md)."),
 
 	SCRIPT_CHECK(false, false,
 			"The cluster proxy of Redis rejected a lock script: %s."

@@ -126,7 +126,7 @@ public final class SentinelPrimarySource implements PrimarySource {
 			if (kind == RedisErrors.NOAUTH || kind == RedisErrors.WRONGPASS || kind == RedisErrors.NOPERM) {
 				return StoreFailures.notExecuted("The Sentinels at " + addresses() + " reject the user or the password."
 						+ " Check spring.data.redis.sentinel.username and spring.data.redis.sentinel.password, and"
-						+ " grant the permissions that docs/stores/redis.md lists (Redis user).", failure);
+						+ " grant the permissions that docs/reference/stores/redis.md lists (Redis user).", failure);
 			}
 			cause = failure;
 		}

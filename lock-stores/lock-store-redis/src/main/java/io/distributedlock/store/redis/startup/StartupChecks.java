@@ -95,7 +95,7 @@ public final class StartupChecks {
 			.map((refusal) -> "Redis at " + this.transport.address() + " does not let lock scripts PUBLISH to "
 					+ this.layout.channels() + "* (" + refusal.said() + "). Locks work, but a waiting instance detects"
 					+ " a release only at its next re-check. If the Redis user lacks the permission, grant it as"
-					+ " described in docs/stores/redis.md (Redis user). Otherwise, set distributed-lock.recheck to 100ms to"
+					+ " described in docs/reference/stores/redis.md (Redis user). Otherwise, set distributed-lock.recheck to 100ms to"
 					+ " shorten the delay.")
 			.orElse(null);
 	}
@@ -130,7 +130,7 @@ public final class StartupChecks {
 						&& RedisErrors.of(refusal.said()) == RedisErrors.NOPERM)) {
 				advice.add("The Redis user at " + this.transport.address()
 						+ " may not run TIME. Locks work without it, but each command puts slightly more load"
-						+ " on Redis. Grant it as described in docs/stores/redis.md (Redis user).");
+						+ " on Redis. Grant it as described in docs/reference/stores/redis.md (Redis user).");
 			}
 		}
 		catch (StoreException ex) {

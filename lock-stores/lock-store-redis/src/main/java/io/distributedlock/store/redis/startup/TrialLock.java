@@ -66,7 +66,7 @@ public final class TrialLock {
 		catch (StoreException ex) {
 			if (!ex.isRetryable()) {
 				throw StoreFailures.reworded(ex, "A trial lock at startup failed. " + ex.getMessage()
-						+ " The supported servers are listed in docs/stores.md (Tested servers).", ex);
+						+ " The supported servers are listed in docs/reference/stores.md (Tested servers).", ex);
 			}
 			logger.debug("The trial lock at startup was not completed", ex);
 		}

@@ -221,7 +221,7 @@ class RedisCoalescingTests {
 			CompletionStage<AcquireReply> stage = stages.get(i);
 			if (i == 7) {
 				assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(stage))
-					.withMessageContaining("docs/stores/redis.md");
+					.withMessageContaining("docs/reference/stores/redis.md");
 			}
 			else {
 				assertThat(StoreFixture.get(stage)).isInstanceOf(Granted.class);

@@ -61,7 +61,7 @@ class SentinelConnectionTests {
 	private static final String LOGIN = "user locks on >secret -@all +hello +auth +ping +client|setname"
 			+ " +sentinel|get-master-addr-by-name";
 
-	/** The permissions that docs/stores/redis.md lists in addition. */
+	/** The permissions that docs/reference/stores/redis.md lists in addition. */
 	private static final String FAILOVERS = " +sentinel|master +subscribe +unsubscribe resetchannels &+elected-leader"
 			+ " &+promoted-slave &+switch-master";
 

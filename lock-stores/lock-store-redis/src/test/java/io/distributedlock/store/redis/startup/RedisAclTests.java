@@ -42,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /**
- * The rules of {@code docs/stores/redis.md}: enough, and none too many.
+ * The rules of {@code docs/reference/stores/redis.md}: enough, and none too many.
  */
 @Tag("gate")
 class RedisAclTests {
@@ -80,7 +80,7 @@ class RedisAclTests {
 
 	private static List<String> documented(String first) {
 		for (Path folder = Path.of("").toAbsolutePath(); folder != null; folder = folder.getParent()) {
-			Path page = folder.resolve("docs/stores/redis.md");
+			Path page = folder.resolve("docs/reference/stores/redis.md");
 			if (Files.exists(page)) {
 				try {
 					Matcher line = Pattern.compile("(?m)^ACL SETUSER locks (" + first + ".*)$")
@@ -93,7 +93,7 @@ class RedisAclTests {
 				}
 			}
 		}
-		throw new IllegalStateException("docs/stores/redis.md not found");
+		throw new IllegalStateException("docs/reference/stores/redis.md not found");
 	}
 
 	static Stream<String> lockCommands() {
@@ -155,7 +155,7 @@ class RedisAclTests {
 		try (StoreFixture fixture = StoreFixture.of(user("lettuce", "secret"))) {
 			RedisLockStore store = fixture.store();
 			if (command.equals("subscribe")) {
-				assertThat(store.check()).singleElement().asString().contains("SUBSCRIBE", "docs/stores/redis.md");
+				assertThat(store.check()).singleElement().asString().contains("SUBSCRIBE", "docs/reference/stores/redis.md");
 				assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
 				assertThat(((Refused) fixture.enqueue(KEY, this.b)).queued()).isFalse();
 				return;
@@ -163,13 +163,13 @@ class RedisAclTests {
 			if (command.equals("time") || command.equals("publish")) {
 				assertThat(store.check()).singleElement()
 					.asString()
-					.contains(command.toUpperCase(java.util.Locale.ROOT), "docs/stores/redis.md");
+					.contains(command.toUpperCase(java.util.Locale.ROOT), "docs/reference/stores/redis.md");
 				assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
 				return;
 			}
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
 				.withMessageContaining(command.toUpperCase(java.util.Locale.ROOT))
-				.withMessageContaining("docs/stores/redis.md")
+				.withMessageContaining("docs/reference/stores/redis.md")
 				.matches((ex) -> !ex.isRetryable());
 		}
 	}
@@ -241,7 +241,7 @@ class RedisAclTests {
 			try (RedisLockStore store = RedisLockStore.builder(user(client, "secret")).waitReplicas(1).build()) {
 				assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
 					.withMessageContaining("WAIT")
-					.withMessageContaining("docs/stores/redis.md")
+					.withMessageContaining("docs/reference/stores/redis.md")
 					.matches((ex) -> !ex.isRetryable());
 			}
 			permit(documentedForReplicas());
@@ -266,7 +266,7 @@ class RedisAclTests {
 		permit(documented());
 		try (RedisLockStore store = RedisLockStore.builder(user("lettuce", "secret")).prefix("mine:").build()) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(store::check)
-				.withMessageContaining("docs/stores/redis.md")
+				.withMessageContaining("docs/reference/stores/redis.md")
 				.withMessageContaining("mine:");
 		}
 	}
@@ -276,7 +276,7 @@ class RedisAclTests {
 		permit(documented());
 		permit(List.of("resetchannels"));
 		try (StoreFixture fixture = StoreFixture.of(user("lettuce", "secret"))) {
-			assertThat(fixture.store().check()).singleElement().asString().contains("docs/stores/redis.md");
+			assertThat(fixture.store().check()).singleElement().asString().contains("docs/reference/stores/redis.md");
 			assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
 		}
 	}

@@ -28,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Runs the statements that docs/fencing.md gives for a separate table of tokens, at the
+ * Runs the statements that docs/reference/fencing.md gives for a separate table of tokens, at the
  * default isolation of MySQL and MariaDB.
  */
 @Tag("gate")
@@ -143,7 +143,7 @@ class FenceTableRecipeTests {
 	}
 
 	private static List<String> statements(String beginning) throws IOException {
-		return BLOCK.matcher(Files.readString(Path.of("../../docs/fencing.md")))
+		return BLOCK.matcher(Files.readString(Path.of("../../docs/reference/fencing.md")))
 			.results()
 			.map((block) -> block.group(1).strip())
 			.filter((block) -> block.startsWith(beginning))

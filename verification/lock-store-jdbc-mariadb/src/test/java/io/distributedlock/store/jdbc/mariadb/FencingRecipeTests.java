@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * The statements of docs/fencing.md, as they stand there, on MariaDB and with its usual
+ * The statements of docs/reference/fencing.md, as they stand there, on MariaDB and with its usual
  * isolation, which is REPEATABLE READ.
  */
 @Tag("gate")
@@ -106,7 +106,7 @@ class FencingRecipeTests {
 	}
 
 	private static String statement(int number) throws IOException {
-		Matcher matcher = STATEMENTS.matcher(Files.readString(Path.of("../../docs/fencing.md")));
+		Matcher matcher = STATEMENTS.matcher(Files.readString(Path.of("../../docs/reference/fencing.md")));
 		assertThat(matcher.find()).isTrue();
 		return matcher.group(number);
 	}
