@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the engine from properties, stores and listeners.
+ * <p>
+ * An engine has one watchdog thread, one timer thread, up to 16 threads for asynchronous
+ * results and up to 8 for lock-loss callbacks. The threads of both pools end after 10
+ * idle seconds.
  */
 final class LockEngineFactory {
 

@@ -31,6 +31,13 @@ import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 /**
  * {@link EnableAutoConfiguration Auto-configuration} of caches whose values are loaded
  * once in the whole cluster. Off unless the application asks for it.
+ * <p>
+ * Asynchronous loaders run on up to 64 threads named {@code lock-cache-n}, or on
+ * unlimited virtual threads if those are enabled. {@code Cache.ValueRetrievalException}
+ * always indicates a failure of the loader, never of the lock.
+ * <p>
+ * Metrics such as {@code cache.gets} come from the underlying cache, so one load can
+ * record several misses. {@code lock.acquire} counts the callers that found no value.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass(CacheManager.class)

@@ -14,6 +14,10 @@ import org.springframework.boot.actuate.endpoint.OperationResponseBody;
 /**
  * What one instance of the application holds and waits for. Other instances have their
  * own.
+ * <p>
+ * Durations are rounded down to milliseconds. A holder's {@code since} and
+ * {@code renewedAgo} are null on etcd and ZooKeeper, and {@code since} is also null for
+ * read locks and permits.
  *
  * @param instance the instance that gave this answer
  * @param stores names of the stores, the default store first

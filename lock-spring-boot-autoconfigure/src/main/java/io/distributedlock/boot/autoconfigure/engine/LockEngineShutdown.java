@@ -33,6 +33,10 @@ import org.springframework.core.Ordered;
  * <li>When the context is <b>paused</b>, as between test classes, the engine continues to
  * run, so that the locks that are held are renewed and can be released.</li>
  * </ul>
+ * <p>
+ * The Reactor schedule hook is removed when the last context closes, and a later call
+ * installs it again. Reactive calls on an engine outside a context should end before
+ * then.
  */
 public final class LockEngineShutdown
 		implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, BeanNameAware, DisposableBean {

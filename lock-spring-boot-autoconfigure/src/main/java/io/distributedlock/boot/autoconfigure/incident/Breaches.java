@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
  * <p>
  * A restart takes thousands of leases at once and for one reason, so only a few are
  * looked into. All questions to stores are asked by one thread of its own.
+ * <p>
+ * At most 20 losses in 30 seconds receive a report. Local locks and leases whose thread
+ * has ended receive none. The metric {@code lock.lost} and {@code LockLostEvent} include
+ * all losses.
  */
 public final class Breaches implements LockListener, AutoCloseable {
 

@@ -19,6 +19,10 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 /**
  * Owns the connection factory for {@code distributed-lock.redis.url}. The factory is not
  * a bean, because it would replace the one that Spring Boot creates for the application.
+ * <p>
+ * {@code spring.data.redis.*} and service connections do not apply to this server. An
+ * error after startup can still name such a property, and then refers to the
+ * corresponding setting of this server.
  */
 final class DedicatedRedis implements DisposableBean {
 

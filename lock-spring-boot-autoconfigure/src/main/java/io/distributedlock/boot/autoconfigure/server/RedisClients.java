@@ -17,6 +17,9 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Selects and configures the client for Redis servers that are used only for locks.
+ * <p>
+ * With TLS, both clients verify the host name in the certificate. The connect timeout is
+ * 10 seconds, or the command timeout if that is longer.
  */
 public final class RedisClients {
 

@@ -153,6 +153,13 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 	 * thread handoffs fewer than with {@link Client#builder()}. It has an executor and an
 	 * interceptor, and otherwise jetcd's defaults. Other calls on the client run on
 	 * thread pools as usual. The store also works with any other client.
+	 * <p>
+	 * Set {@code waitForReady(false)}, so that requests fail during an outage instead of
+	 * being executed late. Set {@code keepaliveTime} to 10 s (the minimum in gRPC) and
+	 * {@code keepaliveTimeout} to 2 s, because the defaults detect an unresponsive member
+	 * only after 40 s. Set {@code keepaliveWithoutCalls(false)}, because etcd closes
+	 * connections that are pinged without a call, and the client then pings less and less
+	 * often. The store instead sends a small read every 5 s.
 	 * @return a new builder, which needs at least the endpoints
 	 */
 	public static ClientBuilder clientBuilder() {

@@ -89,6 +89,11 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * <p>
  * Safe for use by many threads. Close it when done; the application's connection factory
  * stays open.
+ * <p>
+ * While the application is stopped, a lease that is still held is renewed and released on
+ * a temporary connection. If Redis is unavailable when the application resumes, the store
+ * logs a warning and reconnects later. With Jedis and token-based authentication, the
+ * connections of a stopped application close only after up to 16 idle seconds.
  */
 public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
 		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore, ResendingStore {
@@ -541,6 +546,11 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		 * taken until it or another one is there. After a failover the new primary is
 		 * expected to have one less. If a replica is gone for good, the operator says so:
 		 * {@code SET lock:replicas 0} on the primary.
+		 * <p>
+		 * Two holders remain possible if the promoted replica joined immediately before
+		 * the failover, or was offline when the first lock of the server (in a Cluster,
+		 * of the bucket) was acquired. The same applies if {@code lock:replicas} was lost
+		 * with the data, or if the clock was set back between a shutdown and the restart.
 		 * @return this
 		 * @see #waitReplicas(int)
 		 */
@@ -573,6 +583,18 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 		/**
 		 * Connects to Redis.
+		 * <p>
+		 * With Jedis, an acquisition is sent again if the server has closed its
+		 * connection, even for a caller that does not wait. If Redis has reached
+		 * {@code maxclients}, calls share the open connections. They can still fail with
+		 * Jedis in a Cluster or with token-based authentication, and with Lettuce if the
+		 * store waits for replicas.
+		 * <p>
+		 * With Jedis in a Cluster, the connect timeout applies only if the setup of a
+		 * connection is already slow at startup. With Jedis and token-based
+		 * authentication, each reply during the setup must arrive within the command
+		 * timeout. With Lettuce in a Cluster, a node is unresponsive if its setup exceeds
+		 * the command timeout and takes three times as long as that of another node.
 		 * @return the store
 		 * @throws StoreException if Redis cannot be reached, or does not answer within
 		 * the connect timeout of the connection factory in repeated attempts; the message
