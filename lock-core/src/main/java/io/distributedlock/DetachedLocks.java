@@ -20,6 +20,11 @@ public interface DetachedLocks {
 	/**
 	 * Acquires a lock if it is free. Does not wait for another holder, and is not
 	 * reentrant. Of the configured settings, only the ttl and the store apply.
+	 * <p>
+	 * If the call fails although the store has created the lock, this instance removes
+	 * the lock, unless it stops first. If Jedis resends the command after a lost
+	 * connection, a successful call returns after the command timeout or half the ttl,
+	 * whichever is shorter.
 	 * @param request the lock
 	 * @return the lock with a new token
 	 * @throws LockNotAcquiredException if the lock is in use, or this instance is
@@ -41,6 +46,9 @@ public interface DetachedLocks {
 
 	/**
 	 * Queries the store for whether a token holds a lock, without changing the lock.
+	 * <p>
+	 * Repeat a failed renewal instead of checking it. This method does not wait for
+	 * replicas, so it can show a renewal that a failover would undo.
 	 * @param request the lock
 	 * @param token the token, which may be untrusted input
 	 * @return the lock, or empty if the token does not hold it
@@ -50,6 +58,9 @@ public interface DetachedLocks {
 
 	/**
 	 * Releases a lock and wakes its waiting callers.
+	 * <p>
+	 * A crash or failover of the store can undo a release. The token then holds the lock
+	 * again until it expires.
 	 * @param request the lock
 	 * @param token the token, which may be untrusted input
 	 * @return false if the token does not hold the lock, as in a repeated release.

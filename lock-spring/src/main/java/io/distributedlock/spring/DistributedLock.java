@@ -22,10 +22,11 @@ import org.springframework.core.annotation.AliasFor;
  * public Order buy(String productId, String userId) { ... }
  * </pre>
  * <p>
- * On a type it applies to all public methods that the type declares. It works on
- * interfaces, on abstract methods, and as a meta-annotation whose attributes are set with
- * {@link AliasFor @AliasFor}. Calls from within the same object go past the proxy and are
- * not locked; the startup audit reports them.
+ * On a class, it applies to the unannotated public methods that the class and its
+ * subclasses declare. It also works on interfaces, on abstract methods, and as a
+ * meta-annotation whose attributes are set with {@link AliasFor @AliasFor}. Calls from
+ * within the same object bypass the proxy and are not locked; the startup audit reports
+ * them.
  * <p>
  * A method with several annotations acquires all of their locks together, in the same
  * global order as {@link #lockAll}, and waits for the shortest of their wait times. The
@@ -67,6 +68,32 @@ public @interface DistributedLock {
 	 * <pre>
 	 * &#64;DistributedLock(keyGenerator = USER_AND_ARGUMENTS, keepFor = "5s")
 	 * </pre>
+	 * <p>
+	 * The arguments are compared as follows:
+	 * <ul>
+	 * <li>An application class is compared by all non-transient fields, or by the result
+	 * of its converter. It may be nested 100 levels deep. A cyclic reference is an error,
+	 * except through {@code @JsonBackReference}.
+	 * <li>A field that is not read from JSON ({@code @JsonIgnore},
+	 * {@code @JsonIgnoreProperties}, {@code READ_ONLY}) is ignored. On a service method,
+	 * this applies even if a controller has set the field. The field is compared if the
+	 * client can set it nevertheless, through a form that the method binds or through a
+	 * custom input such as {@code @JsonAnySetter}.
+	 * <li>The current user is ignored with a {@code LockUserResolver}, and otherwise
+	 * contributes at most its name or id. This applies to a controller's
+	 * {@code Principal} or {@code Authentication} parameter,
+	 * {@code @AuthenticationPrincipal}, {@code @CurrentSecurityContext}, and the
+	 * principal in {@code SecurityContextHolder}.
+	 * <li>An object with a custom annotation whose name ends with User, Member, Login,
+	 * Auth or Principal is compared by its id properties if there is a resolver.
+	 * Otherwise, all its fields are compared, as for request and session attributes.
+	 * <li>A {@code MultipartFile} is compared by its content and original name, and an
+	 * {@code HttpEntity} by its body.
+	 * <li>The request, response, session, exchange, model, {@code BindingResult} and maps
+	 * of headers are ignored.
+	 * <li>Content that can be read only once, such as an {@code InputStream},
+	 * {@code Mono} or {@code Part}, fails startup.
+	 * </ul>
 	 *
 	 * @see io.distributedlock.spring.key.LockUserResolver
 	 */
@@ -91,6 +118,20 @@ public @interface DistributedLock {
 	 * <li>Plain text, such as {@code task:run}, which is a constant. As the first part of
 	 * an annotation without a {@link #name}, it is the name of the lock.
 	 * </ul>
+	 * <p>
+	 * Argument values and quoted literals are never evaluated. {@code #result},
+	 * {@code #root.caches} and assignments are not available, and
+	 * {@code #root.targetClass} alone is the simple name of the class. Numbers,
+	 * arithmetic such as {@code 2024-12-1}, booleans, {@code methodName},
+	 * {@code method.name}, {@code targetClass} and {@code args} are expressions, not
+	 * plain text.
+	 * <p>
+	 * {@code #params.orderNo} reads a map entry, and fails if it is missing. A property
+	 * of the map takes precedence, so write {@code #params['size']} for such an entry. A
+	 * projection or selection of a set or map does not depend on the order of its
+	 * elements. {@code toLowerCase()} and {@code toUpperCase()} use the root locale, but
+	 * the default locale if they are written without parentheses. A Hibernate proxy has
+	 * the key of its entity, and is loaded unless that key is the id.
 	 * @return the parts of the key
 	 */
 	@AliasFor("value")
@@ -177,6 +218,24 @@ public @interface DistributedLock {
 	 * How long the lock stays taken after {@linkplain #keep successful work}. Leave the
 	 * {@link #ttl} short then: it is how long nobody can try again if this instance dies
 	 * before the work is done.
+	 * <p>
+	 * With transactions, the key is kept if the changes were committed. The library
+	 * observes transactions, but not statements, which leads to these special cases:
+	 * <ul>
+	 * <li>A rollback frees the key, also through {@code setRollbackOnly()} or to a
+	 * savepoint from before the call. A commit with an unknown outcome keeps it.
+	 * <li>A second call with the same key in the same transaction is rejected
+	 * immediately.
+	 * <li>If the caller has read-write transactions of several managers, the method must
+	 * declare a new transaction.
+	 * <li>A call that throws after statements in auto-commit mode leaves the key free.
+	 * <li>A call without {@code @Transactional} that throws an unchecked exception leaves
+	 * the key free, even if the caller commits.
+	 * <li>A call without {@code @Transactional} that returns normally can keep the key
+	 * although the caller rolls back. This happens if the call has suspended that
+	 * transaction, or if the thread has used another {@code DataSource} in auto-commit
+	 * mode.
+	 * </ul>
 	 * @return the duration, counted from acquisition
 	 */
 	String keepFor() default "";

@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link DistributedLock @DistributedLock} that cannot work as it is written. Thrown
  * when the application starts.
+ * <p>
+ * For compatibility, an invalid annotation causes only a warning if it is the second one
+ * on its method, if it is reached only through a super-interface or the interface of a
+ * subclass, or if its class is under {@code org.springframework}. The method then runs
+ * without that lock. If the problem concerns the store, its calls fail instead.
  */
 public class InvalidDistributedLockException extends IllegalStateException {
 

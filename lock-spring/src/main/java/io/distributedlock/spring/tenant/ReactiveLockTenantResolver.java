@@ -15,6 +15,10 @@ import reactor.core.publisher.Mono;
  *
  * Override {@link #currentTenant()} as well if the application also makes blocking calls
  * or calls that return a future.
+ * <p>
+ * If the {@code Mono} is empty, the result of {@code currentTenant()} at subscription
+ * applies. If it completes on another thread, the call is not nested in a blocking method
+ * that subscribed to it.
  */
 @FunctionalInterface
 public interface ReactiveLockTenantResolver extends LockTenantResolver {
