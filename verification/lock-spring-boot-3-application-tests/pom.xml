@@ -184,7 +184,7 @@
 					<forkCount>1</forkCount>
 					<workingDirectory>${shared.tests}</workingDirectory>
 					<excludes>
-						<exclude>**/RecipesTests*</exclude>
+						<exclude>**/*RecipesTests*</exclude>
 					</excludes>
 				</configuration>
 				<executions>

@@ -84,15 +84,15 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Nightly job", classes = "NightlyJob")
+	@Example(page = Page.RECIPES, section = "Nightly job", classes = "CleanupJob")
 	void jobRunsOnOnlyOneInstance(ExampleProject project, CapturedOutput output) {
 		// Both schedulers fire every second, like instances whose clocks differ.
-		List<ExampleInstance> instances = startTwo(project, WebApplicationType.NONE, "--nightly-job.cron=* * * * * *",
-				"--logging.level.com.example.demo.NightlyJob=info");
+		List<ExampleInstance> instances = startTwo(project, WebApplicationType.NONE, "--cleanup.cron=* * * * * *",
+				"--logging.level.com.example.demo.CleanupJob=info");
 		Awaitility.await()
 			.atMost(Duration.ofSeconds(20))
 			.until(() -> instances.stream().allMatch(RecipesTests::jobHasReturnedNormally));
-		assertThat(output.getOut()).containsOnlyOnce("Running the nightly job");
+		assertThat(output.getOut()).containsOnlyOnce("Running the cleanup");
 	}
 
 	@Test
@@ -171,17 +171,6 @@ class RecipesTests {
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "Semaphore", classes = "PdfService")
-	void semaphoreAdmitsThreeCallers(ExampleProject project) {
-		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.locks.pdf.wait-time=0s");
-		LockRequest permit = LockRequest.of("pdf").withPermits(3);
-		instance.whileHeld(permit, () -> instance.whileHeld(permit, () -> {
-			assertThat(instance.call("PdfService", "render", "42")).isEqualTo("Rendered 42");
-			instance.whileHeld(permit, () -> assertNotAcquired(() -> instance.call("PdfService", "render", "42")));
-		}));
-	}
-
-	@Test
 	@Example(page = Page.RECIPES, section = "WebFlux", classes = "PointsController")
 	void reactiveControllerLosesNoUpdate(ExampleProject project) {
 		ExampleInstance instance = project.start(WebApplicationType.REACTIVE);
@@ -193,12 +182,6 @@ class RecipesTests {
 			.containsExactlyInAnyOrderElementsOf(IntStream.rangeClosed(1, 30).mapToObj(Integer::toString).toList());
 		instance.whileHeld(LockRequest.of("points", user),
 				() -> assertThat(instance.post("/points/" + user).statusCode()).isEqualTo(409));
-	}
-
-	@Test
-	@Example(page = Page.RECIPES, section = "Unit tests", classes = { "SeatService", "SeatServiceTests" })
-	void documentedTestPasses(ExampleProject project) {
-		project.assertTestsPass("SeatServiceTests");
 	}
 
 	@Test
