@@ -369,7 +369,7 @@ open class CoroutineShop {
 		return current()
 	}
 
-	@DistributedLock(name = "stock")
+	@DistributedLock(name = "stock", waitTime = "1m")
 	internal open suspend fun work(section: LockedProxies.Section) {
 		section.enter()
 		delay(1)

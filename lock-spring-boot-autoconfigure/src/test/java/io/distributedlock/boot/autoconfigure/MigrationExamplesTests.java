@@ -24,8 +24,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * Runs the examples of docs/reference/migration.md for aspects and for duplicate requests, and of
- * the attribute {@code global}.
+ * Runs the examples of docs/reference/migration.md for aspects and for duplicate
+ * requests, and of the attribute {@code global}.
  */
 class MigrationExamplesTests {
 

@@ -19,8 +19,8 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 
 /**
- * The smallest store that passes the contract: what docs/reference/writing-a-store.md walks
- * through. Its server is a {@link SmallServer} in the same JVM.
+ * The smallest store that passes the contract: what docs/reference/writing-a-store.md
+ * walks through. Its server is a {@link SmallServer} in the same JVM.
  */
 final class SmallStore implements LockStore {
 

@@ -134,7 +134,8 @@ class AlertRulesTests {
 			.isNotEmpty()
 			.allSatisfy((alert) -> {
 				assertThat(days()).anyMatch((day) -> day.alerts.containsKey(labelsOf(alert)));
-				assertThat(rules).contains("runbook_url: docs/reference/operations.md#" + alert.toLowerCase(Locale.ROOT));
+				assertThat(rules)
+					.contains("runbook_url: docs/reference/operations.md#" + alert.toLowerCase(Locale.ROOT));
 				assertThat(runbook).contains("<a id=\"" + alert.toLowerCase(Locale.ROOT) + "\">");
 			});
 	}

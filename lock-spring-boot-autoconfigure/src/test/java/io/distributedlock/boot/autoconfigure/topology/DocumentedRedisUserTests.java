@@ -30,8 +30,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * The Redis user from {@code docs/reference/stores/redis.md} is sufficient for locks and for the
- * health indicators, including the one that Spring Boot provides for Redis.
+ * The Redis user from {@code docs/reference/stores/redis.md} is sufficient for locks and
+ * for the health indicators, including the one that Spring Boot provides for Redis.
  */
 @Tag("all")
 class DocumentedRedisUserTests {

@@ -1,4 +1,5 @@
 /**
- * The recipe of docs/reference/fencing.md, as it stands there, and what it is to withstand.
+ * The recipe of docs/reference/fencing.md, as it stands there, and what it is to
+ * withstand.
  */
 package io.distributedlock.application.fencing;

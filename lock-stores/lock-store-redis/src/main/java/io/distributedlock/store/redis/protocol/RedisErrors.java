@@ -84,10 +84,9 @@ public enum RedisErrors {
 					+ " Use Redis 6.0 or later, or Valkey 7.2 or later. If the command was renamed, restore its"
 					+ " original name."),
 
-	FORBIDDEN(false, false,
-			"Redis does not allow a script operation that locks require: %s."
-					+ " Allow it if the server or service has a setting for it."
-					+ " Otherwise, use another Redis server (6.0 or later) or another store (docs/reference/stores.md)."),
+	FORBIDDEN(false, false, "Redis does not allow a script operation that locks require: %s."
+			+ " Allow it if the server or service has a setting for it."
+			+ " Otherwise, use another Redis server (6.0 or later) or another store (docs/reference/stores.md)."),
 
 	SCRIPT_CHECK(false, false,
 			"The cluster proxy of Redis rejected a lock script: %s."

@@ -65,8 +65,10 @@ public final class TrialLock {
 		}
 		catch (StoreException ex) {
 			if (!ex.isRetryable()) {
-				throw StoreFailures.reworded(ex, "A trial lock at startup failed. " + ex.getMessage()
-						+ " The supported servers are listed in docs/reference/stores.md (Tested servers).", ex);
+				throw StoreFailures.reworded(ex,
+						"A trial lock at startup failed. " + ex.getMessage()
+								+ " The supported servers are listed in docs/reference/stores.md (Tested servers).",
+						ex);
 			}
 			logger.debug("The trial lock at startup was not completed", ex);
 		}

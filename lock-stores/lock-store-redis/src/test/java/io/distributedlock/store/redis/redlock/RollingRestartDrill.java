@@ -9,9 +9,10 @@ import org.slf4j.LoggerFactory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A rolling restart as described in {@code docs/reference/stores/redlock.md}. It takes more than a
- * minute and runs by name only. The system properties {@code lock.test.client},
- * {@code lock.test.servers} and {@code lock.test.keys} (for each batch) vary it.
+ * A rolling restart as described in {@code docs/reference/stores/redlock.md}. It takes
+ * more than a minute and runs by name only. The system properties
+ * {@code lock.test.client}, {@code lock.test.servers} and {@code lock.test.keys} (for
+ * each batch) vary it.
  */
 class RollingRestartDrill {
 

@@ -28,8 +28,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Runs the statements that docs/reference/fencing.md gives for a separate table of tokens, at the
- * default isolation of MySQL and MariaDB.
+ * Runs the statements that docs/reference/fencing.md gives for a separate table of
+ * tokens, at the default isolation of MySQL and MariaDB.
  */
 @Tag("gate")
 class FenceTableRecipeTests {

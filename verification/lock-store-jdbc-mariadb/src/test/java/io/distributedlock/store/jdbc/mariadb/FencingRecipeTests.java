@@ -23,8 +23,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * The statements of docs/reference/fencing.md, as they stand there, on MariaDB and with its usual
- * isolation, which is REPEATABLE READ.
+ * The statements of docs/reference/fencing.md, as they stand there, on MariaDB and with
+ * its usual isolation, which is REPEATABLE READ.
  */
 @Tag("gate")
 class FencingRecipeTests {
