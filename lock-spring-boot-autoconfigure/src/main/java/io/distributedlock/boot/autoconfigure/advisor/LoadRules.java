@@ -146,7 +146,7 @@ final class LoadRules {
 								+ " with token " + lock.fencingToken() + ".",
 						"If this hold time is expected, set "
 								+ LockNames.property(lock.key().name(), "leak-detection-threshold")
-								+ " to a longer time on all instances (a LeaderElection bean needs none). Otherwise, find"
+								+ " to a longer time on all instances (3650d for leader election). Otherwise, find"
 								+ " the holder's stack trace in the 'Possible leak' log entry, if leak detection is"
 								+ " enabled, or with jcmd " + ProcessHandle.current().pid()
 								+ " Thread.print. Only if the holder is stuck, restart this instance or force"

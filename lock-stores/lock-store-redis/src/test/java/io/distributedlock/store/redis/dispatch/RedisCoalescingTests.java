@@ -26,6 +26,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.test.RealTimeBench;
@@ -52,7 +53,9 @@ class RedisCoalescingTests {
 	@BeforeEach
 	void start() {
 		this.redis = RedisServerProcess.start();
-		this.one = StoreFixture.lettuce(this.redis.port());
+		this.one = new StoreFixture(RedisLockStore.builder(StoreFixture.lettuceFactory(this.redis.port()))
+			.commandTimeout(RealTimeBench.PERIOD)
+			.build(), RealTimeBench.PERIOD);
 		this.one.acquire(LockKey.of("warm"), AttemptId.random());
 		this.redis.command("CONFIG", "RESETSTAT");
 	}
