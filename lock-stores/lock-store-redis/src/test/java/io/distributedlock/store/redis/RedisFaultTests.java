@@ -127,9 +127,11 @@ class RedisFaultTests {
 		one.acquire(LockKey.of("warm"), this.a);
 		this.redis.freeze();
 		try {
-			CompletionStage<AcquireReply> sent = one.store().acquire(within(Duration.ofMillis(200), this.a));
-			// The second of the two calls that may be under way.
-			one.store().acquire(within(Duration.ofMillis(200), AttemptId.random()));
+			CompletionStage<AcquireReply> sent = one.store().acquire(within(Duration.ofMillis(800), this.a));
+			// Fills the largest window of calls in flight.
+			for (int i = 0; i < 64; i++) {
+				one.store().acquire(within(Duration.ofMillis(800), AttemptId.random()));
+			}
 			CompletionStage<AcquireReply> waiting = one.store().acquire(within(Duration.ofMillis(150), this.b));
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(waiting))
 				.matches((ex) -> !ex.mayHaveExecuted());
