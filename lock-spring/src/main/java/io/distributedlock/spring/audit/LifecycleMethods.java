@@ -32,8 +32,8 @@ final class LifecycleMethods {
 		Method method = lock.operation().method();
 		if (isNamed(method, definition.getInitMethodNames())) {
 			return Finding.warning(lock.operation().location(), problem("init", bean),
-					"Remove initMethod and call the method from an ApplicationRunner bean, or replace the annotation"
-							+ " with LockTemplate.execute.");
+					"Replace the annotation with LockTemplate.execute, as described in docs/reference/recipes.md"
+							+ " (Migration at startup).");
 		}
 		if (!definition.isPrototype() && (isNamed(method, definition.getDestroyMethodNames())
 				|| (lock.onMethod() && isNamed(method, inferredDestroyMethod(definition, bean.type()))))) {

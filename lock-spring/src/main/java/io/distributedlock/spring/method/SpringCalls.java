@@ -34,8 +34,8 @@ public final class SpringCalls {
 			throw new AnnotationProblem(
 					"Spring calls this lifecycle method on the bean itself,"
 							+ " not on the proxy, so that call would not be locked.",
-					"Call a locked method of another bean from an ApplicationRunner or a listener"
-							+ " for ApplicationReadyEvent, or use LockTemplate.execute in this method.");
+					"Remove @DistributedLock and use LockTemplate.execute in this method,"
+							+ " as described in docs/reference/recipes.md (Migration at startup).");
 		}
 		if (MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).isPresent(Bean.class)) {
 			throw new AnnotationProblem(
