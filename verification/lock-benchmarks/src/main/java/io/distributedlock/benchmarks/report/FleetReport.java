@@ -81,7 +81,7 @@ public final class FleetReport {
 				"""
 						![Throughput and longest wait against the number of instances](benchmarks/fleet.svg)
 
-						The [fleet results](../verification/lock-benchmarks/fleet-results.md) add timeouts, Redis commands, and 100 instances whose callers pause.
+						The [fleet results](../../verification/lock-benchmarks/fleet-results.md) add timeouts, Redis commands, and 100 instances whose callers pause.
 						""");
 		Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
 		Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(runs.get(0).rows()));

@@ -52,6 +52,8 @@ final class WaitingOperations {
 
 	private final Lane[] order = Lane.values();
 
+	private final int parallelism;
+
 	private int next;
 
 	private boolean closed;
@@ -62,6 +64,7 @@ final class WaitingOperations {
 	 * @param releases how many of them may be releases
 	 */
 	WaitingOperations(int parallelism, int releases) {
+		this.parallelism = parallelism;
 		for (Lane lane : this.order) {
 			this.tracks.put(lane, new Track(Math.min(parallelism, window(lane, parallelism, releases))));
 		}
@@ -78,6 +81,16 @@ final class WaitingOperations {
 	}
 
 	/**
+	 * While there are enough connections for all operations, waiting for a larger batch
+	 * would only add a round trip. One connection remains for the other lanes. Only the
+	 * end of a batch creates room, and its thread then checks all lanes.
+	 */
+	private boolean hasRoom(Track track) {
+		return track.underWay < track.window || (track.underWay < this.parallelism - 1
+				&& this.busy.size() + track.waiting.size() <= this.parallelism);
+	}
+
+	/**
 	 * Adds operations, unless it is closed.
 	 */
 	void add(Lane lane, Collection<? extends Operation<?>> operations) {
@@ -88,7 +101,7 @@ final class WaitingOperations {
 			}
 			Track track = this.tracks.get(lane);
 			track.waiting.addAll(operations);
-			if (track.hasRoom()) {
+			if (hasRoom(track)) {
 				wakeOne();
 			}
 		}
@@ -154,7 +167,7 @@ final class WaitingOperations {
 	/** One wakes the next, so that no more wake up than there is work for. */
 	private void wakeAnother() {
 		for (Track track : this.tracks.values()) {
-			if (!track.waiting.isEmpty() && track.hasRoom()) {
+			if (!track.waiting.isEmpty() && hasRoom(track)) {
 				wakeOne();
 				return;
 			}
@@ -163,7 +176,7 @@ final class WaitingOperations {
 
 	private @Nullable Batch poll(Lane lane) {
 		Track track = this.tracks.get(lane);
-		if (track.waiting.isEmpty() || !track.hasRoom()) {
+		if (track.waiting.isEmpty() || !hasRoom(track)) {
 			return null;
 		}
 		Queue<Operation<?>> queue = track.waiting;
@@ -241,10 +254,6 @@ final class WaitingOperations {
 
 		Track(int window) {
 			this.window = window;
-		}
-
-		boolean hasRoom() {
-			return this.underWay < this.window;
 		}
 
 	}

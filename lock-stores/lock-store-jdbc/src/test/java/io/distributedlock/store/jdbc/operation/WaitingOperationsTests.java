@@ -81,10 +81,22 @@ class WaitingOperationsTests {
 			take();
 		}
 		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD);
-		many(10).subList(2, 10).forEach((operation) -> this.waiting.add(Lane.ACQUIRE, List.of(operation)));
+		this.waiting.add(Lane.ACQUIRE, many(10).subList(2, 10));
 		await().pollDelay(Duration.ofMillis(50)).until(() -> !next.isDone());
 		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1)));
 		assertThat(take().operations()).hasSize(8);
+	}
+
+	@Test
+	void underLightLoadALaneUsesAllConnectionsButOne() throws Exception {
+		for (Operation<?> operation : many(3)) {
+			this.waiting.add(Lane.RELEASE, List.of(operation));
+			assertThat(this.waiting.take(Duration.ZERO).operations()).containsExactly(operation);
+		}
+		this.waiting.add(Lane.RELEASE, List.of(operation("fourth")));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).isEmpty();
+		this.waiting.add(Lane.RENEW, List.of(operation("held")));
+		assertThat(this.waiting.take(Duration.ZERO).lane()).isEqualTo(Lane.RENEW);
 	}
 
 	@Test
