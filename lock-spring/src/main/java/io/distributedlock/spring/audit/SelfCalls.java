@@ -257,7 +257,8 @@ final class SelfCalls {
 					subject + " bypasses the proxy and does not acquire the lock " + name + "." + (sameName
 							? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
 					"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
-							+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same settings."));
+							+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same settings."
+							+ " A fallback must not acquire the lock again, so let it share a private method with the locked one."));
 		}
 
 	}
