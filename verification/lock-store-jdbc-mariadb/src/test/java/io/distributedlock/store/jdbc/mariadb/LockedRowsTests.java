@@ -72,9 +72,11 @@ class LockedRowsTests {
 			CompletionStage<AcquireReply> lost = frozen
 				.acquire(Commands.command(key, AttemptId.random(), Commands.TIMEOUT));
 			await().until(() -> reached.getCount() == 0);
+			// A command that times out can have acquired the lock for its attempt.
+			AttemptId next = AttemptId.random();
 			await().atMost(Duration.ofSeconds(20))
 				.ignoreExceptionsInstanceOf(StoreException.class)
-				.until(() -> other.acquire(key, AttemptId.random()) instanceof Granted);
+				.until(() -> other.acquire(key, next) instanceof Granted);
 			goOn.countDown();
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> Commands.get(lost));
 		}
