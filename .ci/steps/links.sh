@@ -8,13 +8,18 @@ anchors() {
   grep -o '<a id="[^"]*' "$1" | cut -d '"' -f 2
 }
 
+# Prints the relative targets of the links and images in a page.
+links() {
+  grep -o -e ']([^) ]*' -e '<img src="[^"]*' "$1" | sed -e 's/^](//' -e 's/^<img src="//' -e '/^$/d' -e '/^[a-z]*:/d' | sort -u
+}
+
 # exists FILE ANCHOR
 exists() {
   [[ -e $1 ]] && { [[ -z $2 || $1 != *.md ]] || grep -qxF -- "$2" <<<"$(anchors "$1")"; }
 }
 
 git ls-files '*.md' | while read -r page; do
-  grep -o ']([^) ]*' "$page" | sed -e 's/^](//' -e '/^$/d' -e '/^[a-z]*:/d' | sort -u | while IFS='#' read -r path anchor; do
+  links "$page" | while IFS='#' read -r path anchor; do
     target=$(dirname "$page")/${path:-$(basename "$page")}
     exists "$target" "$anchor" || report "  $page: $path${anchor:+#$anchor}"
   done
