@@ -19,14 +19,17 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.server.RedisServerProcess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -101,7 +104,6 @@ class RedlockQuorumTests {
 	@ValueSource(ints = { 0, 1, 2 })
 	void allWorksWithAMinorityOfTheServersDown(int down) {
 		kill(down);
-		long start = System.nanoTime();
 		long last = 0;
 		for (int i = 0; i < 50; i++) {
 			AttemptId attempt = AttemptId.random();
@@ -114,9 +116,27 @@ class RedlockQuorumTests {
 			assertThat(RedlockFixture.acquire(this.store, KEY, AttemptId.random())).isInstanceOf(Refused.class);
 			assertThat(RedlockFixture.release(this.store, KEY, attempt)).isEqualTo(new ReleaseReply.Released(false));
 		}
-		// None of the 250 commands waited for a server that is gone.
-		assertThat(since(start)).isLessThan(Duration.ofSeconds(5));
 		assertThat(StoreFixture.get(this.store.inspect(KEY, RedlockFixture.TIMEOUT))).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void noCommandWaitsForAnUnavailableMinority(boolean frozen) {
+		// A command that waited for this timeout would exceed the limit of get().
+		Duration timeout = Duration.ofMinutes(5);
+		Duration ttl = Duration.ofHours(1);
+		RedlockLockStore patient = this.redlock.connect(this.redlock.builder().nodeTimeout(timeout));
+		this.redlock.servers().subList(0, 2).forEach(frozen ? RedisServerProcess::freeze : RedisServerProcess::kill);
+		assertThat(StoreFixture.get(patient.acquire(new AcquireCommand(KEY, this.a, ttl, 1, false, timeout))))
+			.isInstanceOf(Granted.class);
+		assertThat(StoreFixture.get(patient.renew(List.of(new RenewCommand(KEY, this.a, ttl, timeout)))))
+			.containsExactly(RenewReply.RENEWED);
+		assertThat(StoreFixture.get(patient.extend(new ExtendCommand(KEY, this.a, ttl, 5, timeout))))
+			.isInstanceOf(ExtendReply.Extended.class);
+		assertThat(StoreFixture.get(patient.acquire(new AcquireCommand(KEY, this.b, ttl, 1, false, timeout))))
+			.isInstanceOf(Refused.class);
+		assertThat(StoreFixture.get(patient.release(new ReleaseCommand(KEY, this.a, Duration.ZERO, timeout))))
+			.isEqualTo(new ReleaseReply.Released(false));
 	}
 
 	@Test
