@@ -152,7 +152,8 @@ class RedisFaultTests {
 		CompletionStage<AcquireReply> late = one.store().acquireOrEnqueue(within(Duration.ofMillis(200), this.a));
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.get(late));
 		this.redis.thaw();
-		await().ignoreExceptions().until(() -> one.acquire(LockKey.of("after"), AttemptId.random()) instanceof Granted);
+		AttemptId retried = AttemptId.random();
+		await().ignoreExceptions().until(() -> one.acquireAgain(LockKey.of("after"), retried) instanceof Granted);
 		assertThat(this.redis.command("EXISTS", RECORD)).isEqualTo(":0");
 	}
 

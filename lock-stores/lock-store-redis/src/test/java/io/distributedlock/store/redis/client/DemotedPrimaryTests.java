@@ -64,9 +64,10 @@ class DemotedPrimaryTests {
 				old.command("REPLICAOF", "127.0.0.1", String.valueOf(next.port()));
 				RedisGroup.awaitFollowers(next, 1);
 				proxy.redirectTo(next.port());
+				AttemptId retried = AttemptId.random();
 				await().atMost(Duration.ofSeconds(10))
 					.ignoreExceptions()
-					.until(() -> jvm.acquireAgain(key, AttemptId.random()) instanceof AcquireReply.Granted);
+					.until(() -> jvm.acquireAgain(key, retried) instanceof AcquireReply.Granted);
 			}
 		}
 	}

@@ -77,9 +77,10 @@ class TokenLoginTests {
 					RedisGroup.awaitFollowers(next, 1);
 					proxy.redirectTo(next.port());
 					LockKey other = LockKey.of("moved", 2);
+					AttemptId retried = AttemptId.random();
 					await().atMost(Duration.ofSeconds(10))
 						.ignoreExceptions()
-						.until(() -> jvm.acquireAgain(other, AttemptId.random()) instanceof AcquireReply.Granted);
+						.until(() -> jvm.acquireAgain(other, retried) instanceof AcquireReply.Granted);
 					awaitMoreTokens();
 				}
 				awaitMoreTokens();

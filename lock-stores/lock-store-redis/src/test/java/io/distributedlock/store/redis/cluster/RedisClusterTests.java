@@ -169,9 +169,10 @@ class RedisClusterTests {
 			redis.nodes().get(0).kill();
 			for (LockKey key : keys) {
 				LockKey again = LockKey.of("after-" + key.name(), key.parts().get(0));
+				AttemptId retried = AttemptId.random();
 				await().atMost(Duration.ofSeconds(30))
 					.ignoreExceptions()
-					.until(() -> one.acquire(again, AttemptId.random()) instanceof Granted);
+					.until(() -> one.acquireAgain(again, retried) instanceof Granted);
 			}
 			one.awaitSignals("after");
 		}

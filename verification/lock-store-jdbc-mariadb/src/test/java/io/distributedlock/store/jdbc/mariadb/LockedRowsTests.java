@@ -140,8 +140,9 @@ class LockedRowsTests {
 			}
 			rude.rollback();
 			rude.setAutoCommit(true);
+			AttemptId retried = AttemptId.random();
 			await().ignoreExceptionsInstanceOf(StoreException.class)
-				.until(() -> commands.acquire(locked, AttemptId.random()) instanceof Granted);
+				.until(() -> commands.acquire(locked, retried) instanceof Granted);
 		}
 	}
 
