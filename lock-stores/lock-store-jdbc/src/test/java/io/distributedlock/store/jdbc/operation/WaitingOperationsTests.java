@@ -56,8 +56,7 @@ class WaitingOperationsTests {
 		this.waiting.add(Lane.ACQUIRE, List.of(first, second, operation("b")));
 		Batch batch = take();
 		assertThat(batch.operations()).contains(first).doesNotContain(second).hasSize(2);
-		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD);
-		await().pollDelay(Duration.ofMillis(50)).until(() -> !next.isDone());
+		CompletableFuture<Batch> next = idleThread();
 		this.waiting.ended(batch);
 		// The thread that ended a batch comes for the next one, and finds what is left.
 		this.waiting.add(Lane.RELEASE, List.of(operation("z")));
@@ -80,9 +79,8 @@ class WaitingOperationsTests {
 			this.waiting.add(Lane.ACQUIRE, List.of(operation));
 			take();
 		}
-		CompletableFuture<Batch> next = CompletableFuture.supplyAsync(this::takeUnchecked, NEW_THREAD);
 		this.waiting.add(Lane.ACQUIRE, many(10).subList(2, 10));
-		await().pollDelay(Duration.ofMillis(50)).until(() -> !next.isDone());
+		assertThat(this.waiting.take(Duration.ZERO).operations()).isEmpty();
 		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1)));
 		assertThat(take().operations()).hasSize(8);
 	}

@@ -125,7 +125,8 @@ class RedlockQuorumTests {
 		// A command that waited for this timeout would exceed the limit of get().
 		Duration timeout = Duration.ofMinutes(5);
 		Duration ttl = Duration.ofHours(1);
-		RedlockLockStore patient = this.redlock.connect(this.redlock.builder().nodeTimeout(timeout));
+		RedlockLockStore patient = this.redlock
+			.connect(this.redlock.builder().nodeTimeout(timeout).commandTimeout(timeout));
 		this.redlock.servers().subList(0, 2).forEach(frozen ? RedisServerProcess::freeze : RedisServerProcess::kill);
 		assertThat(StoreFixture.get(patient.acquire(new AcquireCommand(KEY, this.a, ttl, 1, false, timeout))))
 			.isInstanceOf(Granted.class);
