@@ -214,6 +214,17 @@ class JdbcLockStoreAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("gate")
+	void startsWithoutTheDatabaseWhenLocksAndSchemaInitializationAreDisabled() {
+		ApplicationContextRunner withoutDatabase = this.bare
+			.withPropertyValues("spring.datasource.url=" + url() + ";IFEXISTS=TRUE", "distributed-lock.enabled=false");
+		withoutDatabase.run((context) -> assertThat(context).getFailure()
+			.hasMessageContaining("Failed to detect the database type"));
+		withoutDatabase.withPropertyValues("distributed-lock.jdbc.initialize-schema=never")
+			.run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	@Test
 	void storeIsAbsentWithoutADataSource() {
 		this.bare.withClassLoader(new FilteredClassLoader("org.h2", "com.zaxxer.hikari"))
 			.withPropertyValues("distributed-lock.enabled=false")
