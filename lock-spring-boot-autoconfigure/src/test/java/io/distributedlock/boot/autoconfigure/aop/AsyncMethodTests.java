@@ -20,6 +20,7 @@ import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import reactor.core.publisher.Mono;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -35,7 +36,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * Tests Spring's advice outside the lock of a method that returns a future.
+ * Tests Spring's advice outside the lock of a method that returns a future or a
+ * {@code Mono}.
  */
 @Tag("gate")
 @ExtendWith(OutputCaptureExtension.class)
@@ -147,6 +149,23 @@ class AsyncMethodTests {
 		});
 	}
 
+	@Test
+	void eachRetryOfAMonoAcquiresTheLockWithoutAWarning(CapturedOutput output) {
+		this.runner.withBean(ReactiveJobs.class).run((context) -> {
+			context.getBean(ReactiveJobs.class).retried(this::failTwice).block(TIMEOUT);
+			assertThat(this.tokens).hasSize(3).doesNotHaveDuplicates();
+			assertThat(output).doesNotContain("@Retryable has no effect");
+		});
+	}
+
+	@Test
+	void concurrencyLimitOfAMonoIsReported(CapturedOutput output) {
+		this.runner.withBean(ReactiveJobs.class).run((context) -> {
+			assertThat(context).hasNotFailed();
+			assertThat(output.getAll()).containsPattern("@ConcurrencyLimit has no effect on .*ReactiveJobs.*limited");
+		});
+	}
+
 	private CompletableFuture<Object> failTwice() {
 		this.tokens.add(LockContext.current().orElseThrow().fencingToken());
 		if (this.tokens.size() < 3) {
@@ -186,6 +205,22 @@ class AsyncMethodTests {
 		@DistributedLock(name = "job", key = "#key", waitTime = "60s")
 		public CompletableFuture<Object> limited(int key, Supplier<CompletableFuture<Object>> body) {
 			return body.get();
+		}
+
+	}
+
+	static class ReactiveJobs {
+
+		@Retryable(maxRetries = 2, delay = 0)
+		@DistributedLock(name = "job", waitTime = "60s")
+		public Mono<Object> retried(Supplier<CompletableFuture<Object>> body) {
+			return Mono.fromFuture(body.get());
+		}
+
+		@ConcurrencyLimit(2)
+		@DistributedLock(name = "job", key = "#key", waitTime = "60s")
+		public Mono<Integer> limited(int key) {
+			return Mono.just(key);
 		}
 
 	}
