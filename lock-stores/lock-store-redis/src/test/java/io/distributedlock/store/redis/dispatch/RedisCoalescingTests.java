@@ -4,10 +4,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -33,7 +36,6 @@ import io.distributedlock.test.RealTimeBench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Rule R8: operations that meet go out together, and do not harm each other.
@@ -93,29 +95,48 @@ class RedisCoalescingTests {
 		return new AcquireCommand(key, attempt, StoreFixture.TTL, tokens, false, RealTimeBench.PERIOD);
 	}
 
-	@Test
-	@Tag("timing")
-	void manyThreadsOnKeysOfTheirOwnNeedFewerScriptCallsThanOperations() throws Exception {
+	private static void onEachThread(Consumer<LockKey> work) throws Exception {
 		ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-		List<Future<?>> done = new ArrayList<>();
-		for (int i = 0; i < THREADS; i++) {
-			LockKey key = LockKey.of("own", i);
-			done.add(threads.submit(() -> {
-				for (int round = 0; round < ROUNDS; round++) {
-					AttemptId attempt = AttemptId.random();
-					assertThat(this.one.acquire(key, attempt)).isInstanceOf(Granted.class);
-					assertThat(this.one.release(key, attempt)).isEqualTo(new ReleaseReply.Released(false));
-				}
-			}));
+		try {
+			List<Future<?>> done = new ArrayList<>();
+			for (int i = 0; i < THREADS; i++) {
+				LockKey key = LockKey.of("own", i);
+				done.add(threads.submit(() -> work.accept(key)));
+			}
+			for (Future<?> future : done) {
+				future.get();
+			}
 		}
-		for (Future<?> future : done) {
-			future.get();
+		finally {
+			threads.shutdownNow();
 		}
-		threads.shutdown();
-		assertThat(calls("evalsha")).isLessThan(2L * THREADS * ROUNDS / 2);
-		// The mark, and the lock that nobody gave back. What has expired since the start
-		// counts until Redis has cleaned up, which takes less than a ttl.
-		await().atMost(StoreFixture.TTL.dividedBy(2)).until(() -> this.redis.command("DBSIZE").equals(":2"));
+	}
+
+	@Test
+	@Tag("gate")
+	void manyThreadsAcquireAndReleaseTheirOwnKeysAndLeaveNoRecords() throws Exception {
+		onEachThread((key) -> {
+			for (int round = 0; round < ROUNDS; round++) {
+				AttemptId attempt = AttemptId.random();
+				assertThat(this.one.acquire(key, attempt)).isInstanceOf(Granted.class);
+				assertThat(this.one.release(key, attempt)).isEqualTo(new ReleaseReply.Released(false));
+			}
+		});
+		assertThat(this.redis.command("KEYS", "*").lines()).isSubsetOf("lock:mark", "lock:l:warm");
+	}
+
+	/**
+	 * The size of the window depends on the measured round trip, so the number of calls
+	 * is predictable only while the window is full.
+	 */
+	@Test
+	void operationsOfManyThreadsShareScriptCallsWhileTheWindowIsFull() throws Exception {
+		Queue<CompletionStage<AcquireReply>> stages = new ConcurrentLinkedQueue<>();
+		pauseAndFillTheWindow();
+		onEachThread((key) -> stages.add(this.one.store().acquire(command(key, AttemptId.random(), 1))));
+		this.redis.command("CLIENT", "UNPAUSE");
+		assertThat(stages.stream().map(StoreFixture::get)).hasSize(THREADS).hasOnlyElementsOfType(Granted.class);
+		assertThat(calls("evalsha")).isLessThanOrEqualTo(LARGEST_WINDOW + 1);
 	}
 
 	@Test
