@@ -61,7 +61,7 @@ class RedisClusterContractTests extends LockStoreContractTests
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
 	void eachPrimaryTellsOfItself(String client) {
-		try (RedisLockStore store = RedisLockStore.builder(redis.connections(client)).build()) {
+		try (RedisLockStore store = RedisLockStore.builder(redis.connections(client)).commandTimeout(PERIOD).build()) {
 			assertThat(store.servers(null)).hasSize(3)
 				.allMatch((server) -> server.replicas() == 1)
 				.extracting(StoreServer::id)

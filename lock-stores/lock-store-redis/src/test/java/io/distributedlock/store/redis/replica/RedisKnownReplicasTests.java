@@ -20,6 +20,7 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.test.RealTimeBench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -61,11 +62,13 @@ class RedisKnownReplicasTests {
 	}
 
 	private static StoreFixture connect(String client, RedisServerProcess server) {
-		return new StoreFixture(RedisLockStore.builder(client.equals("jedis")
-				? new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", server.port()))
-				: StoreFixture.lettuceFactory(server.port()))
+		return new StoreFixture(RedisLockStore
+			.builder(client.equals("jedis")
+					? new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", server.port()))
+					: StoreFixture.lettuceFactory(server.port()))
 			.waitForAllReplicas()
-			.build());
+			.commandTimeout(RealTimeBench.PERIOD)
+			.build(), RealTimeBench.PERIOD);
 	}
 
 	private static boolean grants(StoreFixture jvm) {
