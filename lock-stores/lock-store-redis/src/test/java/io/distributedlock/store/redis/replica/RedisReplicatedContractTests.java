@@ -43,7 +43,7 @@ class RedisReplicatedContractTests extends LockStoreContractTests
 
 	@Override
 	protected LockStore createStore(String instance) {
-		return RedisLockStore.builder(redis.standalone("lettuce"))
+		RedisLockStore store = RedisLockStore.builder(redis.standalone("lettuce"))
 			.instanceId(instance)
 			.reservation(PERIOD)
 			.queueEntryTtl(PERIOD)
@@ -52,6 +52,10 @@ class RedisReplicatedContractTests extends LockStoreContractTests
 			.commandTimeout(Duration.ofSeconds(5))
 			.replicaTimeout(Duration.ofSeconds(4))
 			.build();
+		// Opens the connection that waits for replicas. Otherwise, the first acquisition
+		// would open it, and earlier queue entries could expire in the meantime.
+		store.check();
+		return store;
 	}
 
 }
