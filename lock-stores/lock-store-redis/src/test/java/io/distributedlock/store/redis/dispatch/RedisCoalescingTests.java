@@ -122,7 +122,8 @@ class RedisCoalescingTests {
 				assertThat(this.one.release(key, attempt)).isEqualTo(new ReleaseReply.Released(false));
 			}
 		});
-		assertThat(this.redis.command("KEYS", "*").lines()).isSubsetOf("lock:mark", "lock:l:warm");
+		assertThat(this.redis.command("KEYS", "*").lines()).contains("lock:mark")
+			.isSubsetOf("lock:mark", "lock:l:warm");
 	}
 
 	/**
