@@ -2,10 +2,7 @@ package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -214,43 +211,14 @@ final class RedlockVotes {
 	}
 
 	/**
-	 * Tells what a majority knows. A view that too few servers share is none, unless the
-	 * silent ones may share it too.
+	 * Returns the state of a lock on a majority of the servers.
 	 */
 	CompletableFuture<Optional<StoredLock>> inspect(LockKey key, Duration timeout) {
 		long deadline = deadline(timeout);
 		RedlockTally<Optional<StoredLock>, Optional<StoredLock>> tally = new RedlockTally<>(this.nodes,
-				"The lock could not be inspected",
-				(votes, pending) -> (pending == 0 && isAgreed(votes.size())) ? view(votes) : null);
+				"The lock could not be inspected", new RedlockInspection(this.nodes));
 		return tally.ask((node) -> node.inspect(key, deadline), (node) -> {
 		});
-	}
-
-	private Optional<StoredLock> view(List<Optional<StoredLock>> votes) {
-		Map<List<Object>, List<StoredLock>> views = new LinkedHashMap<>();
-		for (Optional<StoredLock> vote : votes) {
-			vote.filter((lock) -> lock.state() != StoredLock.State.FREE)
-				.ifPresent(
-						(lock) -> views
-							.computeIfAbsent(List.of(lock.state(), String.valueOf(lock.instance()), lock.firstToken(),
-									lock.lastToken()), (same) -> new ArrayList<>())
-							.add(lock));
-		}
-		int unheard = this.nodes.size() - votes.size();
-		return views.values()
-			.stream()
-			.filter((view) -> isAgreed(view.size() + unheard))
-			.max(Comparator.comparingInt(List::size))
-			.map(this::longestShared);
-	}
-
-	/**
-	 * Of one view, returns the one that lives as long as a quorum does.
-	 */
-	private StoredLock longestShared(List<StoredLock> view) {
-		List<StoredLock> sorted = new ArrayList<>(view);
-		sorted.sort(Comparator.comparing(StoredLock::remaining).reversed());
-		return sorted.get(Math.min(this.nodes.quorum(), sorted.size()) - 1);
 	}
 
 	/**
