@@ -8,7 +8,7 @@ run_tests() {
   "$@" --no-transfer-progress --fail-at-end 2>&1 | tee "$log"
   status=$?
   # The lines for failed tests are also present if the second attempt of a test with @Tag("timing") has passed.
-  grep -a -A 1 -E ' -- Time elapsed: .*<<< (FAILURE|ERROR)!' "$log" | cut -c 1-300 | head -n 30 >>"${CI_SUMMARY:-/dev/null}"
+  grep -a -A 4 -E ' -- Time elapsed: .*<<< (FAILURE|ERROR)!' "$log" | cut -c 1-300 | head -n 60 >>"${CI_SUMMARY:-/dev/null}"
   echo "The slowest classes:"
   sed -n 's/.*Time elapsed: \([0-9.]* s\).* -- in /\1 /p' "$log" | sort -rn | head -n 10
   read -r total failed skipped < <(grep -aoE 'Tests run: .*Skipped: [0-9]+(, Flakes: [0-9]+)?$' "$log" |

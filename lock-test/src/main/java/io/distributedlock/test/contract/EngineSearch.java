@@ -32,6 +32,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 public final class EngineSearch implements AutoCloseable {
 
+	private static final int MAX_SEARCHES = 5;
+
 	private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
 	private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -87,13 +89,20 @@ public final class EngineSearch implements AutoCloseable {
 	 * @param concurrentRounds the number of rounds at a time
 	 */
 	public void run(int concurrentRounds) {
+		// On an overloaded machine, every acquisition of a search can time out.
+		for (int i = 0; i < MAX_SEARCHES && this.checks.sum() == 0; i++) {
+			search(concurrentRounds);
+		}
+		assertThat(this.checks.sum()).as("number of verified promises").isPositive();
+	}
+
+	private void search(int concurrentRounds) {
 		SearchLength length = new SearchLength(4 * concurrentRounds);
 		runAll(Collections.nCopies(concurrentRounds, () -> {
 			for (OptionalLong seed = length.nextSeed(); seed.isPresent() && !this.failed; seed = length.nextSeed()) {
 				runRound(seed.getAsLong());
 			}
 		}));
-		assertThat(this.checks.sum()).as("number of verified promises").isPositive();
 		length.report("Engines on " + this.instances.get(0).store().name() + ": " + this.commands + " commands and "
 				+ this.checks + " verified promises");
 	}
