@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ten failovers of each kind in one shard of a Cluster, while the former primary stays
- * reachable or returns. The promotion of the replica counts as the announcement. Takes
- * about six minutes, runs by name only, and logs the figures.
+ * reachable or returns. The promotion of the replica counts as the announcement. The time
+ * limit for a hung primary starts when it resumes. Takes about six minutes, runs by name
+ * only, and logs the figures.
  */
 class ClusterFailoverDrill {
 
@@ -76,10 +77,14 @@ class ClusterFailoverDrill {
 			SentinelExperiment.await()
 				.pollInterval(Duration.ofMillis(5))
 				.until(() -> replica.command("INFO", "replication").contains("role:master"));
-			this.announcement.set(new Announcement(replica, System.nanoTime()));
+			this.announcement.set(new Announcement(replica, System.nanoTime(), fault == Fault.HUNG_PRIMARY));
 		}
 		finally {
 			primary.thaw();
+		}
+		if (fault == Fault.HUNG_PRIMARY) {
+			// Thawing starts a process, which can take half a second on a busy machine.
+			this.announcement.set(new Announcement(replica, System.nanoTime(), false));
 		}
 		RedisGroup.awaitFollowers(replica, 1);
 		awaitAcquisitions();

@@ -105,7 +105,7 @@ final class SentinelExperiment implements AutoCloseable {
 				String[] words = message.split(" ");
 				if (server(words[2]) == SentinelExperiment.this.failing) {
 					SentinelExperiment.this.announcement.compareAndSet(null,
-							new Announcement(server(words[4]), System.nanoTime()));
+							new Announcement(server(words[4]), System.nanoTime(), false));
 				}
 			}
 		});

@@ -75,7 +75,7 @@ final class Workload {
 			acquired(held, now);
 			Announcement last = this.announcement.get();
 			if (last != null && now - last.at() >= 0 && !held.isStoredOn().test(last.primary())) {
-				grantedByFormerPrimary(now - last.at());
+				grantedByFormerPrimary(last.resuming() ? 0 : now - last.at());
 			}
 			LockSupport.parkNanos(STEP);
 			release(held);
@@ -156,8 +156,10 @@ final class Workload {
 	 *
 	 * @param primary the new primary
 	 * @param at the value of {@link System#nanoTime()} when it arrived
+	 * @param resuming whether the test is still resuming the former primary, in which
+	 * case its acquisitions are recorded with a delay of zero
 	 */
-	record Announcement(RedisServerProcess primary, long at) {
+	record Announcement(RedisServerProcess primary, long at, boolean resuming) {
 	}
 
 	final class Running implements AutoCloseable {
