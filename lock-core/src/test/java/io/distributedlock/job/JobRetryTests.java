@@ -2,78 +2,84 @@ package io.distributedlock.job;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 
-import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.spi.StoreException;
-import org.junit.jupiter.api.Tag;
+import io.distributedlock.spi.internal.BusyPoolException;
+import io.distributedlock.spi.internal.StoreFailures;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 /** Tests for {@link JobRetry}. */
-@Tag("gate")
 class JobRetryTests {
 
 	private static final LockRequest JOB = LockRequest.of("job");
 
+	private static final StoreException BUSY_POOL = new BusyPoolException(
+			StoreFailures.noReply("Timed out", false, null));
+
 	@Test
-	void rejectionAfterAnAttemptWithoutEffectIsContention() {
-		assertThat(failOnce(JOB, false, true, Optional::empty)).isEmpty();
+	void jobWaitsForABusyPool() {
+		assertThat(failOnce(JOB, BUSY_POOL, false)).isEqualTo("lease");
 	}
 
 	@Test
-	void rejectionAfterAnUnknownOutcomeIsAnOutage() {
-		assertOutage(() -> failOnce(JOB, true, true, Optional::empty));
-		assertOutage(() -> failOnce(JOB, true, true, () -> {
-			throw new LockNotAcquiredException(JOB.key(), Reason.BUSY, Duration.ZERO, "");
-		}));
-	}
-
-	@Test
-	void permanentFailureIsNotRetried() {
-		assertOutage(() -> failOnce(JOB, false, false, () -> Optional.of("lease")));
-	}
-
-	@Test
-	void noRetryStartsAfterTheKeyOfAnotherRunCouldHaveExpired() {
-		Duration kept = Duration.ofSeconds(1);
-		for (LockRequest job : List.of(JOB.withMinHold(kept), JOB.withKeepFor(kept),
-				JOB.withKeep(true).withTtl(kept))) {
-			assertOutage(() -> failOnce(job, false, true, () -> Optional.of("lease")));
+	void outageIsNotRetriedWithOrWithoutAPeriod() {
+		for (LockRequest job : List.of(JOB, JOB.withMinHold(Duration.ofHours(1)))) {
+			assertFails(job, StoreFailures.notExecutedRetryable("Connection refused", null), false);
+			assertFails(job, StoreFailures.outcomeUnknownRetryable("No reply", null), false);
+			assertFails(job, StoreFailures.notExecuted("Access denied", null), false);
 		}
 	}
 
 	@Test
-	void interruptEndsTheRetriesAndIsRestored() {
+	void noRetryStartsAfterTheKeyOfAnotherRunCouldHaveExpired() {
+		Duration kept = Duration.ofMillis(500);
+		for (LockRequest job : List.of(JOB.withMinHold(kept), JOB.withKeepFor(kept),
+				JOB.withKeep(true).withTtl(kept))) {
+			AtomicInteger attempts = new AtomicInteger();
+			assertThatExceptionOfType(LockStoreException.class)
+				.isThrownBy(() -> JobRetry.acquire(List.of(job), () -> false, () -> {
+					attempts.incrementAndGet();
+					await().pollDelay(kept.dividedBy(4)).until(() -> true);
+					throw new LockStoreException(job.key(), "Failed", BUSY_POOL);
+				}));
+			assertThat(attempts).hasValue(1);
+		}
+	}
+
+	@Test
+	void stoppedApplicationEndsTheWait() {
+		assertFails(JOB, BUSY_POOL, true);
+	}
+
+	@Test
+	void interruptEndsTheWaitAndRemainsSet() {
 		Thread.currentThread().interrupt();
 		try {
-			assertOutage(() -> failOnce(JOB, false, true, () -> Optional.of("lease")));
+			assertFails(JOB, BUSY_POOL, false);
 		}
 		finally {
 			assertThat(Thread.interrupted()).isTrue();
 		}
 	}
 
-	private static void assertOutage(Runnable call) {
-		assertThatExceptionOfType(LockStoreException.class).isThrownBy(call::run);
+	private static void assertFails(LockRequest job, StoreException failure, boolean stopped) {
+		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> failOnce(job, failure, stopped));
 	}
 
-	private static Optional<String> failOnce(LockRequest job, boolean mayHaveExecuted, boolean retryable,
-			Supplier<Optional<String>> retry) {
+	private static String failOnce(LockRequest job, StoreException failure, boolean stopped) {
 		AtomicInteger attempts = new AtomicInteger();
-		return JobRetry.acquire(List.of(job), () -> {
+		return JobRetry.acquire(List.of(job), () -> stopped, () -> {
 			if (attempts.getAndIncrement() == 0) {
-				throw new LockStoreException(job.key(), "Failed",
-						new StoreException("Failed", mayHaveExecuted, retryable, null));
+				throw new LockStoreException(job.key(), "Failed", failure);
 			}
-			return retry.get();
+			return "lease";
 		});
 	}
 

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.future.MethodThreads;
+import io.distributedlock.spring.method.JobLifecycle;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.transaction.TransactionRule;
 import org.aopalliance.aop.Advice;
@@ -85,7 +86,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
 		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
-				new AsynchronousCalls(locksOnce, threads, transactions), transactions);
+				new AsynchronousCalls(locksOnce, threads, transactions), transactions,
+				() -> JobLifecycle.isStopped(this.beanFactory));
 	}
 
 	private TransactionRule transactionRule(AspectSettings settings) {

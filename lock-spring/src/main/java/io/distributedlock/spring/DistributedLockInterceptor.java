@@ -2,6 +2,7 @@ package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockNotAcquiredException;
@@ -46,8 +47,12 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 
 	private final Supplier<TransactionRule> transactions;
 
+	private final BooleanSupplier stopped;
+
 	DistributedLockInterceptor(LockOperationSource source, Supplier<LockTemplate> locks,
-			Supplier<AspectSettings> settings, AsynchronousCalls asynchronous, Supplier<TransactionRule> transactions) {
+			Supplier<AspectSettings> settings, AsynchronousCalls asynchronous, Supplier<TransactionRule> transactions,
+			BooleanSupplier stopped) {
+		this.stopped = stopped;
 		this.transactions = transactions;
 		this.source = source;
 		this.locks = locks;
@@ -122,8 +127,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		throw ex;
 	}
 
-	private static HeldLocks acquireForJob(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {
-		return JobRetry.acquire(requests, () -> acquire(operation, locks, requests));
+	private HeldLocks acquireForJob(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {
+		return JobRetry.acquire(requests, this.stopped, () -> acquire(operation, locks, requests));
 	}
 
 	private static HeldLocks acquire(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {

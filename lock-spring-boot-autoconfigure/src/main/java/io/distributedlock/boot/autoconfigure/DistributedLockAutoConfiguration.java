@@ -15,6 +15,7 @@ import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesBinding;
 import io.distributedlock.boot.autoconfigure.spelling.LockPropertiesCheck;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spring.method.JobLifecycle;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -114,6 +115,12 @@ public final class DistributedLockAutoConfiguration {
 	@ConditionalOnMissingBean
 	LockEngineLifecycle lockEngineLifecycle(LockEngineShutdown shutdown) {
 		return new LockEngineLifecycle(shutdown);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	JobLifecycle lockJobLifecycle() {
+		return new JobLifecycle();
 	}
 
 	// The first locked call obtains these beans. It may come while beans are destroyed,

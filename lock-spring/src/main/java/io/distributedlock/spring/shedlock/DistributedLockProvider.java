@@ -13,10 +13,15 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.job.JobRetry;
+import io.distributedlock.spring.method.JobLifecycle;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 
 /**
  * ShedLock's locks, kept in the stores of this library. All of ShedLock's contract holds:
@@ -27,12 +32,13 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * <p>
  * A {@code lockAtMostFor} below {@link LockSettings#MIN_TTL} is raised to it. An outage
  * is thrown as {@link io.distributedlock.LockStoreException} and never answered with an
- * empty result, which would mean that another instance does the work. A transient failure
- * is first retried for up to 30 seconds, but not beyond {@code lockAtLeastFor}.
+ * empty result, which would mean that another instance does the work. The provider waits
+ * for a connection of a busy pool for up to 30 seconds, but not beyond
+ * {@code lockAtLeastFor}.
  * <p>
  * Safe for use by many threads.
  */
-public final class DistributedLockProvider implements ExtensibleLockProvider {
+public final class DistributedLockProvider implements ExtensibleLockProvider, BeanFactoryAware {
 
 	/** Name of all locks, unless given otherwise. */
 	public static final String DEFAULT_NAME = "shedlock";
@@ -45,6 +51,8 @@ public final class DistributedLockProvider implements ExtensibleLockProvider {
 	private final LockTemplate locks;
 
 	private final String name;
+
+	private volatile @Nullable BeanFactory beanFactory;
 
 	/**
 	 * Makes a provider whose locks have the name {@value #DEFAULT_NAME}.
@@ -66,10 +74,17 @@ public final class DistributedLockProvider implements ExtensibleLockProvider {
 	}
 
 	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.beanFactory = beanFactory;
+	}
+
+	@Override
 	public Optional<SimpleLock> lock(LockConfiguration configuration) {
 		LockRequest request = request(configuration, LockOwner.create("shedlock"));
 		LockRequest attempt = isForTask() ? request.asWork() : request;
-		return JobRetry.acquire(List.of(attempt), () -> this.locks.tryAcquire(attempt))
+		return JobRetry
+			.acquire(List.of(attempt), () -> JobLifecycle.isStopped(this.beanFactory),
+					() -> this.locks.tryAcquire(attempt))
 			.map((lease) -> new LeaseLock(this, configuration, lease));
 	}
 

@@ -18,7 +18,10 @@ public final class ConnectionFailures {
 
 	/** No connection was had. */
 	void failed(Throwable error) {
-		this.last = new Failure(error, System.nanoTime());
+		// The store interrupts its own background checks when the pool is busy.
+		if (!(error.getCause() instanceof InterruptedException)) {
+			this.last = new Failure(error, System.nanoTime());
+		}
 	}
 
 	/** A connection was had. */

@@ -1,5 +1,6 @@
 package io.distributedlock.store.jdbc.database;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,6 +10,8 @@ import java.time.Duration;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.BusyPoolException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,6 +102,30 @@ public final class Sessions {
 		try (Statement statement = connection.createStatement();
 				ResultSet result = statement.executeQuery(this.dialect.clock())) {
 			return result.next() && this.dialect.readOnlyServer(result) != null;
+		}
+	}
+
+	/**
+	 * Creates the exception for a command that has timed out.
+	 */
+	public StoreException timedOut(boolean sent) {
+		StoreException failure = JdbcErrors.timedOut(this.address, sent, this.failures.lately());
+		return (!sent && mayBeExhausted()) ? new BusyPoolException(failure) : failure;
+	}
+
+	// HikariCP also blocks its callers during an outage, but then it is not full.
+	private boolean mayBeExhausted() {
+		try {
+			Class<?> hikari = Class.forName("com.zaxxer.hikari.HikariDataSource");
+			Object pool = this.source.unwrap(hikari);
+			Method state = hikari.getMethod("getHikariPoolMXBean");
+			return (int) state.getReturnType()
+				.getMethod("getActiveConnections")
+				.invoke(state.invoke(pool)) >= (int) hikari.getMethod("getMaximumPoolSize").invoke(pool);
+		}
+		catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
+			// This is another kind of pool.
+			return this.failures.lately() == null;
 		}
 	}
 

@@ -84,8 +84,7 @@ public final class Dispatcher implements AutoCloseable {
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
 		this.waiting = new WaitingOperations(this.parallelism, (fast != null && fast.isDurable(Kind.RELEASE)) ? 2 : 1);
-		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger.getName(),
-				(sent) -> JdbcErrors.timedOut(sessions.address(), sent, sessions.failures().lately()),
+		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger.getName(), sessions::timedOut,
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent));
 	}
 

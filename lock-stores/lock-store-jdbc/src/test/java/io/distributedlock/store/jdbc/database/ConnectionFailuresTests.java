@@ -33,6 +33,13 @@ class ConnectionFailuresTests {
 	private final ConnectionFailures failures = new ConnectionFailures();
 
 	@Test
+	void interruptedWaitIsNotAFailureToConnect() {
+		ConnectionFailures failures = new ConnectionFailures();
+		failures.failed(new SQLException("Interrupted during connection acquisition", new InterruptedException()));
+		assertThat(failures.lately()).isNull();
+	}
+
+	@Test
 	void lastFailureIsKnownUntilThereIsAConnection() {
 		assertThat(this.failures.lately()).isNull();
 		SQLException first = new SQLException("first");
