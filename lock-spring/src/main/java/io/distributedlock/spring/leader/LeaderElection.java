@@ -19,32 +19,49 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
+import org.springframework.aop.framework.Advised;
+import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Runs work on the one instance that holds a lock. Declare it as a bean. The leader stops
  * its work on shutdown, when the lock is lost, when the start callback throws, and when
  * only a third of the ttl remains because renewals fail.
+ * <p>
+ * When the application context stops, the lock is released only after the stop callback
+ * has returned and Spring's listener containers, schedulers and executors are idle.
+ * <p>
+ * The class is not final, so that it can be injected with {@code @Lazy}.
  */
-public final class LeaderElection implements SmartLifecycle, DisposableBean {
+public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameAware, ApplicationContextAware {
 
 	private static final Logger logger = LoggerFactory.getLogger(LeaderElection.class);
 
 	private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
+
+	private static final Duration FIRST_REPLY_TIMEOUT = Duration.ofSeconds(2);
 
 	private static final LockSettings SETTINGS = LockSettings.DEFAULTS.withTtl(null)
 		.withFair(null)
 		.withWaitTime(LockSettings.MAX_DURATION)
 		.withMaxHold(LockSettings.MAX_DURATION);
 
-	private final ThreadLocal<Boolean> onElectionThread = ThreadLocal.withInitial(() -> false);
+	/** On a thread that calls a callback, the event that this thread delays. */
+	private final ThreadLocal<@Nullable CompletableFuture<Boolean>> ownEvent = new ThreadLocal<>();
+
+	private final ContextShutdown shutdown = new ContextShutdown();
 
 	private final LockTemplate locks;
 
@@ -60,7 +77,12 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 
 	private CompletableFuture<?> latestRun = this.stopRequest;
 
+	/** Completes when the callbacks of the latest leadership have returned. */
+	private volatile CompletableFuture<Boolean> term = this.stopRequest;
+
 	private volatile @Nullable Lease leadership;
+
+	private String beanName = "";
 
 	/**
 	 * Creates an election that starts and stops with the application context.
@@ -73,11 +95,29 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	 */
 	public LeaderElection(LockTemplate locks, String name, LongConsumer onStart, AutoCloseable onStop) {
 		this.locks = locks;
-		this.request = LockRequest.of(LockKey.of(name), SETTINGS).asGlobal().asWork();
+		this.request = LockRequest.of(LockKey.of(name), SETTINGS).asGlobal();
 		this.displayName = this.request.key().toDisplayString();
 		this.onStart = Objects.requireNonNull(onStart, "onStart");
 		this.onStop = Objects.requireNonNull(onStop, "onStop");
-		locks.check(this.request);
+		if (!(locks instanceof Advised)) {
+			locks.check(this.request);
+		}
+	}
+
+	@Override
+	public void setBeanName(String name) {
+		this.beanName = name;
+	}
+
+	@Override
+	public void setApplicationContext(ApplicationContext applicationContext) {
+		if (applicationContext instanceof ConfigurableApplicationContext context) {
+			// A callback that closes the context must not wait for itself.
+			this.shutdown.register(context, this.beanName,
+					() -> Optional.ofNullable(this.ownEvent.get()).ifPresent((event) -> event.complete(true)),
+					() -> (this.ownEvent.get() != this.term) ? requestStop() : this.term);
+			context.addApplicationListener(new StartedWorkCheck(context, this.beanName, this));
+		}
 	}
 
 	/**
@@ -100,10 +140,11 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	/**
 	 * Queries the store for the instance that holds the lock.
 	 * @return the id of the instance, or empty if no instance holds the lock
-	 * @throws io.distributedlock.LockStoreException if the store is unavailable
+	 * @throws LockStoreException if the store is unavailable
 	 */
 	public Optional<String> leader() {
-		if (!(this.locks instanceof LockInspector inspector)) {
+		this.locks.check(this.request);
+		if (!(target() instanceof LockInspector inspector)) {
 			throw new IllegalStateException("The leader of '" + this.displayName
 					+ "' cannot be queried. Use a LockTemplate that implements LockInspector, such as LockEngine.");
 		}
@@ -112,23 +153,46 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 			.map(StoredLock::instance);
 	}
 
-	@Override
-	public synchronized void start() {
-		if (!isRunning()) {
-			CompletableFuture<Boolean> stop = new CompletableFuture<>();
-			this.stopRequest = stop;
-			this.latestRun = this.latestRun.whenCompleteAsync((result, failure) -> run(stop), this::startThread);
-		}
+	// The proxy of a @Lazy template implements only LockTemplate.
+	private @Nullable Object target() {
+		return (this.locks instanceof Advised proxy)
+				? ThrowingSupplier.of(() -> Optional.ofNullable(proxy.getTargetSource().getTarget())).get().orElse(null)
+				: this.locks;
 	}
 
 	/**
-	 * Leaves the election. Waits for the release, unless a callback is the caller. The
-	 * leader's work must call {@link #stop(Runnable)} instead, because the release waits
-	 * for that work.
+	 * Joins the election, and waits for up to two seconds until it is known whether this
+	 * instance leads.
+	 */
+	@Override
+	public void start() {
+		this.locks.check(this.request);
+		join().completeOnTimeout(false, FIRST_REPLY_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS).join();
+	}
+
+	private synchronized CompletableFuture<Boolean> join() {
+		CompletableFuture<Boolean> decided = new CompletableFuture<>();
+		// An unfinished run may be waiting for the caller.
+		if (!this.latestRun.isDone()) {
+			decided.complete(false);
+		}
+		if (!isRunning()) {
+			CompletableFuture<Boolean> stop = new CompletableFuture<>();
+			this.stopRequest = stop;
+			this.latestRun = this.latestRun.whenCompleteAsync((result, failure) -> run(stop, decided),
+					this::startThread);
+		}
+		return decided;
+	}
+
+	/**
+	 * Leaves the election. Waits for the release, unless a callback is the caller or the
+	 * context is stopping. The leader's work must call {@link #stop(Runnable)} instead,
+	 * because the release waits for that work.
 	 */
 	@Override
 	public void stop() {
-		CountDownLatch stopped = new CountDownLatch(this.onElectionThread.get() ? 0 : 1);
+		CountDownLatch stopped = new CountDownLatch((this.ownEvent.get() != null) ? 0 : 1);
 		stop(stopped::countDown);
 		try {
 			stopped.await();
@@ -140,13 +204,16 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 
 	@Override
 	public void stop(Runnable callback) {
-		requestStop().whenComplete((result, failure) -> callback.run());
+		CompletableFuture<?> run = requestStop();
+		// During a shutdown, the release waits for the end of the current phase.
+		(this.shutdown.hasBegun() ? this.term : run).whenComplete((result, failure) -> callback.run());
 	}
 
 	/** Ends the election after a failed startup, when Spring may not call stop. */
 	@Override
 	public void destroy() {
 		requestStop();
+		this.shutdown.destroy();
 	}
 
 	private synchronized CompletableFuture<?> requestStop() {
@@ -162,21 +229,28 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	// One thread performs all transitions in order: acquire, start, stop, release. Other
 	// threads only complete futures, and a restart waits for the previous run. The start
 	// callback has a separate thread, so that it cannot prevent the stop.
-	private void run(CompletableFuture<Boolean> stop) {
+	private void run(CompletableFuture<Boolean> stop, CompletableFuture<Boolean> decided) {
 		Level level = Level.WARN;
 		while (!stop.isDone()) {
 			try {
+				if (!decided.isDone() && isFollower()) {
+					decided.complete(false);
+				}
 				CompletableFuture<Lease> acquisition = this.locks
 					.acquireAsync(this.request.withOwner(LockOwner.create("leader election")));
 				CompletableFuture.anyOf(acquisition, stop).join();
 				if (!acquisition.cancel(false)) {
 					Lease lease = acquisition.join();
+					// Set before the check of the stop request, so that stop cannot miss
+					// it.
+					this.term = new CompletableFuture<>();
+					this.ownEvent.set(this.term);
 					try {
-						lead(lease, stop);
+						lead(lease, stop, decided);
 						level = Level.WARN;
 					}
 					finally {
-						lease.release();
+						endTerm(lease);
 					}
 				}
 			}
@@ -187,11 +261,30 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 							this.displayName);
 				level = Level.DEBUG;
 			}
+			decided.complete(false);
 			await(stop, Duration.ofSeconds(1));
 		}
 	}
 
-	private void lead(Lease lease, CompletableFuture<Boolean> stop) {
+	// A waiting acquisition does not report that the store has rejected it.
+	private boolean isFollower() {
+		try {
+			return leader().isPresent();
+		}
+		catch (RuntimeException ex) {
+			// The acquisition reports an outage, and also works without inspection.
+			return ex instanceof LockStoreException;
+		}
+	}
+
+	private void endTerm(Lease lease) {
+		this.term.complete(true);
+		if (this.shutdown.awaitWork(lease)) {
+			lease.release();
+		}
+	}
+
+	private void lead(Lease lease, CompletableFuture<Boolean> stop, CompletableFuture<Boolean> decided) {
 		// Throws for a local lease (on-outage = local), which excludes no other instance.
 		long token = lease.fencingToken();
 		Duration margin = lease.remaining().dividedBy(3);
@@ -204,6 +297,7 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 		lease.onLost(failed::complete);
 		logger.info("This instance is the leader of '{}' with token {}", this.displayName, token);
 		this.leadership = lease;
+		decided.complete(true);
 		Thread starter = startThread(() -> startWork(token, started, failed));
 		try {
 			while (!await(ended, CHECK_INTERVAL) && lease.remaining().compareTo(margin) > 0) {
@@ -213,7 +307,9 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 		}
 		finally {
 			this.leadership = null;
-			starter.interrupt();
+			if (!started.isDone()) {
+				starter.interrupt();
+			}
 			stepDown(started, margin);
 		}
 		if (failed.complete(true) && !stop.isDone()) {
@@ -223,6 +319,7 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	}
 
 	private void startWork(long token, CompletableFuture<Boolean> started, CompletableFuture<Object> failed) {
+		this.ownEvent.set(started);
 		try {
 			this.onStart.accept(token);
 		}
@@ -276,10 +373,7 @@ public final class LeaderElection implements SmartLifecycle, DisposableBean {
 	}
 
 	private Thread startThread(Runnable task) {
-		Thread thread = new Thread(() -> {
-			this.onElectionThread.set(true);
-			task.run();
-		}, "lock-leader-" + this.displayName);
+		Thread thread = new Thread(task, "lock-leader-" + this.displayName);
 		// Keeps a follower without a web server alive.
 		thread.setDaemon(false);
 		thread.start();

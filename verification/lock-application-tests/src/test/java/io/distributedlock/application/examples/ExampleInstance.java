@@ -37,6 +37,10 @@ final class ExampleInstance {
 		this.classes = classes;
 	}
 
+	ConfigurableApplicationContext context() {
+		return this.context;
+	}
+
 	<T> T bean(Class<T> type) {
 		return this.context.getBean(type);
 	}
