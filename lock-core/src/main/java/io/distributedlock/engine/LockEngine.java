@@ -58,6 +58,7 @@ import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.Ticker;
@@ -228,6 +229,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 				this.preparation.accept(lease);
 			}
 			catch (Throwable ex) {
+				CancellableMinHold.cancel(lease);
 				lease.release();
 				throw ex;
 			}
@@ -241,6 +243,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 			granted.stream().filter(LockEngine::needsPreparation).findFirst().ifPresent(preparation);
 		}
 		catch (Throwable ex) {
+			granted.forEach(CancellableMinHold::cancel);
 			LeaseGroup.releaseAll(granted);
 			throw ex;
 		}

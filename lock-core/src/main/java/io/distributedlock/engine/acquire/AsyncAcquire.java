@@ -227,6 +227,7 @@ public final class AsyncAcquire {
 					complete(lease);
 				}
 				else {
+					lease.cancelMinHold();
 					lease.releaseAsync();
 					this.result.completeExceptionally(Waits.cause(thrown));
 				}
@@ -236,6 +237,7 @@ public final class AsyncAcquire {
 
 	private void complete(LeaseHandle lease) {
 		if (!this.result.complete(lease)) {
+			lease.cancelMinHold();
 			lease.releaseAsync();
 		}
 	}

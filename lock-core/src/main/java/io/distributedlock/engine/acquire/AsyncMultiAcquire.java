@@ -150,6 +150,7 @@ public final class AsyncMultiAcquire {
 	private CompletableFuture<Boolean> giveBack() {
 		List<LeaseHandle> given = new ArrayList<>(this.plan.held);
 		this.plan.held.clear();
+		given.forEach(LeaseHandle::cancelMinHold);
 		return LeaseGroup.releaseAllAsync(given);
 	}
 

@@ -231,6 +231,7 @@ public final class BlockingAcquire {
 			Waits.get(nested.lengthen(this.profile.storeTtl()));
 		}
 		catch (RuntimeException ex) {
+			nested.cancelMinHold();
 			nested.release();
 			throw ex;
 		}

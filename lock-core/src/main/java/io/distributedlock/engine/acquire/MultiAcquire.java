@@ -40,6 +40,7 @@ public final class MultiAcquire {
 		}
 		finally {
 			if (!complete) {
+				this.plan.held.forEach(LeaseHandle::cancelMinHold);
 				LeaseGroup.releaseAll(this.plan.held);
 			}
 		}
@@ -59,6 +60,7 @@ public final class MultiAcquire {
 		if (this.plan.isOver()) {
 			throw loss;
 		}
+		this.plan.held.forEach(LeaseHandle::cancelMinHold);
 		LeaseGroup.releaseAll(this.plan.held);
 		this.plan.held.clear();
 		return false;

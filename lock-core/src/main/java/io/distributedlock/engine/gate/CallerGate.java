@@ -227,7 +227,7 @@ final class CallerGate extends KeyGate {
 		Hold ended = last.hold;
 		ended.state = Hold.State.CLOSING;
 		stopHolding(seat, effects);
-		long until = ended.minHoldEnd();
+		long until = ended.periodEnd;
 		boolean keep = until > now();
 		// The next caller can lengthen this ttl, but could not shorten it.
 		long nextTtl = (isInStrictOrder() && !keep) ? this.waiting.shortestTtl() : 0;

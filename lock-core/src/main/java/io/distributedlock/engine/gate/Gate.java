@@ -292,7 +292,7 @@ public final class Gate extends LineGate {
 			ended.state = Hold.State.CLOSING;
 			return release(effects, last);
 		}
-		if (ended.minHoldEnd() > now) {
+		if (ended.periodEnd > now) {
 			return cool(last, effects);
 		}
 		Waiter next = this.line.head();
@@ -323,7 +323,7 @@ public final class Gate extends LineGate {
 		this.grant = null;
 		this.state = State.COOLING;
 		Object token = fly();
-		this.coolUntil = ended.minHoldEnd();
+		this.coolUntil = ended.periodEnd;
 		return sendRelease((command) -> StoreBatch.release(calls(), command), current, last, this.coolUntil, 0, effects,
 				(result, after) -> cooled(token, result, after));
 	}

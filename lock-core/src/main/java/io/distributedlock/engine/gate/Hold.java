@@ -71,6 +71,9 @@ public final class Hold {
 
 	private boolean openerClosed;
 
+	/** The end of the longest period of the closed leases (rule E10). */
+	long periodEnd;
+
 	/**
 	 * Null until the hold is re-entered. The reference is also read without the mutex.
 	 */
@@ -174,6 +177,7 @@ public final class Hold {
 	 * @return true if it was the last one
 	 */
 	boolean close(LeaseHandle lease) {
+		this.periodEnd = Math.max(this.periodEnd, Clock.plus(this.startedAt, lease.period));
 		boolean wasOpen;
 		if (lease == this.opener) {
 			wasOpen = !this.openerClosed;
@@ -269,7 +273,7 @@ public final class Hold {
 	}
 
 	/**
-	 * Before this moment the key is not freed.
+	 * Before this moment the key is not freed, unless a lease cancels its minimum hold.
 	 */
 	long minHoldEnd() {
 		return Clock.plus(this.startedAt, this.terms.minHold());

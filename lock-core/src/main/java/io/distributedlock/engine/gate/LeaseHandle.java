@@ -21,6 +21,7 @@ import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
+import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * One lease of a {@link Hold}. It keeps only what is its own: whether it was closed, how
  * it ended, and its callbacks. Everything else is asked of the hold and its grant.
  */
-public sealed class LeaseHandle implements Lease permits NestedLease {
+public sealed class LeaseHandle implements Lease, CancellableMinHold permits NestedLease {
 
 	/**
 	 * {@code OPEN -> CLOSING -> RELEASED | LOST}. Whether an open lease is held is asked
@@ -65,10 +66,14 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	/** What was asked for with this lease, counted from the start of the hold. */
 	private final HoldTerms asked;
 
+	/** The period that the release leaves, counted from the start of the hold. */
+	volatile long period;
+
 	LeaseHandle(Hold hold, boolean reads, HoldTerms asked) {
 		this.hold = hold;
 		this.reads = reads;
 		this.asked = asked;
+		this.period = asked.minHold();
 	}
 
 	public Hold hold() {
@@ -327,6 +332,13 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 					+ "' was unavailable when it was acquired (on-outage = local).");
 		}
 		this.hold.keep(this.asked);
+		this.period = Math.max(this.period,
+				(this.asked.keepFor() > 0) ? this.asked.keepFor() : this.hold.terms().ttl());
+	}
+
+	@Override
+	public void cancelMinHold() {
+		this.period = 0;
 	}
 
 	@Override
@@ -424,6 +436,7 @@ public sealed class LeaseHandle implements Lease permits NestedLease {
 	 * Ends a lease that nobody has seen yet: its owner and listeners do not learn of it.
 	 */
 	public CompletableFuture<Boolean> discard() {
+		cancelMinHold();
 		KeyGate.Closing closing = beginRelease();
 		CompletableFuture<Boolean> reply = closing.reply();
 		if (reply == null) {

@@ -42,8 +42,10 @@ public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, lon
 	 * @param start how long after the start it came
 	 */
 	public HoldTerms after(long start) {
-		return (this.keepFor == 0) ? this : new HoldTerms(this.ttl, this.renew, this.minHold, this.maxHold, this.floor,
-				Clock.plus(start, this.keepFor), this.work, this.backgroundRelease);
+		return (this.keepFor == 0 && this.minHold == 0) ? this
+				: new HoldTerms(this.ttl, this.renew, (this.minHold > 0) ? Clock.plus(start, this.minHold) : 0,
+						this.maxHold, this.floor, (this.keepFor > 0) ? Clock.plus(start, this.keepFor) : 0, this.work,
+						this.backgroundRelease);
 	}
 
 	/**
