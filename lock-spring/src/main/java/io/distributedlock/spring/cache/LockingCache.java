@@ -13,6 +13,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.OptionalLock;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -144,6 +145,7 @@ final class LockingCache implements Cache {
 				this.executor.execute(() -> load(key, loader, result, lease, thrown));
 			}
 			catch (RuntimeException ex) {
+				CancellableMinHold.cancel(lease);
 				release(lease);
 				result.completeExceptionally(ex);
 			}
@@ -153,6 +155,7 @@ final class LockingCache implements Cache {
 	private <T> void load(Object key, Supplier<CompletableFuture<T>> loader, CompletableFuture<T> result,
 			@Nullable Lease lease, @Nullable Throwable refused) {
 		if (result.isDone()) {
+			CancellableMinHold.cancel(lease);
 			release(lease);
 			return;
 		}

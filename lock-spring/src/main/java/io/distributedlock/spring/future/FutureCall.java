@@ -15,6 +15,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.AbandonedWork;
 import io.distributedlock.spring.held.Acquisition;
 import io.distributedlock.spring.held.CallerScope;
@@ -104,6 +105,7 @@ public final class FutureCall {
 		acquiring.whenComplete((held, thrown) -> {
 			if (held != null) {
 				dispatch(handoff, () -> run(held), (ex) -> {
+					held.leases().forEach(CancellableMinHold::cancel);
 					held.releaseAsync();
 					this.result.completeExceptionally(ex);
 				});
@@ -148,6 +150,7 @@ public final class FutureCall {
 
 	private void run(HeldLocks held) {
 		if (this.result.isDone()) {
+			held.leases().forEach(CancellableMinHold::cancel);
 			held.releaseAsync();
 			return;
 		}
@@ -159,6 +162,9 @@ public final class FutureCall {
 					(outcome) -> this.committed = outcome) : begin();
 		}
 		catch (Throwable ex) {
+			if (this.ending == null) {
+				held.leases().forEach(CancellableMinHold::cancel);
+			}
 			this.startFailure = ex;
 			ended(held, null, ex);
 			return;
@@ -184,7 +190,7 @@ public final class FutureCall {
 	}
 
 	private void ended(HeldLocks held, @Nullable Object value, @Nullable Throwable thrown) {
-		if (thrown != null) {
+		if (thrown != null && this.ending != null) {
 			SkippedCalls.failed(this.operation, this.call.invocation(), cause(thrown));
 		}
 		Runnable finish = () -> this.caller.run(() -> finished(held, value, thrown));

@@ -13,6 +13,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.Acquisition;
 import io.distributedlock.spring.held.CallerScope;
 import io.distributedlock.spring.held.HeldLocks;
@@ -334,7 +335,11 @@ public final class ReactiveSection {
 	// Null if the lock was not had. The acquisition is over in every case.
 	private @Nullable HeldLocks end() {
 		this.ended = true;
-		return this.acquiring.end();
+		HeldLocks held = this.acquiring.end();
+		if (held != null && giveUp()) {
+			held.leases().forEach(CancellableMinHold::cancel);
+		}
+		return held;
 	}
 
 	private Mono<LockLostException> ended(Consumer<HeldLocks> before) {
