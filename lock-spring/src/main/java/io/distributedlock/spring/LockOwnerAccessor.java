@@ -40,7 +40,7 @@ public final class LockOwnerAccessor implements ThreadLocalAccessor<LockOwner> {
 	@Override
 	public @Nullable LockOwner getValue() {
 		LockOwner bound = LockContext.boundOwner();
-		return (bound != null) ? bound.forTask() : null;
+		return (bound != null && !CallerScope.isWithheld(bound)) ? bound.forTask() : null;
 	}
 
 	@Override

@@ -2,6 +2,7 @@ package io.distributedlock.spring.held;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,8 @@ public final class CallerScope {
 	public static final CallerScope NONE = new CallerScope(null);
 
 	private static final ThreadLocal<@Nullable LockOwner> CONTINUING = new ThreadLocal<>();
+
+	private static final ThreadLocal<@Nullable LockOwner> WITHHELD = new ThreadLocal<>();
 
 	private final @Nullable LockOwner caller;
 
@@ -56,6 +59,26 @@ public final class CallerScope {
 	 */
 	public static boolean isContinuing(LockOwner owner) {
 		return CONTINUING.get() == owner;
+	}
+
+	/**
+	 * Submits a task without propagating the caller's owner to it. The owner stays bound,
+	 * so a task that the executor runs on the calling thread can still re-enter.
+	 */
+	public static @Nullable Object withholdOwner(MethodInvocation submission) throws Throwable {
+		LockOwner previous = WITHHELD.get();
+		WITHHELD.set(LockContext.boundOwner());
+		try {
+			return submission.proceed();
+		}
+		finally {
+			WITHHELD.set(previous);
+		}
+	}
+
+	/** An explicit owner is never withheld, because the application shares it. */
+	public static boolean isWithheld(LockOwner owner) {
+		return WITHHELD.get() == owner && owner.forTask() != owner;
 	}
 
 }

@@ -1,8 +1,11 @@
 package io.distributedlock.boot.autoconfigure.aop;
 
 import java.util.List;
+import java.util.concurrent.Future;
 
 import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.held.CallerScope;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.Advisor;
@@ -14,6 +17,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.Ordered;
+import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 import org.springframework.util.ClassUtils;
 import org.springframework.validation.beanvalidation.MethodValidationInterceptor;
 
@@ -40,6 +44,12 @@ public final class AdviceAroundLocks implements SmartInstantiationAwareBeanPostP
 
 	private static final int ORDER_OF_SPRING_RETRY = Ordered.LOWEST_PRECEDENCE - 1;
 
+	// A caller cannot wait for an @Async method that returns no future, so that method
+	// must not re-enter the caller's locks.
+	private static final MethodInterceptor ASYNC_SUBMISSION = (
+			call) -> Future.class.isAssignableFrom(call.getMethod().getReturnType()) ? call.proceed()
+					: CallerScope.withholdOwner(call);
+
 	private @Nullable BeanFactory beanFactory;
 
 	@Override
@@ -60,6 +70,12 @@ public final class AdviceAroundLocks implements SmartInstantiationAwareBeanPostP
 				if (advisors.get(i) instanceof DistributedLockAdvisor lock) {
 					arrange(advised, lock, i, advisors.subList(i + 1, advisors.size()));
 					break;
+				}
+			}
+			for (Advisor advisor : advisors) {
+				if (advisor instanceof AsyncAnnotationAdvisor async) {
+					advised.addAdvisor(advised.indexOf(async),
+							new DefaultPointcutAdvisor(async.getPointcut(), ASYNC_SUBMISSION));
 				}
 			}
 		}
