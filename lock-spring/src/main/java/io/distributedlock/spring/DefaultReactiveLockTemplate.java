@@ -113,14 +113,14 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	private ReactiveSection begin(LockRequest request, ContextView context) {
 		checkTransaction(List.of(request), context);
-		return ReactiveSection.begin(this.locks, request, keeps(request) ? HeldLocks::keepIfHeld : (held) -> {
+		return ReactiveSection.begin(this.locks, request, keeps(request) ? HeldLocks::keepIfHeld : (held, failed) -> {
 		}, context, request.key().name());
 	}
 
 	private ReactiveSection beginAll(List<LockRequest> requests, ContextView context) {
 		checkTransaction(requests, context);
 		List<LockRequest> kept = requests.stream().filter(this::keeps).toList();
-		return ReactiveSection.beginAll(this.locks, requests, (held) -> keep(held, kept), context,
+		return ReactiveSection.beginAll(this.locks, requests, (held, failed) -> keep(held, kept, failed), context,
 				requests.get(0).key().name());
 	}
 
@@ -131,9 +131,9 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 		}
 	}
 
-	private static void keep(HeldLocks held, List<LockRequest> kept) {
+	private static void keep(HeldLocks held, List<LockRequest> kept, boolean failed) {
 		if (held.isHeld()) {
-			held.leasesOf(kept).forEach((lease) -> new HeldLocks.One(lease).keepIfHeld());
+			held.leasesOf(kept).forEach((lease) -> new HeldLocks.One(lease).keepIfHeld(failed));
 		}
 	}
 

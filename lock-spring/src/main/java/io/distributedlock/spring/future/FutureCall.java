@@ -207,7 +207,7 @@ public final class FutureCall {
 	private void release(HeldLocks held, boolean succeeded, Runnable afterwards) {
 		Boolean outcome = this.committed;
 		if (((outcome != null) ? outcome : succeeded) && this.operation.keeps()) {
-			held.keepIfHeld();
+			held.keepIfHeld(!succeeded);
 		}
 		CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
 		if (released.isDone()) {

@@ -14,6 +14,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * What one call holds while its method runs: one lease, or several that count as one.
@@ -26,7 +27,7 @@ public sealed interface HeldLocks {
 
 	void onLost(Consumer<LockLostException> callback);
 
-	void keep();
+	void keep(boolean failed);
 
 	boolean release();
 
@@ -37,13 +38,14 @@ public sealed interface HeldLocks {
 	/**
 	 * Keeps the keys taken after the work was done, if their leases are held. Whoever
 	 * closes them is told of a loss, so that it is not told here.
+	 * @param failed whether the call failed after a commit, which is logged
 	 */
-	default void keepIfHeld() {
+	default void keepIfHeld(boolean failed) {
 		if (!isHeld()) {
 			return;
 		}
 		try {
-			keep();
+			keep(failed);
 		}
 		catch (LockLostException ex) {
 			// In this moment. There is nothing left to keep.
@@ -109,8 +111,16 @@ public sealed interface HeldLocks {
 		}
 
 		@Override
-		public void keep() {
+		public void keep(boolean failed) {
 			this.lease.keep();
+			if (failed) {
+				LoggerFactory.getLogger(HeldLocks.class)
+					.warn("A call failed under the lock '{}' after a transaction had committed. The key is kept,"
+							+ " so a retry does not run until keepFor (or the ttl, with keep) has elapsed. To repeat"
+							+ " the call now, use a different key. To allow retries, use one transaction that rolls back on every"
+							+ " exception (rollbackFor), or remove keepFor and keep and detect completed work in the method.",
+							this.lease.key().toDisplayString());
+			}
 		}
 
 		@Override
@@ -154,11 +164,11 @@ public sealed interface HeldLocks {
 		}
 
 		@Override
-		public void keep() {
+		public void keep(boolean failed) {
 			this.all.assertHeld();
 			leasesOf(
 					this.requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList())
-				.forEach(Lease::keep);
+				.forEach((lease) -> new One(lease).keep(failed));
 		}
 
 		@Override

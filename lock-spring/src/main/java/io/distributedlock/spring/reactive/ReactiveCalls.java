@@ -1,7 +1,7 @@
 package io.distributedlock.spring.reactive;
 
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockContext;
@@ -89,7 +89,7 @@ public final class ReactiveCalls {
 
 	private ReactiveSection begin(LockOperation operation, List<LockRequest> requests, ContextView context) {
 		ReactiveSection.checkTransaction(this.transactions, operation.location(), requests, context);
-		Consumer<HeldLocks> keep = operation.keeps() ? HeldLocks::keepIfHeld : ReactiveSection.KEEPS_NOTHING;
+		BiConsumer<HeldLocks, Boolean> keep = operation.keeps() ? HeldLocks::keepIfHeld : ReactiveSection.KEEPS_NOTHING;
 		return operation.locksSeveral()
 				? ReactiveSection.beginAll(this.locks.get(), requests, keep, context, operation.location())
 				: ReactiveSection.begin(this.locks.get(), requests.get(0), keep, context, operation.location());

@@ -3,6 +3,7 @@ package io.distributedlock.spring.reactive;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,7 +49,7 @@ public final class ReactiveSection {
 	static final Object OWNER = LockOwner.class;
 
 	/** For locks that are given back after normal completion as well. */
-	static final Consumer<HeldLocks> KEEPS_NOTHING = (held) -> {
+	static final BiConsumer<HeldLocks, Boolean> KEEPS_NOTHING = (held, failed) -> {
 	};
 
 	/**
@@ -58,7 +59,7 @@ public final class ReactiveSection {
 
 	private final CallerScope caller;
 
-	private final Consumer<HeldLocks> keep;
+	private final BiConsumer<HeldLocks, Boolean> keep;
 
 	private final Acquisition acquiring;
 
@@ -73,7 +74,8 @@ public final class ReactiveSection {
 	// Set when the work has ended normally.
 	private volatile @Nullable LockLostException loss;
 
-	private ReactiveSection(LockOwner owner, ContextView context, Consumer<HeldLocks> keep, Acquisition acquiring) {
+	private ReactiveSection(LockOwner owner, ContextView context, BiConsumer<HeldLocks, Boolean> keep,
+			Acquisition acquiring) {
 		this.owner = owner;
 		this.caller = context.hasKey(OWNER) ? CallerScope.NONE : CallerScope.capture();
 		this.work = new ReactiveWork(owner, context);
@@ -88,7 +90,7 @@ public final class ReactiveSection {
 	 * @param context the context of the subscription, for its owner
 	 * @param description how an owner is called that has to be made
 	 */
-	public static ReactiveSection begin(LockTemplate locks, LockRequest request, Consumer<HeldLocks> keep,
+	public static ReactiveSection begin(LockTemplate locks, LockRequest request, BiConsumer<HeldLocks, Boolean> keep,
 			ContextView context, String description) {
 		LockOwner owner = owner(request, context, description);
 		return new ReactiveSection(owner, context, keep, Acquisition.one(locks, request, owner));
@@ -98,8 +100,8 @@ public final class ReactiveSection {
 	 * Begins to acquire several locks, all or none, like {@link #begin}.
 	 * @param requests what to lock, at least one; the owner is that of the first one
 	 */
-	public static ReactiveSection beginAll(LockTemplate locks, List<LockRequest> requests, Consumer<HeldLocks> keep,
-			ContextView context, String description) {
+	public static ReactiveSection beginAll(LockTemplate locks, List<LockRequest> requests,
+			BiConsumer<HeldLocks, Boolean> keep, ContextView context, String description) {
 		LockOwner owner = owner(requests.get(0), context, description);
 		return new ReactiveSection(owner, context, keep, Acquisition.all(locks, requests, owner));
 	}
@@ -299,7 +301,7 @@ public final class ReactiveSection {
 	 * @return empty, or a {@link LockLostException}
 	 */
 	private Mono<Void> completed() {
-		return ended(this.keep).flatMap((lost) -> {
+		return ended(this.keep, false).flatMap((lost) -> {
 			this.loss = lost;
 			return Mono.error(lost);
 		});
@@ -314,7 +316,7 @@ public final class ReactiveSection {
 		if (listener != null) {
 			listener.accept(failure);
 		}
-		return ended(this.work.hasCommitted() ? this.keep : KEEPS_NOTHING)
+		return ended(this.work.hasCommitted() ? this.keep : KEEPS_NOTHING, true)
 			.doOnNext((loss) -> Losses.suppress(loss, failure))
 			.then();
 	}
@@ -342,7 +344,7 @@ public final class ReactiveSection {
 		return held;
 	}
 
-	private Mono<LockLostException> ended(Consumer<HeldLocks> before) {
+	private Mono<LockLostException> ended(BiConsumer<HeldLocks, Boolean> before, boolean failed) {
 		return Mono.defer(() -> {
 			HeldLocks held = end();
 			if (held == null) {
@@ -351,12 +353,12 @@ public final class ReactiveSection {
 			this.work.close();
 			if (this.work.isCutShort()) {
 				if (this.work.hasSucceeded()) {
-					before.accept(held);
+					before.accept(held, failed);
 				}
 				this.work.whenStopped(held::releaseAsync);
 				return Mono.justOrEmpty(held.loss());
 			}
-			before.accept(held);
+			before.accept(held, failed);
 			CompletableFuture<Boolean> released = held.releaseAsync().toCompletableFuture();
 			Mono<LockLostException> loss = Mono.fromSupplier(held::loss);
 			// Cancelling the future would keep the lease from being told that it is over.

@@ -48,7 +48,7 @@ public sealed class CallScope permits TransactionalCallScope {
 	<T extends @Nullable Object, E extends Throwable> T proceed(HeldLocks held, Body<T, E> body) throws E {
 		List<Lease> kept = this.call.keptLeases(held);
 		T result = body.run();
-		keep(kept);
+		keep(kept, false);
 		return result;
 	}
 
@@ -67,9 +67,9 @@ public sealed class CallScope permits TransactionalCallScope {
 		}
 	}
 
-	static void keep(List<Lease> kept) {
+	static void keep(List<Lease> kept, boolean failed) {
 		for (Lease lease : kept) {
-			new HeldLocks.One(lease).keepIfHeld();
+			new HeldLocks.One(lease).keepIfHeld(failed);
 		}
 	}
 

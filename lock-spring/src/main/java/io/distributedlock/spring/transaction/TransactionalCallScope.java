@@ -38,6 +38,8 @@ final class TransactionalCallScope extends CallScope {
 
 	private Keep keep = Keep.NO;
 
+	private boolean failed;
+
 	/** The number of transactions that the locks still wait for. */
 	private int awaited;
 
@@ -82,6 +84,7 @@ final class TransactionalCallScope extends CallScope {
 			return result;
 		}
 		catch (Throwable ex) {
+			this.failed = true;
 			inner.failed(ex);
 			moveTo(decide(inner, joined, ex));
 			throw ex;
@@ -119,10 +122,10 @@ final class TransactionalCallScope extends CallScope {
 	}
 
 	private void moveTo(Keep next) {
-		this.keep = next;
 		if (next == Keep.YES) {
-			keep(this.kept);
+			keep(this.kept, this.failed && this.keep != Keep.YES);
 		}
+		this.keep = next;
 		boolean blocksRepetition = this.awaited > 0 && (next == Keep.YES || next == Keep.IF_COMMITTED);
 		this.kept.forEach((lease) -> thread().setToBeKept(lease, this, blocksRepetition));
 	}
