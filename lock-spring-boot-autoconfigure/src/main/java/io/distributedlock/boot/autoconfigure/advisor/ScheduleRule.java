@@ -15,6 +15,7 @@ import io.distributedlock.spring.DistributedLockAdvisor;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.scheduling.config.CronTask;
+import org.springframework.scheduling.config.FixedDelayTask;
 import org.springframework.scheduling.config.IntervalTask;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
@@ -47,9 +48,11 @@ final class ScheduleRule {
 			// A task hides its method, but for the name that Actuator shows too.
 			tasks.stream()
 				.filter((task) -> lock.method().replace('$', '.').startsWith(task.toString().replace('$', '.') + "("))
-				.flatMap(ScheduleRule::gaps)
+				// A fixed delay begins after the run, so an equal minHold has elapsed by
+				// then.
+				.flatMap((task) -> gaps(task).filter((gap) -> minHold.compareTo(gap) > 0
+						|| (minHold.equals(gap) && !(task instanceof FixedDelayTask))))
 				.min(Comparator.naturalOrder())
-				.filter((gap) -> minHold.compareTo(gap) > 0)
 				.ifPresent((gap) -> findings.add(Rule.MIN_HOLD_ABOVE_SCHEDULE, lock.name(),
 						lock.method() + " is scheduled every " + Times.text(gap) + ", but its min-hold is "
 								+ Times.text(minHold) + ".",
