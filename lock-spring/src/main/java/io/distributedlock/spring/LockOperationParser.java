@@ -116,6 +116,11 @@ final class LockOperationParser {
 		}
 	}
 
+	boolean hasWaitTime(Placement placement, String name) {
+		return !text(placement.annotation(), "waitTime").isEmpty()
+				|| this.settings.get().byName().apply(name).waitTime() != null;
+	}
+
 	private LockOperation operation(MergedAnnotation<DistributedLock> annotation, Method method, Method declared,
 			Class<?> targetClass) {
 		MethodStyle style = ReturnTypes.style(method, targetClass);

@@ -170,7 +170,9 @@ final class LockOperationSource {
 				LockOperation part = this.parser.parse(placement, method, type);
 				this.parser.claimDefaultName(part, placement, method, type, enforced);
 				parts.add(part);
-				locked.locks().add(new MethodLock(part, placement.isOnMethod(), enforced));
+				locked.locks()
+					.add(new MethodLock(part, placement.isOnMethod(), enforced,
+							this.parser.hasWaitTime(placement, part.name())));
 			}
 			catch (InvalidDistributedLockException ex) {
 				locked.findings().add(ex.toFinding(enforced));

@@ -17,6 +17,7 @@ import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.audit.ScheduledJobs;
 import io.distributedlock.spring.method.OuterAdvice;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -209,6 +210,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 					for (MethodLock lock : locked.locks()) {
 						OuterAdvice.check(proxy, advisor.getAdvice(), lock.operation(), bean.type());
 					}
+					ScheduledJobs.check(locked.locks(), this.beanFactory);
 				}
 				if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
 					findings.addAll(this.checks.check(audited(bean, locked, advisor)));

@@ -1,17 +1,16 @@
 package io.distributedlock.boot.autoconfigure.advisor;
 
 import java.time.Duration;
-import java.time.LocalDateTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.audit.ScheduledJobs;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.scheduling.config.CronTask;
@@ -20,15 +19,11 @@ import org.springframework.scheduling.config.IntervalTask;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.Task;
-import org.springframework.scheduling.support.CronExpression;
 
 /**
  * Holds the min-hold of scheduled methods against their schedule.
  */
 final class ScheduleRule {
-
-	/** The gaps of a cron expression may differ. */
-	private static final int RUNS = 100;
 
 	private ScheduleRule() {
 	}
@@ -63,12 +58,7 @@ final class ScheduleRule {
 
 	private static Stream<Duration> gaps(Task task) {
 		if (task instanceof CronTask cron) {
-			CronExpression expression = CronExpression.parse(cron.getExpression());
-			List<LocalDateTime> runs = Stream
-				.iterate(expression.next(LocalDateTime.now()), Objects::nonNull, expression::next)
-				.limit(RUNS)
-				.toList();
-			return IntStream.range(1, runs.size()).mapToObj((i) -> Duration.between(runs.get(i - 1), runs.get(i)));
+			return ScheduledJobs.intervals(cron.getExpression());
 		}
 		return (task instanceof IntervalTask interval) ? Stream.of(interval.getIntervalDuration()) : Stream.empty();
 	}
