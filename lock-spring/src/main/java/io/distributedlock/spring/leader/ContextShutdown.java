@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ObjectUtils;
 
 /**
@@ -45,6 +46,8 @@ final class ContextShutdown {
 
 	private volatile long beganAt;
 
+	private volatile boolean closing;
+
 	private volatile boolean destroyed;
 
 	/**
@@ -56,6 +59,11 @@ final class ContextShutdown {
 	void register(ConfigurableApplicationContext context, String election, Runnable onBegin,
 			Supplier<CompletableFuture<?>> release) {
 		ConfigurableListableBeanFactory beans = context.getBeanFactory();
+		context.addApplicationListener((event) -> {
+			if (event instanceof ContextClosedEvent && event.getSource() == context) {
+				this.closing = true;
+			}
+		});
 		String prefix = election + "#" + ObjectUtils.getIdentityHexString(this);
 		beans.registerSingleton(prefix + ".begin", new Observer(SmartLifecycle.DEFAULT_PHASE, () -> {
 			this.tasks = RunningTasks.of(beans);
@@ -68,21 +76,24 @@ final class ContextShutdown {
 		beans.registerDependentBean(election, prefix + ".begin");
 		beans.registerSingleton(prefix + ".containers", new Observer(AFTER_CONTAINERS, () -> {
 			this.stage = hasTimedOut(context) ? Stage.TIMED_OUT : Stage.CONTAINERS_STOPPED;
+			this.beganAt = System.nanoTime();
 			return DONE;
 		}));
 		beans.registerSingleton(prefix + ".release", new Observer(AFTER_EXECUTORS, () -> {
-			if (this.stage == Stage.TIMED_OUT) {
-				return DONE;
+			// The pools of a closing context are not paused, so they are still polled.
+			if (this.stage == Stage.CONTAINERS_STOPPED && !this.closing) {
+				this.stage = hasTimedOut(context) ? Stage.TIMED_OUT : Stage.EXECUTORS_PAUSED;
 			}
-			this.stage = Stage.EXECUTORS_STOPPED;
 			// The tasks of a pool that is still busy may end only when it is destroyed.
-			return this.tasks.inThreadPools(true) ? DONE : release.get();
+			return (this.stage == Stage.TIMED_OUT || this.tasks.inThreadPools(!this.closing)) ? DONE : release.get();
 		}));
 	}
 
 	// Spring continues silently after a timeout or an interrupt.
 	private boolean hasTimedOut(ConfigurableApplicationContext context) {
-		Duration timeout = DurationText.parse(context.getEnvironment().getProperty(PHASE_TIMEOUT, "30s").strip());
+		// Without Spring Boot's bean, the default of Spring Framework applies.
+		Duration timeout = DurationText.parse(context.containsBeanDefinition("lifecycleProcessor")
+				? context.getEnvironment().getProperty(PHASE_TIMEOUT, "30s").strip() : "10s");
 		return Thread.currentThread().isInterrupted()
 				|| Duration.ofNanos(System.nanoTime() - this.beganAt).compareTo(timeout) >= 0;
 	}
@@ -103,11 +114,17 @@ final class ContextShutdown {
 	boolean awaitWork(Lease lease) {
 		// A single check can miss a task that moves from a queue to a thread.
 		int idleChecks = 0;
+		boolean timedOut = false;
 		while (idleChecks < 2 && hasBegun() && lease.isHeld()) {
-			if (this.stage == Stage.TIMED_OUT && this.destroyed) {
-				logger.warn("The leader's lock '{}' is not released, because a listener container or another bean did"
-						+ " not stop in time. Another instance takes over when the lock expires. Increase {} if"
-						+ " the work needs more time.", lease.key().toDisplayString(), PHASE_TIMEOUT);
+			if (!timedOut && this.stage == Stage.TIMED_OUT) {
+				timedOut = true;
+				logger
+					.warn("The leader's lock '{}' is not released, because a container, an executor or another bean did"
+							+ " not stop in time. Another instance takes over when this context has stopped and the lock"
+							+ " has expired. Increase {} if the work needs more time.", lease.key().toDisplayString(),
+							PHASE_TIMEOUT);
+			}
+			if (timedOut && this.destroyed) {
 				return false;
 			}
 			LockSupport.parkNanos(POLL_INTERVAL.toNanos());
@@ -118,13 +135,13 @@ final class ContextShutdown {
 
 	private boolean isIdle() {
 		Stage current = this.stage;
-		return (current == Stage.CONTAINERS_STOPPED || current == Stage.EXECUTORS_STOPPED)
-				&& !this.tasks.inScheduledMethods() && !this.tasks.inThreadPools(current == Stage.EXECUTORS_STOPPED);
+		return (current == Stage.CONTAINERS_STOPPED || current == Stage.EXECUTORS_PAUSED)
+				&& !this.tasks.inScheduledMethods() && !this.tasks.inThreadPools(current == Stage.EXECUTORS_PAUSED);
 	}
 
 	private enum Stage {
 
-		RUNNING, CONTAINERS_STOPPING, CONTAINERS_STOPPED, EXECUTORS_STOPPED, TIMED_OUT
+		RUNNING, CONTAINERS_STOPPING, CONTAINERS_STOPPED, EXECUTORS_PAUSED, TIMED_OUT
 
 	}
 

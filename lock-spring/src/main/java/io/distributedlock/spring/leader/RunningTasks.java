@@ -39,22 +39,21 @@ record RunningTasks(List<Object> beans) {
 
 	/**
 	 * Returns whether a pool has a running or queued task.
-	 * @param stopped whether Spring has waited for the pools. A paused pool is then
-	 * ignored, because it counts the threads that wait for a restart as active
+	 * @param paused whether Spring has paused the pools and waited for them. A paused
+	 * pool is ignored, because it counts the threads that wait for a restart as active
 	 */
-	boolean inThreadPools(boolean stopped) {
-		return this.beans.stream().anyMatch((bean) -> isBusy(bean, stopped));
+	boolean inThreadPools(boolean paused) {
+		return this.beans.stream().anyMatch((bean) -> isBusy(bean, paused));
 	}
 
-	private static boolean isBusy(Object bean, boolean stopped) {
+	private static boolean isBusy(Object bean, boolean paused) {
 		try {
 			if (bean instanceof ThreadPoolTaskExecutor executor) {
-				return executor.getActiveCount() + executor.getQueueSize() > 0
-						&& (!stopped || executor.isRunning() || executor.getThreadPoolExecutor().isShutdown());
+				return executor.getActiveCount() + executor.getQueueSize() > 0 && (!paused || executor.isRunning());
 			}
 			return bean instanceof ThreadPoolTaskScheduler scheduler
 					&& scheduler.getScheduledExecutor() instanceof ThreadPoolExecutor pool && pool.getActiveCount() > 0
-					&& (!stopped || scheduler.isRunning() || pool.isShutdown());
+					&& (!paused || scheduler.isRunning());
 		}
 		catch (IllegalStateException ex) {
 			// The scheduler was never initialized.

@@ -52,8 +52,12 @@ record StartedWorkCheck(ConfigurableApplicationContext context, String beanName,
 	}
 
 	private boolean isStartedBySpring(@Nullable Object bean) {
-		return bean instanceof Lifecycle lifecycle && lifecycle.isRunning()
-				&& !(bean instanceof SmartLifecycle smart && (smart.isAutoStartup() || this.election.isLeader()));
+		if (bean instanceof SmartLifecycle smart) {
+			return smart.isRunning() && !smart.isAutoStartup() && !this.election.isLeader();
+		}
+		// Spring's own plain Lifecycle beans are resources, such as a connection factory.
+		return bean instanceof Lifecycle plain && plain.isRunning()
+				&& !bean.getClass().getName().startsWith("org.springframework.");
 	}
 
 	// The registries for JMS, RabbitMQ and Kafka have no common interface.

@@ -116,6 +116,38 @@ class LeaderShutdownTests {
 	}
 
 	@Test
+	void lockIsHeldWhileAClosingExecutorRunsAQueuedTask() throws Exception {
+		CompletableFuture<Boolean> firstMayFinish = new CompletableFuture<>();
+		this.context.registerBean(ThreadPoolTaskExecutor.class);
+		registerSlowBean(0);
+		start();
+		ThreadPoolTaskExecutor executor = this.context.getBean(ThreadPoolTaskExecutor.class);
+		executor.execute(firstMayFinish::join);
+		executor.execute(this::work);
+		CompletableFuture<Void> closed = begin(Event.CLOSE);
+		try {
+			await().until(() -> !executor.isRunning());
+		}
+		finally {
+			firstMayFinish.complete(true);
+		}
+		this.working.get();
+		await().during(Duration.ofMillis(200)).until(this::isHeld);
+		this.mayFinish.complete(true);
+		closed.get();
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void lockIsNotReleasedIfSpringStopsWaitingForAnExecutor(Event event) throws Exception {
+		this.phaseTimeout = "200ms";
+		startWith(Work.EXECUTOR_TASK);
+		this.working.get();
+		begin(event).get();
+		await().during(Duration.ofMillis(200)).until(this::isHeld);
+	}
+
+	@Test
 	void lockIsNotReleasedIfSpringStopsWaitingForAContainer() {
 		this.phaseTimeout = "200ms";
 		startWith(Work.CONTAINER);

@@ -2,7 +2,11 @@ package io.distributedlock.application.examples;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.leader.LeaderElection;
@@ -13,6 +17,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.slf4j.LoggerFactory;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -55,6 +60,40 @@ class LeaderRecipesTests {
 		await().until(() -> StringUtils.countOccurrencesOf(output.getOut(), "Booked an entry") == 2);
 		second.shutDown();
 		assertThat(output.getAll()).doesNotContainPattern("(WARN|ERROR).*LeaderElection");
+	}
+
+	@Test
+	@Example(page = Page.RECIPES, section = "Leader election", classes = "LedgerListener", libraries = "target/jms")
+	void resigningLeaderWaitsForASlowMessage(ExampleProject project) {
+		ExampleInstance leader = project.start(WebApplicationType.NONE, LOG_EXAMPLE, BROKER, TIMEOUT,
+				"--spring.jms.listener.receive-timeout=50ms");
+		CompletableFuture<Boolean> working = new CompletableFuture<>();
+		CompletableFuture<Boolean> mayFinish = new CompletableFuture<>();
+		// The listener of the recipe only logs, so its logger makes it slow.
+		AppenderBase<ILoggingEvent> slow = new AppenderBase<>() {
+
+			@Override
+			protected void append(ILoggingEvent event) {
+				working.complete(true);
+				mayFinish.join();
+			}
+
+		};
+		Logger logger = (Logger) LoggerFactory.getLogger("com.example.demo.LedgerListener");
+		slow.start();
+		logger.addAppender(slow);
+		CompletableFuture<Boolean> released = new CompletableFuture<>();
+		try {
+			send(leader);
+			await().until(working::isDone);
+			leader.bean(LeaderElection.class).stop(() -> released.complete(true));
+			await().during(Duration.ofMillis(500)).until(() -> !released.isDone());
+		}
+		finally {
+			mayFinish.complete(true);
+			logger.detachAppender(slow);
+		}
+		await().until(released::isDone);
 	}
 
 	@Test
