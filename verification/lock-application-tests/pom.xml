@@ -151,6 +151,22 @@
 			<artifactId>jakarta.jms-api</artifactId>
 			<scope>test</scope>
 		</dependency>
+		<!-- For the deployment tests. Without Spring Boot's JMS modules, these configure nothing in other tests. -->
+		<dependency>
+			<groupId>org.apache.activemq</groupId>
+			<artifactId>activemq-broker</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.springframework</groupId>
+			<artifactId>spring-jms</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>net.javacrumbs.shedlock</groupId>
+			<artifactId>shedlock-spring</artifactId>
+			<scope>test</scope>
+		</dependency>
 		<!-- For the WebFlux recipe, which runs on Tomcat. Spring MVC remains the default. -->
 		<dependency>
 			<groupId>org.springframework.boot</groupId>

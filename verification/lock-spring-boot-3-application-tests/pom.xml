@@ -171,8 +171,10 @@
 			<plugin>
 				<artifactId>maven-compiler-plugin</artifactId>
 				<configuration>
-					<!-- @MockitoBean exists since Spring Boot 3.4. -->
 					<testExcludes>
+						<!-- A context can be paused and restarted since Spring Boot 4.0. -->
+						<testExclude>**/application/deployment/*</testExclude>
+						<!-- @MockitoBean exists since Spring Boot 3.4. -->
 						<testExclude>**/application/mocks/*</testExclude>
 					</testExcludes>
 				</configuration>
