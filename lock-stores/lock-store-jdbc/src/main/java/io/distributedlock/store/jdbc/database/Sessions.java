@@ -1,12 +1,12 @@
 package io.distributedlock.store.jdbc.database;
 
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
 
@@ -42,6 +42,8 @@ public final class Sessions {
 
 	private volatile SessionSetup setup = SessionSetup.NONE;
 
+	private volatile BooleanSupplier poolIsBusy = () -> false;
+
 	private volatile boolean networkTimeouts = true;
 
 	private volatile boolean told;
@@ -63,6 +65,7 @@ public final class Sessions {
 	public void learn(Connection connection) throws SQLException {
 		this.otherIsolation = connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
 		this.setup = this.dialect.sql().sessionSetup(connection, this.otherIsolation);
+		this.poolIsBusy = PoolExhaustion.check(this.source, () -> this.failures.lately() == null);
 	}
 
 	/**
@@ -110,23 +113,7 @@ public final class Sessions {
 	 */
 	public StoreException timedOut(boolean sent) {
 		StoreException failure = JdbcErrors.timedOut(this.address, sent, this.failures.lately());
-		return (!sent && mayBeExhausted()) ? new BusyPoolException(failure) : failure;
-	}
-
-	// HikariCP also blocks its callers during an outage, but then it is not full.
-	private boolean mayBeExhausted() {
-		try {
-			Class<?> hikari = Class.forName("com.zaxxer.hikari.HikariDataSource");
-			Object pool = this.source.unwrap(hikari);
-			Method state = hikari.getMethod("getHikariPoolMXBean");
-			return (int) state.getReturnType()
-				.getMethod("getActiveConnections")
-				.invoke(state.invoke(pool)) >= (int) hikari.getMethod("getMaximumPoolSize").invoke(pool);
-		}
-		catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
-			// This is another kind of pool.
-			return this.failures.lately() == null;
-		}
+		return (!sent && this.poolIsBusy.getAsBoolean()) ? new BusyPoolException(failure) : failure;
 	}
 
 	public DataSource source() {
