@@ -61,8 +61,8 @@ public final class ScheduledJobs {
 			LoggerFactory.getLogger(ScheduledJobs.class)
 				.warn("{} is scheduled on every instance, and the lock '{}' only makes the instances run it in turn."
 						+ " To run it on one instance, set these attributes of @DistributedLock: waitTime = \"0s\", minHold = \"{}\"{}, onFailure = OnFailure.SKIP.{}"
-						+ " If every instance should run it, set only waitTime.", job.location(),
-						Printable.of(job.name()), text,
+						+ " If every instance should run it, set only waitTime, for example to \"3s\", which silences this warning.",
+						job.location(), Printable.of(job.name()), text,
 						(minHold > Objects.requireNonNull(job.settings().maxHold()).toMillis())
 								? ", maxHold = \"" + text + "\"" : "",
 						(job.returnType().isPrimitive() && job.returnType() != void.class)

@@ -134,7 +134,7 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 	 */
 	public boolean isLeader() {
 		Lease lease = this.leadership;
-		return lease != null && lease.isHeld();
+		return lease != null && isRunning() && lease.isHeld();
 	}
 
 	/**
@@ -312,6 +312,7 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 			}
 			stepDown(started, margin);
 		}
+		logger.info("This instance is no longer the leader of '{}'", this.displayName);
 		if (failed.complete(true) && !stop.isDone()) {
 			logger.warn("This instance stopped leading '{}' because the lock was not renewed in time."
 					+ " Check the connection to the store '{}'.", this.displayName, lease.store());

@@ -68,6 +68,7 @@ class LeaderStartupTests {
 			await().until(election::isLeader);
 			election.stop(() -> {
 			});
+			assertThat(election.isLeader()).isFalse();
 			await().until(() -> context.getBean(LockEngine.class).find(LockKey.of("leader"), null).isEmpty());
 		});
 	}
