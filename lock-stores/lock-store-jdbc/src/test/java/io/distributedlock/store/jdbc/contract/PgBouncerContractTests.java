@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.jdbc.Databases;
@@ -20,6 +21,7 @@ import io.distributedlock.test.PermitContractTests;
 import io.distributedlock.test.RealTimeBench;
 import io.distributedlock.test.SharedContractTests;
 import io.distributedlock.test.SignalContractTests;
+import io.distributedlock.testsupport.BurstsRunAlone;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -28,6 +30,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * as the warning at the start says.
  */
 @Tag("all")
+@ResourceLock(providers = BurstsRunAlone.class)
 class PgBouncerContractTests extends LockStoreContractTests
 		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

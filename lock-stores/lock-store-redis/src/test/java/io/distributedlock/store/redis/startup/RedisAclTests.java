@@ -155,9 +155,10 @@ class RedisAclTests {
 		try (StoreFixture fixture = StoreFixture.of(user("lettuce", "secret"))) {
 			RedisLockStore store = fixture.store();
 			if (command.equals("subscribe")) {
-				assertThat(store.check()).singleElement()
+				// The check names the latest failure, which can be that of a connection.
+				await().untilAsserted(() -> assertThat(store.check()).singleElement()
 					.asString()
-					.contains("SUBSCRIBE", "docs/reference/stores/redis.md");
+					.contains("SUBSCRIBE", "docs/reference/stores/redis.md"));
 				assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
 				assertThat(((Refused) fixture.enqueue(KEY, this.b)).queued()).isFalse();
 				return;
