@@ -28,6 +28,7 @@
 #   --only NAME,...            scenarios, such as 20x4,100x8
 #   --contenders NAME,...      contenders, such as ours,ours-fair,mixed; with --only, each runs in each selected scenario
 #   --store NAME               redis (default), postgres, mysql or mariadb
+#   --rounds N                 how often each measurement is repeated (default: 1)
 #   --seconds N                the length of each measurement (default: 6)
 #   --warm-up SECONDS          the warm-up of a new JVM (default: 8)
 set -eu
@@ -52,7 +53,7 @@ case $1 in
     BENCH_SKIP_BUILD=1 "$module/run.sh" fleet --only 3x8 --contenders ours,ours-fair --seconds 1 --warm-up 0 \
       --jvm "$quick_start" --out "$module/target/benchmarks/smoke/fleet.json"
     # Each library, client and kind of load occurs at least once.
-    set -- all --only new-4,fair-3x8,wake-up,transfers,annotation-1,postgres-latency,etcd-1,zookeeper-1 \
+    set -- all --only new-4,rejected-4,min-hold-4,fair-3x8,wake-up,transfers,annotation-1,postgres-latency,etcd-1,zookeeper-1 \
       --contenders ours-lettuce,background-jedis,si-jedis,shedlock-lettuce,lock4j-jedis,redisson,raw-socket,ours,si,jetcd,curator \
       --rounds 3 --turn 150 --warm-up 0 --jvm "$quick_start" \
       --out "$module/target/benchmarks/smoke/results.json" "${@:2}"

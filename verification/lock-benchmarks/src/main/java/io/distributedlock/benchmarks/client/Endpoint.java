@@ -2,8 +2,6 @@ package io.distributedlock.benchmarks.client;
 
 import java.time.Duration;
 
-import javax.sql.DataSource;
-
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Group;
@@ -30,6 +28,9 @@ record Endpoint(Group group, Client client, int port, String prefix, int jdbcCon
 
 	/** The expiry of all locks, which is the default of most of the libraries. */
 	static final Duration TTL = Duration.ofSeconds(30);
+
+	/** The minimum hold time of a job. */
+	static final Duration MIN_HOLD = Duration.ofSeconds(10);
 
 	/** Long enough that no caller times out. */
 	static final Duration WAIT_TIME = Duration.ofSeconds(30);
@@ -61,7 +62,7 @@ record Endpoint(Group group, Client client, int port, String prefix, int jdbcCon
 		return factory;
 	}
 
-	DataSource database() {
+	HikariDataSource database() {
 		HikariDataSource dataSource = new HikariDataSource();
 		dataSource.setJdbcUrl(this.group.jdbcUrl(this.port));
 		dataSource.setMaximumPoolSize(this.jdbcConnections);

@@ -6,7 +6,7 @@ import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.plan.Library;
 
-import org.springframework.integration.redis.util.RedisLockRegistry;
+import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * One instance of a fleet, with its own client or pool. It is thread-safe, and lives as
@@ -31,8 +31,9 @@ public interface FleetInstance {
 		return switch (library) {
 			case OURS, RELEASE -> new OurClient(library, endpoint);
 			case REDISSON -> RedissonLocks.forFleet(endpoint);
+			case NATIVE -> new DatabaseLocks(endpoint);
 			case SPRING_INTEGRATION -> {
-				RedisLockRegistry registry = new RedisLockRegistry(endpoint.redis(), prefix, Endpoint.TTL);
+				LockRegistry<?> registry = PeerClients.registry(endpoint);
 				yield (key, fair, section) -> PeerClients.tryRun(registry.obtain(key), section);
 			}
 			default -> throw new IllegalArgumentException(library + " does not take part in a fleet");

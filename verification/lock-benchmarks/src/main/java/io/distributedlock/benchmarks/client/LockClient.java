@@ -1,5 +1,7 @@
 package io.distributedlock.benchmarks.client;
 
+import java.util.List;
+
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Group;
 
@@ -14,6 +16,22 @@ public interface LockClient {
 	 * @return {@code false} if the lock was held and the library cannot wait
 	 */
 	boolean run(String key, Runnable section) throws Exception;
+
+	/**
+	 * Runs the critical section as a job does, which does not wait for the lock, and
+	 * keeps it for a minimum time.
+	 * @return {@code false} if the lock was held
+	 */
+	default boolean runJob(String key, Runnable section) {
+		throw new UnsupportedOperationException("This library has no minimum hold time");
+	}
+
+	/**
+	 * Lets another instance hold locks until the JVM exits.
+	 */
+	default void holdElsewhere(List<String> keys) {
+		throw new UnsupportedOperationException("This library takes no part in the scenarios of jobs");
+	}
 
 	/**
 	 * Runs the critical section under a lock that is granted in the order of arrival.
@@ -61,6 +79,7 @@ public interface LockClient {
 			case JETCD -> new JetcdLocks(endpoint);
 			case CURATOR -> new CuratorLocks(endpoint);
 			case RAW -> RawClients.connect(endpoint);
+			case NATIVE -> throw new IllegalArgumentException("The database's own lock takes part only in fleets");
 		};
 	}
 

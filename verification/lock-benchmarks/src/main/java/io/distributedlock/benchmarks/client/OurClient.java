@@ -1,7 +1,9 @@
 package io.distributedlock.benchmarks.client;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
@@ -35,11 +37,14 @@ final class OurClient implements LockClient, FleetInstance {
 
 	private final boolean background;
 
+	private final Supplier<LockStore> stores;
+
 	OurClient(Library library, Endpoint endpoint) {
 		this.background = library == Library.BACKGROUND;
 		LockSettings settings = LockSettings.NONE.withWaitTime(Endpoint.WAIT_TIME);
+		this.stores = () -> store(library, endpoint);
 		this.engine = LockEngine.builder()
-			.store(store(library, endpoint))
+			.store(this.stores.get())
 			.locks(Map.of(NAME, this.background ? settings.withBackgroundRelease(true) : settings))
 			.build();
 	}
@@ -85,6 +90,17 @@ final class OurClient implements LockClient, FleetInstance {
 	}
 
 	@Override
+	public boolean runJob(String key, Runnable section) {
+		return tryRun(LockRequest.of(NAME, key).withWaitTime(Duration.ZERO).withMinHold(Endpoint.MIN_HOLD), section);
+	}
+
+	@Override
+	public void holdElsewhere(List<String> keys) {
+		LockEngine other = LockEngine.builder().store(this.stores.get()).build();
+		keys.forEach((key) -> other.acquire(LockRequest.of(NAME, key).withTtl(Duration.ofHours(1))));
+	}
+
+	@Override
 	public void runFair(String key, Runnable section) {
 		run(LockRequest.of(NAME, key).withFair(true), section);
 	}
@@ -98,7 +114,10 @@ final class OurClient implements LockClient, FleetInstance {
 
 	@Override
 	public boolean tryRun(String key, boolean fair, Runnable section) {
-		LockRequest request = LockRequest.of(NAME, key).withFair(fair).withWaitTime(FleetInstance.WAIT_TIME);
+		return tryRun(LockRequest.of(NAME, key).withFair(fair).withWaitTime(FleetInstance.WAIT_TIME), section);
+	}
+
+	private boolean tryRun(LockRequest request, Runnable section) {
 		try (Lease lease = this.engine.tryAcquire(request).orElse(null)) {
 			if (lease != null) {
 				section.run();

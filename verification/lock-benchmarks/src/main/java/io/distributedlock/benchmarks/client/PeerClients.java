@@ -61,17 +61,23 @@ final class PeerClients {
 	}
 
 	static LockClient springIntegration(Endpoint endpoint) {
-		LockRegistry<?> registry = endpoint.group().isDatabase() ? jdbcRegistry(endpoint)
-				: new RedisLockRegistry(endpoint.redis(), endpoint.prefix(), Endpoint.TTL);
+		LockRegistry<?> registry = registry(endpoint);
 		return (key, section) -> run(registry.obtain(key), section);
+	}
+
+	static LockRegistry<?> registry(Endpoint endpoint) {
+		return endpoint.group().isDatabase() ? jdbcRegistry(endpoint)
+				: new RedisLockRegistry(endpoint.redis(), endpoint.prefix(), Endpoint.TTL);
 	}
 
 	private static JdbcLockRegistry jdbcRegistry(Endpoint endpoint) {
 		DataSource database = endpoint.database();
-		new JdbcTemplate(database).execute("""
-				CREATE TABLE %s_LOCK (lock_key CHAR(36) NOT NULL, region VARCHAR(100) NOT NULL, client_id CHAR(36),
-				created_date TIMESTAMP(6) NOT NULL, expired_after TIMESTAMP(6) NOT NULL, PRIMARY KEY (lock_key, region))
-				""".formatted(endpoint.prefix()));
+		new JdbcTemplate(database).execute(
+				"""
+						CREATE TABLE IF NOT EXISTS %s_LOCK (lock_key CHAR(36) NOT NULL, region VARCHAR(100) NOT NULL, client_id CHAR(36),
+						created_date TIMESTAMP(6) NOT NULL, expired_after TIMESTAMP(6) NOT NULL, PRIMARY KEY (lock_key, region))
+						"""
+					.formatted(endpoint.prefix()));
 		DefaultLockRepository repository = new DefaultLockRepository(database);
 		repository.setPrefix(endpoint.prefix() + "_");
 		if (endpoint.group() == Group.POSTGRES) {
@@ -88,15 +94,7 @@ final class PeerClients {
 	static LockClient shedLock(Endpoint endpoint) {
 		LockProvider provider = endpoint.group().isDatabase() ? jdbcProvider(endpoint)
 				: new RedisLockProvider(endpoint.redis(), endpoint.prefix());
-		return (key, section) -> {
-			Optional<SimpleLock> lock = provider
-				.lock(new LockConfiguration(Instant.now(), key, Endpoint.TTL, Duration.ZERO));
-			if (lock.isPresent()) {
-				section.run();
-				lock.get().unlock();
-			}
-			return lock.isPresent();
-		};
+		return new ShedLockClient(provider);
 	}
 
 	private static LockProvider jdbcProvider(Endpoint endpoint) {
@@ -135,6 +133,37 @@ final class PeerClients {
 			}
 			return true;
 		};
+	}
+
+	private record ShedLockClient(LockProvider provider) implements LockClient {
+
+		@Override
+		public boolean run(String key, Runnable section) {
+			return run(key, Duration.ZERO, section);
+		}
+
+		@Override
+		public boolean runJob(String key, Runnable section) {
+			return run(key, Endpoint.MIN_HOLD, section);
+		}
+
+		private boolean run(String key, Duration minHold, Runnable section) {
+			Optional<SimpleLock> lock = this.provider
+				.lock(new LockConfiguration(Instant.now(), key, Endpoint.TTL, minHold));
+			if (lock.isPresent()) {
+				section.run();
+				lock.get().unlock();
+			}
+			return lock.isPresent();
+		}
+
+		@Override
+		public void holdElsewhere(List<String> keys) {
+			keys.forEach((key) -> this.provider
+				.lock(new LockConfiguration(Instant.now(), key, Duration.ofDays(1), Duration.ZERO))
+				.orElseThrow());
+		}
+
 	}
 
 }

@@ -125,7 +125,7 @@ public final class FleetDriver {
 			throws IOException, InterruptedException {
 		for (FleetScenario scenario : this.options.scenarios()) {
 			for (FleetContender contender : contenders) {
-				if (this.options.includes(contender, scenario)) {
+				for (int i = 0; i < this.options.rounds() && this.options.includes(contender, scenario); i++) {
 					// One call of each instance opens its connections.
 					runUnmeasured(new FleetScenario(scenario.instances(), 1, 1, 0), contender, Duration.ZERO);
 					results.accept(measure(scenario, contender));

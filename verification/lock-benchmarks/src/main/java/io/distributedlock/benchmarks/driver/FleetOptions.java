@@ -19,13 +19,14 @@ import io.distributedlock.benchmarks.plan.Library;
  * @param scenarios the selected scenarios
  * @param contenders the selected contenders
  * @param allCombinations whether each contender runs in each scenario
+ * @param rounds how often each measurement is repeated
  * @param common the options that all runs have, where a turn is one measurement
  */
 public record FleetOptions(Group store, List<FleetScenario> scenarios, List<FleetContender> contenders,
-		boolean allCombinations, Options common) {
+		boolean allCombinations, int rounds, Options common) {
 
 	private static final Set<String> NAMES = Set.of("--only", "--contenders", "--release", "--seconds", "--warm-up",
-			"--round-trip", "--store", "--jvm", "--out");
+			"--rounds", "--round-trip", "--store", "--jvm", "--out");
 
 	/**
 	 * On two processors, the optimizing compiler would still occupy one of them after a
@@ -45,7 +46,7 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 		Options.requireKnown("scenario", only, FleetScenario.ALL.stream().map(FleetScenario::id).toList());
 		Group store = store(values.getOrDefault("--store", "redis"));
 		List<FleetContender> available = FleetContender.ALL.stream()
-			.filter((each) -> store == Group.REDIS || each.libraries().stream().noneMatch(Library::isPeer))
+			.filter((each) -> !each.libraries().contains((store == Group.REDIS) ? Library.NATIVE : Library.REDISSON))
 			.toList();
 		Options.requireKnown("contender", names, available.stream().map(FleetContender::id).toList());
 		String release = values.get("--release");
@@ -63,7 +64,7 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
 		return new FleetOptions(store,
 				FleetScenario.ALL.stream().filter((each) -> only.isEmpty() || only.contains(each.id())).toList(),
-				contenders, !only.isEmpty() && !names.isEmpty(), common);
+				contenders, !only.isEmpty() && !names.isEmpty(), Options.number(values, "--rounds", 1, 1), common);
 	}
 
 	private static Group store(String id) {

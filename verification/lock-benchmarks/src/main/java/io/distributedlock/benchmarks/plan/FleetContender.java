@@ -15,7 +15,7 @@ public record FleetContender(List<Library> libraries, boolean fair) {
 	public static final List<FleetContender> ALL = List.of(of(false, Library.OURS), of(true, Library.OURS),
 			of(false, Library.RELEASE), of(true, Library.RELEASE), of(false, Library.OURS, Library.RELEASE),
 			of(true, Library.OURS, Library.RELEASE), of(false, Library.REDISSON), of(true, Library.REDISSON),
-			of(false, Library.SPRING_INTEGRATION));
+			of(false, Library.SPRING_INTEGRATION), of(false, Library.NATIVE));
 
 	private static FleetContender of(boolean fair, Library... libraries) {
 		return new FleetContender(List.of(libraries), fair);
@@ -49,6 +49,7 @@ public record FleetContender(List<Library> libraries, boolean fair) {
 	 */
 	public boolean runsByDefault(FleetScenario scenario) {
 		return switch (scenario.id()) {
+			case "3x4" -> false;
 			case "10x4", "100x4" -> id().equals("ours");
 			case "20x4", "80x4" -> !needsRelease() || !this.fair;
 			case "100x8" -> !needsRelease() || this.fair;

@@ -13,9 +13,9 @@ import java.util.List;
 public record FleetScenario(int instances, int threads, int holdMillis, int pauseMillis) {
 
 	/** In ascending order of size, because a JVM never removes an instance. */
-	public static final List<FleetScenario> ALL = List.of(new FleetScenario(3, 8, 1, 0), new FleetScenario(10, 4, 1, 0),
-			new FleetScenario(20, 4, 1, 0), new FleetScenario(80, 4, 1, 0), new FleetScenario(100, 4, 1, 0),
-			new FleetScenario(100, 8, 2, 1000));
+	public static final List<FleetScenario> ALL = List.of(new FleetScenario(3, 4, 1, 0), new FleetScenario(3, 8, 1, 0),
+			new FleetScenario(10, 4, 1, 0), new FleetScenario(20, 4, 1, 0), new FleetScenario(80, 4, 1, 0),
+			new FleetScenario(100, 4, 1, 0), new FleetScenario(100, 8, 2, 1000));
 
 	/**
 	 * Returns the name on the command line and in tables, such as {@code 20x4}.

@@ -32,6 +32,9 @@ public enum Library {
 	/** Curator's mutex. */
 	CURATOR("curator", "Curator"),
 
+	/** The database's own lock. */
+	NATIVE("native", "The database's own lock"),
+
 	/** Two commands or SQL statements without a library. */
 	RAW("raw", "Two bare commands");
 

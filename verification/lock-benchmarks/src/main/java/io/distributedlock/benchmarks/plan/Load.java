@@ -29,8 +29,8 @@ public record Load(Kind kind, int threads, int holdMicros, int rate) {
 	 */
 	public Load check() {
 		return switch (this.kind) {
-			case WAKE_UP -> this;
-			case NEW_KEYS -> new Load(Kind.PAIRED_KEYS, CHECK_THREADS, CHECK_HOLD_MICROS);
+			case WAKE_UP, REJECTED -> this;
+			case NEW_KEYS, MIN_HOLD -> new Load(Kind.PAIRED_KEYS, CHECK_THREADS, CHECK_HOLD_MICROS);
 			default -> new Load(this.kind, CHECK_THREADS, CHECK_HOLD_MICROS);
 		};
 	}
@@ -52,6 +52,12 @@ public record Load(Kind kind, int threads, int holdMicros, int rate) {
 
 		/** New keys, each of which is requested by two consecutive calls. */
 		PAIRED_KEYS,
+
+		/** A new key for each call, which is kept for a minimum time. */
+		MIN_HOLD,
+
+		/** Keys that another instance holds, requested in turn without waiting. */
+		REJECTED,
 
 		/** 1,000 keys, of which the n-th is requested 1/n as often as the first. */
 		ZIPF,

@@ -2,6 +2,7 @@ package io.distributedlock.benchmarks.plan;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Load.Kind;
@@ -31,13 +32,16 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 	 */
 	public static List<Scenario> all() {
 		List<Scenario> all = new ArrayList<>(inOneJvm());
+		all.addAll(jobs("", "Redis", Group.REDIS, Client.LETTUCE));
 		all.addAll(inSeveralJvms());
 		List<Contender> annotations = onRedis(Library.OURS, Library.BACKGROUND, Library.RELEASE, Library.LOCK4J);
 		all.add(newKeys("annotation", "Annotation, new key for each call", Group.ANNOTATION, 1, annotations));
 		all.add(newKeys("annotation", "Annotation, new key for each call", Group.ANNOTATION, 4, annotations));
 		Library[] onDatabase = { Library.SPRING_INTEGRATION, Library.SHEDLOCK, Library.RAW };
 		all.addAll(onStore(Group.POSTGRES, "PostgreSQL", onDatabase));
+		all.addAll(jobs("postgres-", "PostgreSQL", Group.POSTGRES, Client.DEFAULT));
 		all.addAll(onStore(Group.MYSQL, "MySQL", onDatabase));
+		all.addAll(jobs("mysql-", "MySQL", Group.MYSQL, Client.DEFAULT));
 		all.addAll(onStore(Group.MARIADB, "MariaDB", onDatabase));
 		all.addAll(onStore(Group.ETCD, "etcd", Library.JETCD));
 		all.addAll(onStore(Group.ZOOKEEPER, "ZooKeeper", Library.CURATOR));
@@ -71,6 +75,17 @@ public record Scenario(String id, String title, Group group, int jvms, Load load
 				contended("wake-up", "Wake-up of a waiter in another JVM", 2, new Load(Kind.WAKE_UP, 1, 8000), both),
 				contended("transfers", "Two of ten locks, 3 JVMs x 16 threads", 3, new Load(Kind.TRANSFER, 16, 0),
 						both));
+	}
+
+	private static List<Scenario> jobs(String prefix, String store, Group group, Client client) {
+		List<Contender> contenders = Stream.of(Library.OURS, Library.RELEASE, Library.SHEDLOCK)
+			.map((library) -> Contender.of(library, client))
+			.toList();
+		return List.of(
+				new Scenario(prefix + "rejected-4", store + ", rejected call, 4 threads", group, 1,
+						new Load(Kind.REJECTED, 4, 0), MANY_ROUNDS, contenders),
+				new Scenario(prefix + "min-hold-4", store + ", call with minHold, 4 threads", group, 1,
+						new Load(Kind.MIN_HOLD, 4, 0), MANY_ROUNDS, contenders));
 	}
 
 	private static List<Scenario> onStore(Group group, String store, Library... peers) {

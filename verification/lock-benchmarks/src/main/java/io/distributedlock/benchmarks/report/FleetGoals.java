@@ -1,8 +1,10 @@
 package io.distributedlock.benchmarks.report;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BinaryOperator;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
@@ -11,7 +13,8 @@ import io.distributedlock.benchmarks.report.FleetResults.Share;
 
 /**
  * Compares the results of the fleets with this library's goals. A goal is left out if the
- * run lacks one of its measurements. The ratios only apply to Redis.
+ * run lacks one of its measurements. The ratios only apply to Redis. Of several rounds,
+ * the one with the longest wait applies.
  */
 final class FleetGoals {
 
@@ -20,7 +23,9 @@ final class FleetGoals {
 	private final Map<String, Row> rows;
 
 	private FleetGoals(List<Row> rows) {
-		this.rows = rows.stream().collect(Collectors.toMap(Row::name, (row) -> row));
+		this.rows = rows.stream()
+			.collect(Collectors.toMap(Row::name, (row) -> row,
+					BinaryOperator.maxBy(Comparator.comparingDouble(Row::longestWaitMillis))));
 	}
 
 	static List<List<String>> of(List<Row> rows) {

@@ -51,7 +51,8 @@ final class Goals {
 		return switch (comparison.scenario()) {
 			// Two round trips are the limit for all libraries.
 			case "new-1", "new-4", "new-16" -> 0.97;
-			case "new-64", "postgres-1", "postgres-4", "postgres-16" -> 1.5;
+			case "postgres-rejected-4", "mysql-rejected-4" -> 1;
+			case "postgres-min-hold-4", "mysql-min-hold-4", "new-64", "postgres-1", "postgres-4", "postgres-16" -> 1.5;
 			case "mysql-1", "mysql-4", "mysql-16", "mariadb-1", "mariadb-4", "mariadb-16" -> 2;
 			default -> 0;
 		};

@@ -1,8 +1,10 @@
 package io.distributedlock.benchmarks.worker;
 
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
 import io.distributedlock.benchmarks.client.LockClient;
 import io.distributedlock.benchmarks.plan.Load.Kind;
@@ -13,6 +15,9 @@ import io.distributedlock.benchmarks.worker.Tally.Count;
  * section, so that a cycle allocates only its key.
  */
 final class Caller implements Runnable {
+
+	/** More keys than threads, so that no two calls share a reply. */
+	static final List<String> HELD_KEYS = IntStream.range(0, 64).mapToObj((i) -> "held-" + i).toList();
 
 	private static final int ACCOUNTS = 10;
 
@@ -85,7 +90,7 @@ final class Caller implements Runnable {
 		Kind kind = this.turn.load().kind();
 		ThreadLocalRandom random = ThreadLocalRandom.current();
 		this.key = switch (kind) {
-			case NEW_KEYS -> this.lastNewKey.incrementAndGet();
+			case NEW_KEYS, MIN_HOLD, REJECTED -> this.lastNewKey.incrementAndGet();
 			case PAIRED_KEYS -> this.lastNewKey.incrementAndGet() / 2;
 			case ZIPF -> 1 + Zipf.THOUSAND.pick(random.nextDouble());
 			case TRANSFER -> 1 + random.nextInt(ACCOUNTS);
@@ -95,6 +100,12 @@ final class Caller implements Runnable {
 		};
 		if (kind == Kind.FAIR) {
 			this.client.runFair(name(this.key), this);
+		}
+		else if (kind == Kind.MIN_HOLD || kind == Kind.REJECTED) {
+			String name = (kind == Kind.MIN_HOLD) ? name(this.key) : HELD_KEYS.get((int) (this.key % HELD_KEYS.size()));
+			if (this.client.runJob(name, this) != (kind == Kind.MIN_HOLD)) {
+				throw new IllegalStateException("The lock " + name + " had an unexpected state");
+			}
 		}
 		else if (kind == Kind.TRANSFER) {
 			this.secondKey = 1 + (this.key + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;

@@ -55,6 +55,8 @@ public final class Worker implements AutoCloseable {
 
 	private long compilerMillis;
 
+	private boolean heldElsewhere;
+
 	Worker(LockClient client, SharedMemory memory, int index) {
 		this.client = client;
 		this.memory = memory;
@@ -97,6 +99,10 @@ public final class Worker implements AutoCloseable {
 	}
 
 	Tally run(Turn turn) throws Exception {
+		if (turn.load().kind() == Kind.REJECTED && !this.heldElsewhere) {
+			this.client.holdElsewhere(Caller.HELD_KEYS);
+			this.heldElsewhere = true;
+		}
 		newlyAllocatedBytes();
 		AtomicLong nextArrival = new AtomicLong(turn.start());
 		List<Future<Tally>> running = new ArrayList<>();

@@ -84,16 +84,17 @@ class OptionsTests {
 		Path out = Path.of("results.json");
 		assertThat(FleetOptions.parse(List.of(), out).contenders()).map(FleetContender::id)
 			.containsExactly("ours", "ours-fair", "redisson", "redisson-fair", "si");
-		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).isEqualTo(FleetContender.ALL);
+		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).map(FleetContender::id)
+			.contains("release", "mixed");
 		assertThatIllegalArgumentException().isThrownBy(() -> FleetOptions.parse(List.of("--contenders", "mixed"), out))
 			.withMessageContaining("need --release DIR");
 	}
 
 	@Test
-	void fleetOnADatabaseHasNoPeers() {
+	void fleetOnADatabaseHasThePeersOfThatStore() {
 		assertThat(FleetOptions.parse(List.of("--store", "mysql"), Path.of("results.json")).contenders())
 			.map(FleetContender::id)
-			.containsExactly("ours", "ours-fair");
+			.containsExactly("ours", "ours-fair", "si", "native");
 	}
 
 	private static Options parse(String... arguments) {
