@@ -14,8 +14,9 @@
 -- Acquires go first: at maxmemory they are refused, but after a release Redis would permit them. Their refusal is an answer
 -- and no error of the script, which would keep the releases behind them from being answered.
 --
--- The short way: what was asked for is free, and nobody waits for what is given back. It has no functions, because to make
--- one costs Redis more than a command does. What it cannot do is left to the rest of the script.
+-- This part acquires free locks and releases locks without waiters. For a single operation, it also rejects a caller that
+-- does not wait, and keeps a key. It has no functions, because creating one costs Redis more than a command does. The rest
+-- of the script handles all other cases.
 local call, pcall, sub = redis.call, redis.pcall, string.sub
 local common = ARGV[3]
 local now_text, mark, in_order, in_time = '0', nil, false, false
@@ -45,7 +46,24 @@ if #ARGV == 4 and #ARGV[4] == 24 then
       call('SET', KEYS[1], now_text)
       return now_text .. '\nG'
     end
+    if not set and sub(common, 25, 25) == 'n' then
+      -- Rejects a caller that does not wait. A replica would have returned an error for the SET.
+      local record = pcall('GET', KEYS[2])
+      if type(record) == 'string' and string.find(record, '^1[hwrcs]') and sub(record, 3, 24) ~= sub(ARGV[4], 3)
+          and tonumber(sub(record, 25, 40)) and tonumber(sub(record, 41, 56)) then
+        return now_text .. '\nR0,' .. call('PTTL', KEYS[2]) .. ',' .. sub(record, 57)
+      end
+    end
     single = 'T' .. (set and set.err or '')
+  end
+elseif #ARGV == 4 and common == '0' then
+  -- A release that keeps the key. At maxmemory, Redis permits the SET only after another write.
+  local record = pcall('GET', KEYS[2])
+  if type(record) == 'string' and sub(record, 1, 24) == sub(ARGV[4], 1, 24) then
+    local keep = sub(ARGV[4], 25)
+    call('PEXPIRE', KEYS[2], keep)
+    call('SET', KEYS[2], '1c......................00000000000000000000000000000000', 'PX', keep)
+    return '0\nF'
   end
 end
 local acquires = tonumber(sub(common, 1, 4))
