@@ -473,7 +473,9 @@ public final class Gate extends LineGate {
 			return;
 		}
 		Grant fresh = new Grant(this, asked, ttl, effective.deadline(), firstToken, tokens, now);
-		fresh.slice = rules().slice((this.attempt != null) ? now - this.attempt.roundStart : 0, now - result.sentAt());
+		Waiter first = this.line.head();
+		fresh.slice = rules().slice((this.attempt != null) ? now - this.attempt.roundStart : 0, now - result.sentAt(),
+				(first != null) ? first.profile.waitTime() : Long.MAX_VALUE);
 		if (this.attempt != null && this.attempt.ghostUntil() != 0) {
 			// A request without a reply may have set the ttl of an earlier caller.
 			fresh.longestTtl = Math.max(ttl, this.attempt.ttl);

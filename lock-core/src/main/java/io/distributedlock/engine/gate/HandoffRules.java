@@ -42,11 +42,14 @@ public record HandoffRules(int leases, long time) {
 	 * instance, so the long slices move from instance to instance.
 	 * @param round the time since that slice began, or since the instance began to wait
 	 * @param latency the duration of the command that acquired the lock
+	 * @param waitTime how long the first caller may wait. A round that approaches this
+	 * time gives up throughput to avoid timeouts.
 	 */
-	long slice(long round, long latency) {
+	long slice(long round, long latency, long waitTime) {
 		long target = Math.max(Math.min(this.time, Long.MAX_VALUE / SLICES_PER_ROUND) * SLICES_PER_ROUND,
 				Math.min(latency * LATENCIES_PER_ROUND, LONGEST_TARGET));
-		long shortest = Math.max(this.time / SHORTEST_SLICE_DIVISOR, latency * LATENCIES_PER_SLICE);
+		long shortest = Math.max(this.time / SHORTEST_SLICE_DIVISOR,
+				(round <= waitTime / 2) ? latency * LATENCIES_PER_SLICE : 0);
 		return Math.min(this.time, Math.max(shortest, target - round));
 	}
 

@@ -414,7 +414,7 @@ final class ReaderGate extends LineGate {
 		}
 		this.attempt = null;
 		SharedGrant shared = new SharedGrant(this, asked, result.ttl(), result.deadline(), token, now);
-		shared.slice = context().handoff().slice(now - asked.roundStart, now - result.sentAt());
+		shared.slice = context().handoff().slice(now - asked.roundStart, now - result.sentAt(), Long.MAX_VALUE);
 		SharedGrant former = this.open;
 		if (former != null) {
 			closeToNewcomers(former);

@@ -80,11 +80,13 @@ class ManyInstancesTests extends VirtualTimeFixture {
 
 	@ParameterizedTest
 	@CsvSource({ "0, 0, 50", "130, 0, 20", "400, 0, 6", "400, 4, 50", "580, 4, 20", "900, 4, 16", "1000, 10, 40",
-			"5000, 100, 50" })
-	void slowStoreHasLongerRoundsAndSlices(long roundMillis, long latencyMillis, long sliceMillis) {
+			"1500, 100, 50", "1501, 100, 6" })
+	void slowStoreHasLongerSlicesUntilARoundTakesHalfOfTheWaitTime(long roundMillis, long latencyMillis,
+			long sliceMillis) {
 		long millisecond = TimeUnit.MILLISECONDS.toNanos(1);
 		HandoffRules rules = new HandoffRules(64, 50 * millisecond);
-		assertThat(rules.slice(roundMillis * millisecond, latencyMillis * millisecond) / millisecond)
+		assertThat(
+				rules.slice(roundMillis * millisecond, latencyMillis * millisecond, 3000 * millisecond) / millisecond)
 			.isEqualTo(sliceMillis);
 	}
 
