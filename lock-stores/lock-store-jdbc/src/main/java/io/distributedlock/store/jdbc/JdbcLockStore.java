@@ -19,9 +19,11 @@ import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Sessions;
+import io.distributedlock.store.jdbc.database.SqlDialect.FastPath;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.operation.Dispatcher;
 import io.distributedlock.store.jdbc.operation.LockTransaction;
+import io.distributedlock.store.jdbc.operation.SnapshotDecisions;
 import io.distributedlock.store.jdbc.signal.Messages;
 import io.distributedlock.store.jdbc.signal.Poller;
 import io.distributedlock.store.jdbc.signal.PostgresListener;
@@ -88,7 +90,8 @@ public final class JdbcLockStore extends JdbcCommands
 		this.signals = new Signals(tables, this.options.queueEntryTtl());
 		LockReader reader = LockReader.of(tables, database.severalStatements(),
 				new SkipLockedCheck(this.sessions, tables, this.options.commandTimeout()));
-		LockTransaction transaction = new LockTransaction(tables, reader, this.clock, this.options, this.signals);
+		LockTransaction transaction = new LockTransaction(tables, reader, this.clock, this.options, this.signals,
+				database.fastPath() == FastPath.POSTGRESQL);
 		LockStatements fast = switch (database.fastPath()) {
 			case NONE -> null;
 			case POSTGRESQL -> new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId());
@@ -98,7 +101,11 @@ public final class JdbcLockStore extends JdbcCommands
 					database.routed());
 		};
 		Duration idle = builder.intervals.idle();
-		this.dispatcher = new Dispatcher(this.sessions, transaction, fast, idle, builder.parallelism, this.name);
+		// ShardingSphere could send a query without a row lock to a replica.
+		SnapshotDecisions snapshots = (fast != null && !database.routed())
+				? new SnapshotDecisions(tables, fast, this.options, this.signals) : null;
+		this.dispatcher = new Dispatcher(this.sessions, transaction, fast, snapshots, idle, builder.parallelism,
+				this.name);
 		this.idle = new IdleConnections(this.sessions, idle, this.name);
 		PostgresListener listener = listener(builder, database.tables());
 		this.listener = listener;

@@ -1,6 +1,7 @@
 package io.distributedlock.store.jdbc;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
@@ -78,6 +79,25 @@ class DatabaseCrashTests {
 		crashAfter(() -> fixture.release(this.key, this.holder, HOUR));
 		assertThat(fixture.renew(this.key, this.holder)).isEqualTo(RenewReply.NOT_OWNER);
 		assertThat(acquire(AttemptId.random())).isInstanceOf(Refused.class);
+	}
+
+	@Test
+	void aHandoverIsDurable() {
+		try (StoreFixture waiter = new StoreFixture(
+				StoreFixture.builder(server.dataSource()).listen(false).queueEntryTtl(HOUR).build())) {
+			// Only the second handover notifies in the call that commits.
+			for (LockKey lock : List.of(LockKey.of("first", this.holder.toString()), this.key)) {
+				fixture.acquire(lock, this.holder);
+				waiter.enqueue(lock, AttemptId.random());
+				if (lock != this.key) {
+					fixture.release(lock, this.holder);
+				}
+			}
+			crashAfter(() -> assertThat(fixture.release(this.key, this.holder)).isEqualTo(new Released(true)));
+			assertThat(server.query("SELECT instance FROM distributed_lock WHERE lock_state = 'R' AND lock_key = '"
+					+ this.key.id() + "'"))
+				.containsExactly(waiter.store.instanceId());
+		}
 	}
 
 	private AcquireReply acquire(AttemptId attempt) {

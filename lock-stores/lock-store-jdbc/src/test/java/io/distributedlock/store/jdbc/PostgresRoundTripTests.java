@@ -1,9 +1,13 @@
 package io.distributedlock.store.jdbc;
 
 import java.util.List;
+import java.util.Map;
+
+import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.store.jdbc.server.PostgresServer;
+import io.distributedlock.testsupport.CallRoundTrips;
 import io.distributedlock.testsupport.RoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
@@ -12,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Counts the round trips of the fast path on the wire (rule D4).
+ * Counts the round trips of each kind of call on the wire.
  */
 @Tag("gate")
 class PostgresRoundTripTests {
@@ -34,6 +38,27 @@ class PostgresRoundTripTests {
 				}
 			}
 		}
+	}
+
+	@Test
+	void otherCallsTakeTheDocumentedRoundTrips() {
+		try (PostgresServer server = PostgresServer.start();
+				TcpProxy proxy = new TcpProxy(server.port());
+				HikariDataSource direct = Databases.pool(server.url(), 6);
+				HikariDataSource proxied = Databases.pool(server.url().replace(":" + server.port(), ":" + proxy.port()),
+						1)) {
+			Databases.initialize(direct);
+			DataSource source = CallRoundTrips.commandsOnly(proxied, direct);
+			try (CallRoundTrips<JdbcLockStore> calls = new CallRoundTrips<>(proxy, store(source), store(source))) {
+				assertThat(calls.medians())
+					.isEqualTo(Map.of("rejected", 1, "duplicate", 1, "keepFor", 2, "read lock", 4, "permit", 4,
+							"first waiter", 2, "re-check", 2, "yield", 2, "handoff", 3, "handoff with successor", 3));
+			}
+		}
+	}
+
+	private static JdbcLockStore store(DataSource source) {
+		return StoreFixture.builder(source).queueEntryTtl(StoreFixture.TTL).reservation(StoreFixture.TTL).build();
 	}
 
 }

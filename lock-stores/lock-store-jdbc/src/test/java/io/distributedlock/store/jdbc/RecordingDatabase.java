@@ -120,6 +120,11 @@ final class RecordingDatabase implements AutoCloseable {
 	}
 
 	private synchronized Result run(String sql, Deque<Object> parameters) throws SQLException {
+		if (sql.contains(" AS entry_state") || sql.contains("k ON CONFLICT DO NOTHING")) {
+			// A snapshot finds no row, and no row is inserted in advance.
+			sql.chars().filter((c) -> c == '?').forEach((c) -> parameters.remove());
+			return new Result(List.of(), 0);
+		}
 		if (!sql.contains("distributed_lock") || sql.contains("set_config") || sql.contains("current_setting")) {
 			if (sql.contains("pg_notify") && ((Object[]) parameters.getFirst())[0].toString().endsWith("_trial")) {
 				this.notifications.add((String) ((Object[]) parameters.getLast())[0]);
@@ -323,6 +328,12 @@ final class RecordingDatabase implements AutoCloseable {
 				}
 				case "getResultSet" -> {
 					return this.results.element().open();
+				}
+				case "getUpdateCount" -> {
+					return this.results.element().count();
+				}
+				case "getConnection" -> {
+					return Proxies.of(Connection.class, new ConnectionCalls());
 				}
 				case "getGeneratedKeys" -> {
 					return new Result(List.of(), 0).open();

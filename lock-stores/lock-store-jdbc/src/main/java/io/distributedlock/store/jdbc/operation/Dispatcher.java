@@ -54,6 +54,8 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final @Nullable LockStatements fast;
 
+	private final @Nullable SnapshotDecisions snapshots;
+
 	private final Duration idle;
 
 	private final String name;
@@ -71,15 +73,17 @@ public final class Dispatcher implements AutoCloseable {
 	/**
 	 * Makes the dispatcher of a store.
 	 * @param fast null if the driver cannot do that
+	 * @param snapshots null if every decision needs a locked row
 	 * @param idle after this time without an operation a thread gives way to a new one
 	 * @param parallelism how many connections are used at once
 	 * @param store name of the store
 	 */
-	public Dispatcher(Sessions sessions, LockTransaction transaction, @Nullable LockStatements fast, Duration idle,
-			int parallelism, String store) {
+	public Dispatcher(Sessions sessions, LockTransaction transaction, @Nullable LockStatements fast,
+			@Nullable SnapshotDecisions snapshots, Duration idle, int parallelism, String store) {
 		this.sessions = sessions;
 		this.transaction = transaction;
 		this.fast = fast;
+		this.snapshots = snapshots;
 		this.idle = idle;
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
@@ -116,7 +120,8 @@ public final class Dispatcher implements AutoCloseable {
 	 * never queues behind what waits for locked rows.
 	 */
 	private boolean hasLane(Lane lane) {
-		return usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.SHARES;
+		return usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.KEEP
+				|| lane == Lane.SHARES;
 	}
 
 	private boolean usesSeparateLanes() {
@@ -197,13 +202,21 @@ public final class Dispatcher implements AutoCloseable {
 	private List<Operation<?>> run(Batch batch) throws InterruptedException {
 		List<Operation<?>> operations = batch.operations();
 		Kind quick = quickKind(batch);
-		for (int tries = 0;; tries++) {
+		SnapshotDecisions snapshots = this.snapshots;
+		int tries = 0;
+		while (true) {
 			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
 			if (operations.isEmpty()) {
 				return List.of();
 			}
 			List<Runnable> answers = new ArrayList<>();
-			Failure failure = attempt(batch.lane(), quick, operations, answers);
+			boolean unlocked = quick == null && snapshots != null && snapshots.accepts(operations);
+			Failure failure = attempt(batch.lane(), quick, unlocked ? snapshots : null, operations, answers);
+			snapshots = (quick != null) ? snapshots : null;
+			if (failure == null && unlocked) {
+				answer(answers);
+				continue;
+			}
 			if (failure == null && quick != null && answers.isEmpty() && !usesSeparateLanes()) {
 				quick = null;
 				continue;
@@ -216,7 +229,7 @@ public final class Dispatcher implements AutoCloseable {
 			}
 			boolean alone = operations.size() == 1;
 			if (failure.kind().isTransient() && (alone || tries < TRIES_TOGETHER)) {
-				pause(tries);
+				pause(tries++);
 			}
 			else if (!alone && failure.kind().isAnswer() && failure.kind() != JdbcErrors.READ_ONLY) {
 				// One operation must not make the others fail.
@@ -230,8 +243,8 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private @Nullable Failure attempt(Lane lane, @Nullable Kind quick, List<Operation<?>> operations,
-			List<Runnable> answers) {
+	private @Nullable Failure attempt(Lane lane, @Nullable Kind quick, @Nullable SnapshotDecisions snapshots,
+			List<Operation<?>> operations, List<Runnable> answers) {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
 			.reduce((a, b) -> (a - b > 0) ? a : b)
@@ -239,17 +252,18 @@ public final class Dispatcher implements AutoCloseable {
 		LockStatements fast = (quick != null) ? this.fast : null;
 		boolean durable = (fast != null && quick != null) ? fast.isDurable(quick)
 				: !operations.stream().allMatch(Operation::isReadOnly);
+		boolean autoCommit = fast != null || snapshots != null;
 		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
-			session = durable ? this.sessions.open(fast != null, deadline)
-					: this.sessions.openWithoutCommitCheck(fast != null, deadline);
+			session = durable ? this.sessions.open(autoCommit, deadline)
+					: this.sessions.openWithoutCommitCheck(autoCommit, deadline);
 			this.open.add(session);
 			List<Operation<?>> awaited = operations.stream()
 				.filter((operation) -> !operation.isLate() && operation.markSent())
 				.toList();
 			if (awaited.isEmpty()) {
-				if (fast == null) {
+				if (!autoCommit) {
 					session.rollback();
 				}
 			}
@@ -258,7 +272,9 @@ public final class Dispatcher implements AutoCloseable {
 			}
 			else {
 				boolean wait = lane == Lane.LOOK && awaited.stream().map(Operation::id).distinct().count() == 1;
-				answers.addAll(this.transaction.run(session, awaited, wait, deadline));
+				answers.addAll((snapshots != null) ? snapshots.run(session, awaited, wait, deadline)
+						: this.transaction.run(session, awaited, wait, deadline));
+				markIfUncertain(session, awaited);
 			}
 			return null;
 		}
@@ -266,7 +282,7 @@ public final class Dispatcher implements AutoCloseable {
 			phase = (session != null) ? session.phase() : Phase.OPENING;
 			JdbcErrors kind = JdbcErrors.of(ex, phase);
 			if (session != null) {
-				if (fast == null) {
+				if (!autoCommit) {
 					session.rollback();
 				}
 				if (kind.isOfConnection()) {
@@ -299,11 +315,15 @@ public final class Dispatcher implements AutoCloseable {
 		}
 		List<Runnable> answers = new ArrayList<>(operations.size());
 		fast.run(session, kind, requests, deadline)
-			.forEach((done) -> answers.add(() -> byKey.get(done.key()).answeredDone(done.firstToken())));
+			.forEach((done) -> answers.add(() -> byKey.get(done.key()).answeredQuickly(done)));
+		markIfUncertain(session, operations);
+		return answers;
+	}
+
+	private static void markIfUncertain(Session session, List<Operation<?>> operations) {
 		if (session.phase() == Phase.COMMITTING) {
 			operations.forEach(Operation::markPossiblyExecuted);
 		}
-		return answers;
 	}
 
 	private static void fail(List<? extends Operation<?>> operations, StoreException failure) {

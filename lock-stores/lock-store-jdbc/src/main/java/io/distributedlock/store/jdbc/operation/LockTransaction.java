@@ -1,6 +1,7 @@
 package io.distributedlock.store.jdbc.operation;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.Set;
 
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
+import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.row.LockRow;
@@ -19,6 +21,7 @@ import io.distributedlock.store.jdbc.row.Signal;
 import io.distributedlock.store.jdbc.signal.Signals;
 import io.distributedlock.store.jdbc.sql.LockReader;
 import io.distributedlock.store.jdbc.sql.LockTables;
+import io.distributedlock.store.jdbc.sql.Sql;
 
 /**
  * Operations on locks in one transaction, which can do everything:
@@ -47,6 +50,9 @@ import io.distributedlock.store.jdbc.sql.LockTables;
  */
 public final class LockTransaction {
 
+	/** More statements than these are sent as batches. */
+	private static final int MOST_JOINED = 8;
+
 	private final LockTables tables;
 
 	private final ServerClock clock;
@@ -57,8 +63,12 @@ public final class LockTransaction {
 
 	private final LockReader reader;
 
+	/** Whether one call can contain the writes and the commit (rule D37). */
+	private final boolean joinsStatements;
+
 	public LockTransaction(LockTables tables, LockReader reader, ServerClock clock, StoreOptions options,
-			Signals signals) {
+			Signals signals, boolean joinsStatements) {
+		this.joinsStatements = joinsStatements;
 		this.tables = tables;
 		this.clock = clock;
 		this.options = options;
@@ -80,7 +90,9 @@ public final class LockTransaction {
 		List<String> keys = operations.stream().map(Operation::id).distinct().toList();
 		long millis = Math.max(1, (deadline - System.nanoTime()) / 1_000_000);
 		long sent = System.nanoTime();
-		LockReader.Reading reading = this.reader.read(connection, keys, wait, millis);
+		LockReader.Reading reading = (wait && operations.stream().anyMatch(Operation::isForbiddenLate))
+				? this.reader.readToAcquire(connection, keys.get(0), millis)
+				: this.reader.read(connection, keys, wait, millis);
 		this.clock.observe(reading.now(), reading.sent(sent), System.nanoTime());
 		Map<String, LockRow> rows = reading.rows();
 		Rules rules = Rules.of(this.options, this.signals.areWanted());
@@ -130,6 +142,14 @@ public final class LockTransaction {
 			return;
 		}
 		List<Signal> news = changed.stream().flatMap((row) -> row.signals().stream()).toList();
+		if (this.joinsStatements && changed.size() == 1 && changed.get(0).read().stored()
+				&& news.stream().noneMatch((signal) -> signal.kind() == Signal.REVOKED)) {
+			List<Sql> writes = this.tables.statements(changed.get(0));
+			if (writes.size() <= MOST_JOINED && urgent.stream().noneMatch(Operation::isLate)) {
+				commitInOneCall(session, changed.get(0), writes, news);
+				return;
+			}
+		}
 		int timeoutSeconds = this.tables.dialect().sql().usesWriteTimeout() ? Sessions.seconds(deadline) : 0;
 		this.tables.write(session.connection(), changed, timeoutSeconds);
 		this.signals.leave(session.connection(), news, now, timeoutSeconds);
@@ -143,6 +163,39 @@ public final class LockTransaction {
 		}
 		session.commit();
 		this.signals.send(session, news);
+	}
+
+	/**
+	 * Writes, commits and notifies in one round trip. The row is locked, so no write can
+	 * conflict. The notification follows the commit in a separate transaction.
+	 */
+	private void commitInOneCall(Session session, LockRow row, List<Sql> writes, List<Signal> news)
+			throws SQLException {
+		Sql commit = writes.stream().reduce(Sql::then).orElseThrow().then(Sql.of("COMMIT"));
+		Sql notification = this.signals.notification(news);
+		try (PreparedStatement statement = ((notification != null) ? commit.then(notification) : commit)
+			.prepare(session.connection())) {
+			session.committing();
+			try {
+				statement.execute();
+			}
+			catch (SQLException ex) {
+				if (notification == null) {
+					throw ex;
+				}
+				this.signals.notificationFailed();
+				throw new SQLException("The outcome of the commit is unknown: " + ex.getMessage(), "08007", ex);
+			}
+			PostgresDriver.requireReplicated(statement.getWarnings());
+			if (row.isChanged() && statement.getUpdateCount() != 1) {
+				throw new SQLException("The row of " + row.key() + " changed although it was locked");
+			}
+		}
+		// The driver sends nothing, but the pool learns that the transaction has ended.
+		session.commit();
+		if (notification == null) {
+			this.signals.send(session, news);
+		}
 	}
 
 	/**

@@ -75,6 +75,30 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		return false;
 	}
 
+	/** Returns the likely outcome if the fast path does not decide the operation. */
+	Expectation expectation() {
+		return Expectation.TRANSACTION;
+	}
+
+	/**
+	 * A likely outcome, which determines whether a snapshot is read first.
+	 */
+	enum Expectation {
+
+		/** A rejection that writes nothing. */
+		REJECTION,
+
+		/** A rejection that extends the caller's queue entry. */
+		REFRESH,
+
+		/** A new queue entry, or a release that removes one entry or share. */
+		QUEUE_CHANGE,
+
+		/** An outcome that needs a full transaction. */
+		TRANSACTION
+
+	}
+
 	/**
 	 * Operations that meet in a lane share a transaction.
 	 */
@@ -88,6 +112,9 @@ public abstract class Operation<R> extends PendingCommand<R> {
 
 		/** Releases of grants that nobody waits for. */
 		RELEASE(64, Kind.RELEASE),
+
+		/** Releases that keep the key. */
+		KEEP(64, Kind.KEEP),
 
 		/** Acquires of locks that are free. */
 		ACQUIRE(64, Kind.ACQUIRE),

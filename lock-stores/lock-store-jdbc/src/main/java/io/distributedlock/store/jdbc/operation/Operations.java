@@ -17,12 +17,14 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
+import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.row.ExclusiveCommands;
 import io.distributedlock.store.jdbc.row.ForcedRelease;
 import io.distributedlock.store.jdbc.row.Inspection;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.StrictOrderCommands;
 import io.distributedlock.store.jdbc.signal.Signals;
+import io.distributedlock.store.jdbc.sql.LockStatements.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,21 @@ import org.jspecify.annotations.Nullable;
 public final class Operations {
 
 	private Operations() {
+	}
+
+	/**
+	 * A repeated request usually re-checks its queue entry, unless it claims a
+	 * reservation.
+	 */
+	private static Lane acquireLane(AcquireCommand command, Signals signals) {
+		return (command.repeated() && !signals.isReserved(command.attempt())) ? Lane.LOOK : Lane.ACQUIRE;
+	}
+
+	private static Lane releaseLane(ReleaseCommand command, Signals signals) {
+		if (command.keepFor().compareTo(Duration.ZERO) > 0) {
+			return Lane.KEEP;
+		}
+		return signals.hasWaiters(command.attempt()) ? Lane.LOOK : Lane.RELEASE;
 	}
 
 	/**
@@ -44,9 +61,28 @@ public final class Operations {
 
 		public Acquire(AcquireCommand command, boolean enqueue, long deadline, Signals signals) {
 			super(command.key(), command.attempt(), command.ttl(), command.tokens(), deadline,
-					command.repeated() ? Lane.LOOK : Lane.ACQUIRE);
+					acquireLane(command, signals));
 			this.enqueue = enqueue;
 			this.signals = signals;
+		}
+
+		@Override
+		Expectation expectation() {
+			if (!this.enqueue) {
+				return Expectation.REJECTION;
+			}
+			return this.signals.isWaiting(attempt()) ? Expectation.REFRESH : Expectation.QUEUE_CHANGE;
+		}
+
+		@Override
+		void answeredQuickly(Done done) {
+			AcquireReply rejection = done.rejection();
+			if (rejection != null && !this.enqueue) {
+				answered(rejection);
+			}
+			else {
+				super.answeredQuickly(done);
+			}
 		}
 
 		@Override
@@ -114,11 +150,16 @@ public final class Operations {
 		private final Signals signals;
 
 		public Release(ReleaseCommand command, @Nullable Successor successor, long deadline, Signals signals) {
-			super(command.key(), command.attempt(), Duration.ZERO, 0, deadline,
-					(successor == null && command.keepFor().isZero()) ? Lane.RELEASE : Lane.LOOK);
+			super(command.key(), command.attempt(), command.keepFor(), 0, deadline,
+					(successor != null) ? Lane.LOOK : releaseLane(command, signals));
 			this.keepFor = command.keepFor();
 			this.successor = successor;
 			this.signals = signals;
+		}
+
+		@Override
+		Expectation expectation() {
+			return (lane() != Lane.KEEP) ? Expectation.QUEUE_CHANGE : Expectation.TRANSACTION;
 		}
 
 		@Override
@@ -165,9 +206,15 @@ public final class Operations {
 
 		public AcquireInOrder(List<AcquireCommand> commands, long deadline, Signals signals) {
 			super(commands.get(0).key(), commands.get(0).attempt(), commands.get(0).ttl(), 1, deadline,
-					(commands.size() > 1 || commands.get(0).repeated()) ? Lane.LOOK : Lane.ACQUIRE);
+					(commands.size() > 1) ? Lane.LOOK : acquireLane(commands.get(0), signals));
 			this.commands = commands;
 			this.signals = signals;
+		}
+
+		@Override
+		Expectation expectation() {
+			return (this.commands.size() == 1 && this.signals.isWaiting(attempt())) ? Expectation.REFRESH
+					: Expectation.TRANSACTION;
 		}
 
 		@Override
@@ -203,7 +250,8 @@ public final class Operations {
 		private final Signals signals;
 
 		public ReleaseInOrder(ReleaseCommand command, Duration ttl, long deadline, Signals signals) {
-			super(command.key(), command.attempt(), ttl, 0, deadline, Lane.RELEASE);
+			super(command.key(), command.attempt(), ttl, 0, deadline,
+					signals.hasWaiters(command.attempt()) ? Lane.LOOK : Lane.RELEASE);
 			this.signals = signals;
 		}
 
@@ -235,6 +283,11 @@ public final class Operations {
 
 		public Extend(ExtendCommand command, long deadline) {
 			super(command.key(), command.attempt(), command.ttl(), command.tokens(), deadline, Lane.EXTEND);
+		}
+
+		@Override
+		Expectation expectation() {
+			return Expectation.REJECTION;
 		}
 
 		@Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.jdbc.sql.LockStatements.Done;
 import io.distributedlock.store.jdbc.sql.LockStatements.Request;
 
 /**
@@ -52,10 +53,13 @@ abstract class QuickOperation<R> extends Operation<R> {
 	abstract R done(long firstToken);
 
 	/**
-	 * Takes the answer that the statement did it.
+	 * Takes what the statement has decided.
 	 */
-	final void answeredDone(long firstToken) {
-		answered(done(firstToken));
+	void answeredQuickly(Done done) {
+		// A caller that waits needs a queue entry, which the statement does not create.
+		if (done.rejection() == null) {
+			answered(done(done.firstToken()));
+		}
 	}
 
 }

@@ -36,6 +36,8 @@ public final class SharedOperation<R> extends Operation<R> {
 
 	private final Lesson<R> lesson;
 
+	private Expectation expectation = Expectation.TRANSACTION;
+
 	private SharedOperation(LockKey key, AttemptId attempt, long deadline, Lane lane, boolean forbiddenLate,
 			BiFunction<SharedCommands, String, R> rule, Lesson<R> lesson) {
 		super(key, deadline, lane);
@@ -49,9 +51,14 @@ public final class SharedOperation<R> extends Operation<R> {
 	 * Asks for a share.
 	 */
 	public static Operation<AcquireReply> acquire(SharedAcquireCommand command, long deadline, Signals signals) {
-		return new SharedOperation<>(command.key(), command.attempt(), deadline, Lane.LOOK, true,
+		SharedOperation<AcquireReply> operation = new SharedOperation<>(command.key(), command.attempt(), deadline,
+				Lane.LOOK, true,
 				(row, attempt) -> row.acquire(attempt, command.share(), command.ttl(), command.queue()),
 				signals::answered);
+		if (command.queue() && signals.isWaiting(command.attempt())) {
+			operation.expectation = Expectation.REFRESH;
+		}
+		return operation;
 	}
 
 	/**
@@ -75,9 +82,13 @@ public final class SharedOperation<R> extends Operation<R> {
 	 * Gives a share back.
 	 */
 	public static Operation<ReleaseReply> release(ReleaseCommand command, long deadline, Signals signals) {
-		return new SharedOperation<>(command.key(), command.attempt(), deadline, Lane.SHARES, false,
-				(row, attempt) -> row.release(attempt, command.keepFor()),
+		SharedOperation<ReleaseReply> operation = new SharedOperation<>(command.key(), command.attempt(), deadline,
+				Lane.SHARES, false, (row, attempt) -> row.release(attempt, command.keepFor()),
 				(key, attempt, answer) -> signals.ended(attempt));
+		if (command.keepFor().isZero()) {
+			operation.expectation = Expectation.QUEUE_CHANGE;
+		}
+		return operation;
 	}
 
 	/**
@@ -103,6 +114,11 @@ public final class SharedOperation<R> extends Operation<R> {
 					row.abandon(attempt);
 					return null;
 				}, (key, attempt, answer) -> signals.abandoned(attempt));
+	}
+
+	@Override
+	Expectation expectation() {
+		return this.expectation;
 	}
 
 	@Override

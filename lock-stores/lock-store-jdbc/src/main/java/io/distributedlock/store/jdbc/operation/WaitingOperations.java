@@ -72,7 +72,7 @@ final class WaitingOperations {
 
 	private static int window(Lane lane, int parallelism, int releases) {
 		return switch (lane) {
-			case ACQUIRE, RENEW -> 2;
+			case ACQUIRE, RENEW, KEEP -> 2;
 			case RELEASE -> releases;
 			case EXTEND, SHARES -> 1;
 			// Rows that somebody else has locked must not stop everything.

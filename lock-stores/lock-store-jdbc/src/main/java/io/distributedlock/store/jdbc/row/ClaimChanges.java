@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What became of the claims of one lock between reading and writing.
  */
@@ -44,6 +46,25 @@ public final class ClaimChanges {
 
 	boolean isEmpty() {
 		return this.removed.isEmpty() && this.added.isEmpty() && this.updated.isEmpty();
+	}
+
+	/**
+	 * Returns the added or updated claim, if that is the only change.
+	 */
+	public @Nullable Claim onlyWritten() {
+		if (!this.removed.isEmpty() || this.added.size() + this.updated.size() != 1) {
+			return null;
+		}
+		return (this.added.isEmpty() ? this.updated : this.added).get(0);
+	}
+
+	/**
+	 * Returns whether a queue entry differs from the stored one only in its expiry.
+	 */
+	public boolean isRefresh(Claim entry) {
+		Claim before = this.read.get(entry.row());
+		return before != null && entry.state() == Claim.State.WAITING
+				&& entry.equals(before.again(before.attempt(), entry.expiresAt()));
 	}
 
 	public List<Claim> removed() {

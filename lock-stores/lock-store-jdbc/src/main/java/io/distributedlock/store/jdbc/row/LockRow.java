@@ -148,7 +148,8 @@ public final class LockRow {
 	 * attempt that is still under way somewhere.
 	 */
 	void leaveTrace() {
-		if (!this.read.stored() && this.state.equals(FREE)) {
+		// A row that this transaction has inserted to lock it has no time either.
+		if (this.read.expiresAt() == 0 && this.state.equals(FREE)) {
 			// The clean-up goes by age, and this row has to outlive the command it is
 			// for.
 			this.expiresAt = this.now;
@@ -328,6 +329,9 @@ public final class LockRow {
 	public void end() {
 		int waits = this.queue.isEmpty() ? 0 : this.queue.hasCallers() ? StoredRow.CALLED : StoredRow.WAITED;
 		if (waits != this.waited) {
+			if (this.waited == 0 && this.state.equals(HELD) && !this.rules.instance().equals(this.instance)) {
+				signal(Signal.WAITED, this.instance, this.attempt);
+			}
 			this.waited = waits;
 			this.changed = true;
 		}
@@ -350,7 +354,7 @@ public final class LockRow {
 		return this.changed || !this.claims.isEmpty();
 	}
 
-	long now() {
+	public long now() {
 		return this.now;
 	}
 

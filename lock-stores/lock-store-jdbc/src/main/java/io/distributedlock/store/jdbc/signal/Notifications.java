@@ -12,6 +12,7 @@ import java.util.List;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.Signal;
 import io.distributedlock.store.jdbc.sql.MessageTable.Message;
+import io.distributedlock.store.jdbc.sql.Sql;
 
 /**
  * What JVMs tell each other over PostgreSQL's {@code NOTIFY}, each on a channel of its
@@ -51,10 +52,10 @@ final class Notifications {
 	}
 
 	/**
-	 * Tells JVMs what happened to their locks.
+	 * Returns the statement that tells JVMs what happened to their locks.
 	 */
-	static void sendSignals(Connection connection, TableNames names, List<Signal> signals) throws SQLException {
-		send(connection, signals.stream().map((signal) -> channel(names, signal.instance())).toArray(),
+	static Sql signals(TableNames names, List<Signal> signals) {
+		return Sql.of(SEND, signals.stream().map((signal) -> channel(names, signal.instance())).toArray(),
 				signals.stream().map((signal) -> signal.kind() + signal.attempt() + signal.key()).toArray());
 	}
 
@@ -74,9 +75,7 @@ final class Notifications {
 	}
 
 	private static void send(Connection connection, Object[] channels, Object[] texts) throws SQLException {
-		try (PreparedStatement statement = connection.prepareStatement(SEND)) {
-			statement.setArray(1, connection.createArrayOf("varchar", channels));
-			statement.setArray(2, connection.createArrayOf("varchar", texts));
+		try (PreparedStatement statement = Sql.of(SEND, channels, texts).prepare(connection)) {
 			statement.execute();
 		}
 	}
@@ -96,6 +95,9 @@ final class Notifications {
 			}
 			else if (text.charAt(0) == Signal.REVOKED) {
 				signals.revoked(attempt);
+			}
+			else if (text.charAt(0) == Signal.WAITED) {
+				signals.waited(attempt);
 			}
 		}
 	}

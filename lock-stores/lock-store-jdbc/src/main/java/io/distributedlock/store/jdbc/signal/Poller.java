@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.signal;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -35,6 +36,17 @@ public final class Poller implements AutoCloseable {
 	/** With this, a released lock is taken over within 100 ms. */
 	private static final long LONGEST = 50_000_000;
 
+	/** The pause of the first instance in a queue, when it has just become the first. */
+	private static final long AT_HEAD = 2_000_000;
+
+	/** Less than the time for which an instance ahead usually has the lock. */
+	private static final long PER_INSTANCE_AHEAD = 15_000_000;
+
+	/**
+	 * The pause is at least this fraction of the time for which a queue has not moved.
+	 */
+	private static final int STANDSTILL_DIVISOR = 16;
+
 	private static final long WORD = 1_000_000_000;
 
 	/** Keys in one query. */
@@ -59,6 +71,14 @@ public final class Poller implements AutoCloseable {
 	private volatile @Nullable Thread thread;
 
 	private Set<Reservation> told = Set.of();
+
+	/** The fewest instances that are ahead of this one in any queue. */
+	private int ahead = Integer.MAX_VALUE;
+
+	private long aheadSince;
+
+	/** The keys of the last query, if it found a position for every waiting attempt. */
+	private List<String> queued = List.of();
 
 	private volatile boolean rested;
 
@@ -103,9 +123,11 @@ public final class Poller implements AutoCloseable {
 		while (!this.closed) {
 			List<String> keys = this.needless.getAsBoolean() ? List.of() : this.signals.waitedFor();
 			boolean found = false;
-			if (!keys.isEmpty()) {
+			if (!keys.isEmpty() && !isFarBehind(keys, askedAt)) {
 				askedAt = System.nanoTime();
+				int before = this.ahead;
 				found = lookFor(keys);
+				this.aheadSince = (this.ahead != before) ? askedAt : this.aheadSince;
 				pause = found ? SHORTEST : Math.min(LONGEST, pause + pause / 2);
 			}
 			if (System.nanoTime() - wordAt >= 0) {
@@ -117,6 +139,8 @@ public final class Poller implements AutoCloseable {
 			}
 			if (keys.isEmpty()) {
 				pause = SHORTEST;
+				this.ahead = Integer.MAX_VALUE;
+				this.queued = List.of();
 				rest();
 				if (askedAt != 0 && System.nanoTime() - askedAt > this.idle
 						&& OwnThread.relieve(this.name, this::poll) != null) {
@@ -124,9 +148,29 @@ public final class Poller implements AutoCloseable {
 				}
 			}
 			else {
-				LockSupport.parkNanos(this, ThreadLocalRandom.current().nextLong(pause / 2, pause + pause / 4));
+				long next = Math.min(pause, pauseInQueue(askedAt));
+				LockSupport.parkNanos(this, ThreadLocalRandom.current().nextLong(next / 2, next + next / 4));
 			}
 		}
+	}
+
+	/**
+	 * Returns whether the instances ahead are unlikely to have been served since the last
+	 * query.
+	 */
+	private boolean isFarBehind(List<String> keys, long askedAt) {
+		return keys.equals(this.queued) && keys.size() == this.signals.waitingAttempts()
+				&& System.nanoTime() - askedAt < this.ahead * PER_INSTANCE_AHEAD;
+	}
+
+	/**
+	 * Returns a pause that is short near the head of a moving queue, because the lock is
+	 * unused until its reservation is found. A slow query lengthens the pause.
+	 */
+	private long pauseInQueue(long askedAt) {
+		long now = System.nanoTime();
+		return Math.max(AT_HEAD + this.ahead * PER_INSTANCE_AHEAD,
+				Math.max((now - this.aheadSince) / STANDSTILL_DIVISOR, now - askedAt));
 	}
 
 	private void rest() {
@@ -139,16 +183,19 @@ public final class Poller implements AutoCloseable {
 
 	private boolean lookFor(List<String> keys) {
 		Set<Reservation> found = new HashSet<>();
+		IntSummaryStatistics positions = new IntSummaryStatistics();
 		try (Session session = this.sessions.open(System.nanoTime() + this.timeout)) {
 			for (int i = 0; i < keys.size(); i += MOST_KEYS) {
 				found.addAll(this.tables.reservations(session.connection(), this.instance,
-						keys.subList(i, Math.min(keys.size(), i + MOST_KEYS))));
+						keys.subList(i, Math.min(keys.size(), i + MOST_KEYS)), positions));
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
 			logger.debug("Could not poll for reservations. Waiting callers retry on their own schedule.", ex);
 			return false;
 		}
+		this.ahead = positions.getMin();
+		this.queued = (positions.getCount() == keys.size()) ? keys : List.of();
 		Set<Reservation> before = this.told;
 		this.told = found;
 		for (Reservation reservation : found) {

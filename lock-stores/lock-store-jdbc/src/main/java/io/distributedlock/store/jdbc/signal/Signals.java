@@ -1,6 +1,7 @@
 package io.distributedlock.store.jdbc.signal;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.row.Signal;
 import io.distributedlock.store.jdbc.sql.LockTables;
+import io.distributedlock.store.jdbc.sql.Sql;
 
 /**
  * Knows what this JVM holds and waits for, and tells the receiver what happens to it. How
@@ -52,6 +54,9 @@ public final class Signals {
 	private final AtomicInteger grants = new AtomicInteger();
 
 	private volatile @Nullable SignalReceiver receiver;
+
+	/** Whether the latest notification succeeded. */
+	private volatile boolean notifying;
 
 	private volatile Runnable wakeUp = () -> {
 	};
@@ -116,7 +121,7 @@ public final class Signals {
 
 	public void holds(LockKey key, AttemptId attempt) {
 		if (this.receiver != null) {
-			this.held.put(attempt, new Held(key.id(), System.nanoTime()));
+			this.held.put(attempt, new Held(key.id(), System.nanoTime(), false));
 			this.waiting.remove(attempt);
 			if (this.grants.incrementAndGet() % FORGET_EVERY == 0) {
 				forgetOld(System.nanoTime());
@@ -132,7 +137,7 @@ public final class Signals {
 	}
 
 	private void stillHolds(LockKey key, AttemptId attempt) {
-		this.held.computeIfPresent(attempt, (same, grant) -> new Held(key.id(), System.nanoTime()));
+		this.held.computeIfPresent(attempt, (same, grant) -> new Held(key.id(), System.nanoTime(), grant.waited()));
 	}
 
 	public void ended(AttemptId attempt) {
@@ -140,7 +145,7 @@ public final class Signals {
 	}
 
 	public void waits(LockKey key, AttemptId attempt) {
-		this.waiting.put(attempt, new Waiting(key.id(), System.nanoTime() + this.waitNanos));
+		this.waiting.put(attempt, new Waiting(key.id(), System.nanoTime() + this.waitNanos, false));
 		this.wakeUp.run();
 	}
 
@@ -153,12 +158,35 @@ public final class Signals {
 	}
 
 	/**
+	 * Returns whether an attempt probably has a queue entry. Like the next two methods,
+	 * this only selects the statements that a command tries first.
+	 */
+	public boolean isWaiting(AttemptId attempt) {
+		Waiting known = this.waiting.get(attempt);
+		return known != null && !known.reserved();
+	}
+
+	public boolean isReserved(AttemptId attempt) {
+		Waiting known = this.waiting.get(attempt);
+		return known != null && known.reserved();
+	}
+
+	public boolean hasWaiters(AttemptId attempt) {
+		Held grant = this.held.get(attempt);
+		return grant != null && grant.waited();
+	}
+
+	/**
 	 * Returns the keys that this JVM waits for.
 	 */
 	List<String> waitedFor() {
 		long now = System.nanoTime();
 		this.waiting.values().removeIf((known) -> known.until() - now <= 0);
 		return this.waiting.values().stream().map(Waiting::key).distinct().sorted().toList();
+	}
+
+	int waitingAttempts() {
+		return this.waiting.size();
 	}
 
 	boolean holdsAny() {
@@ -186,12 +214,30 @@ public final class Signals {
 		}
 		try {
 			session.connection().setAutoCommit(true);
-			Notifications.sendSignals(session.connection(), this.tables.names(), signals);
+			try (PreparedStatement statement = Notifications.signals(this.tables.names(), signals)
+				.prepare(session.connection())) {
+				statement.execute();
+			}
+			this.notifying = true;
 		}
 		catch (SQLException | RuntimeException ex) {
 			session.broken();
+			notificationFailed();
 			logger.debug("Other instances could not be notified. Their waiting callers poll.", ex);
 		}
+	}
+
+	/**
+	 * Returns a statement that can replace {@link #send} in the call that commits. Its
+	 * failure would hide the outcome of the commit, so there is none until a separate
+	 * notification has succeeded.
+	 */
+	public @Nullable Sql notification(List<Signal> signals) {
+		return (this.notifying && !signals.isEmpty()) ? Notifications.signals(this.tables.names(), signals) : null;
+	}
+
+	public void notificationFailed() {
+		this.notifying = false;
 	}
 
 	/**
@@ -200,8 +246,17 @@ public final class Signals {
 	void reserved(String key, String attempt) {
 		SignalReceiver current = this.receiver;
 		if (current != null) {
-			tell(() -> current.reserved(key, AttemptId.parse(attempt)));
+			tell(() -> {
+				AttemptId id = AttemptId.parse(attempt);
+				this.waiting.computeIfPresent(id, (same, known) -> new Waiting(known.key(), known.until(), true));
+				current.reserved(key, id);
+			});
 		}
+	}
+
+	void waited(String attempt) {
+		tell(() -> this.held.computeIfPresent(AttemptId.parse(attempt),
+				(same, grant) -> new Held(grant.key(), grant.seen(), true)));
 	}
 
 	/**
@@ -237,10 +292,10 @@ public final class Signals {
 		}
 	}
 
-	private record Held(String key, long seen) {
+	private record Held(String key, long seen, boolean waited) {
 	}
 
-	private record Waiting(String key, long until) {
+	private record Waiting(String key, long until, boolean reserved) {
 	}
 
 }

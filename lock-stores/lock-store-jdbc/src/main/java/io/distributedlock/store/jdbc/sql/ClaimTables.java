@@ -129,7 +129,7 @@ final class ClaimTables {
 	/**
 	 * Writes what changed.
 	 */
-	void write(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
+	void write(List<LockRow> rows, Writer writer) throws SQLException {
 		Batch waiters = new Batch();
 		Batch claims = new Batch();
 		Set<String> stale = new LinkedHashSet<>();
@@ -155,14 +155,13 @@ final class ClaimTables {
 				of(claim, waiters, claims).updates.add(values(row, claim));
 			}
 		}
-		LockTables.batch(connection, this.deleteWaiter, waiters.deletes, timeoutSeconds);
-		LockTables.batch(connection, this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList(),
-				timeoutSeconds);
-		LockTables.batch(connection, this.deleteClaim, claims.deletes, timeoutSeconds);
-		LockTables.batch(connection, this.insertWaiter, waiters.inserts, timeoutSeconds);
-		LockTables.batch(connection, this.insertClaim, claims.inserts, timeoutSeconds);
-		LockTables.batch(connection, this.updateWaiter, waiters.updates, timeoutSeconds);
-		LockTables.batch(connection, this.updateClaim, claims.updates, timeoutSeconds);
+		writer.write(this.deleteWaiter, waiters.deletes);
+		writer.write(this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList());
+		writer.write(this.deleteClaim, claims.deletes);
+		writer.write(this.insertWaiter, waiters.inserts);
+		writer.write(this.insertClaim, claims.inserts);
+		writer.write(this.updateWaiter, waiters.updates);
+		writer.write(this.updateClaim, claims.updates);
 	}
 
 	private static Batch of(Claim claim, Batch waiters, Batch claims) {
@@ -192,6 +191,15 @@ final class ClaimTables {
 	 */
 	void deleteClaim(Connection connection, String key, String attempt) throws SQLException {
 		LockTables.batch(connection, this.deleteClaim, List.<Object[]>of(new Object[] { key, attempt }));
+	}
+
+	/**
+	 * Receives a statement with the parameters of each of its executions.
+	 */
+	interface Writer {
+
+		void write(String sql, List<Object[]> executions) throws SQLException;
+
 	}
 
 	/**

@@ -38,6 +38,14 @@ public interface LockReader {
 	Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis) throws SQLException;
 
 	/**
+	 * Locks and reads one lock that is about to be acquired. The reader may insert a
+	 * missing row.
+	 */
+	default Reading readToAcquire(Connection connection, String key, long timeoutMillis) throws SQLException {
+		return read(connection, List.of(key), true, timeoutMillis);
+	}
+
+	/**
 	 * What was read.
 	 *
 	 * @param rows by key; only those that are there

@@ -1,14 +1,19 @@
 package io.distributedlock.store.jdbc.sql;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 
+import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.store.jdbc.database.Session;
+import io.distributedlock.store.jdbc.row.Claim;
+import io.distributedlock.store.jdbc.row.LockRow;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The fast path of a database (rule D4), which changes uncontended locks with one
- * auto-committed statement. It only reports success. All other requests continue in a
- * full transaction.
+ * auto-committed statement. Requests that it does not decide continue with a snapshot or
+ * in a full transaction.
  */
 public sealed interface LockStatements permits PostgresLockStatements, MySqlLockStatements {
 
@@ -19,10 +24,46 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	 * @param kind the kind of all requests
 	 * @param requests requests for different locks, sorted by key
 	 * @param deadline the latest deadline of the requests
-	 * @return the requests that succeeded
+	 * @return the requests that succeeded or were rejected
 	 * @throws SQLException if the statement fails
 	 */
 	List<Done> run(Session session, Kind kind, List<Request> requests, long deadline) throws SQLException;
+
+	/**
+	 * Executes a query that locks no rows.
+	 * @return the result of the reader, or {@code null} if the query was rejected
+	 */
+	<T> @Nullable T query(Session session, Sql sql, long deadline, ResultReader<T> reader) throws SQLException;
+
+	/**
+	 * Executes an update of a queue entry, which the full transaction may repeat.
+	 * @return whether it is known to have changed a row
+	 */
+	boolean update(Session session, Sql sql, long deadline) throws SQLException;
+
+	/**
+	 * Returns whether {@link #join} and {@link #release} can succeed (rule D36).
+	 */
+	default boolean writesConditionally() {
+		return false;
+	}
+
+	/**
+	 * Adds an entry to the queue, as decided on a snapshot.
+	 * @return {@code false} if the full transaction has to follow
+	 */
+	default boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
+		return false;
+	}
+
+	/**
+	 * Writes a release that was decided on a snapshot.
+	 * @param wait whether the statement may wait for the row
+	 * @return {@code false} if nothing was changed
+	 */
+	default boolean release(Session session, LockRow row, boolean wait, long deadline) throws SQLException {
+		return false;
+	}
 
 	/**
 	 * Returns whether each kind has a lane that uses only the fast path. Otherwise, a
@@ -44,11 +85,14 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	 */
 	enum Kind {
 
-		/** Acquires free locks. */
+		/** Acquires locks that are free, or reserved for the attempt. */
 		ACQUIRE,
 
 		/** Releases locks without waiters. */
 		RELEASE,
+
+		/** Releases locks, and keeps their keys for the ttl of the request. */
+		KEEP,
 
 		/** Renews held locks. */
 		RENEW,
@@ -72,12 +116,29 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	}
 
 	/**
-	 * A request that succeeded.
+	 * A request that was decided.
 	 *
 	 * @param key the lock
 	 * @param firstToken the first new token, if any was requested
+	 * @param rejection the reply if another attempt has the lock, otherwise {@code null}
 	 */
-	record Done(String key, long firstToken) {
+	record Done(String key, long firstToken, @Nullable Refused rejection) {
+
+		public Done(String key, long firstToken) {
+			this(key, firstToken, null);
+		}
+
+	}
+
+	/**
+	 * Reads the result of a query.
+	 *
+	 * @param <T> the type of the result
+	 */
+	interface ResultReader<T> {
+
+		@Nullable T read(ResultSet result) throws SQLException;
+
 	}
 
 }

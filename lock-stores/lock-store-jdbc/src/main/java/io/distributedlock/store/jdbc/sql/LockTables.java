@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntConsumer;
 
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.SqlDialect.InsertMode;
@@ -168,7 +169,22 @@ public final class LockTables {
 		}
 		write(connection, this.updateRow,
 				rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList(), false);
-		this.claims.write(connection, rows, timeoutSeconds);
+		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds));
+	}
+
+	/**
+	 * Returns the statements that write the changes of a stored row. If the row itself
+	 * has changed, its update is the first one.
+	 */
+	public List<Sql> statements(LockRow row) throws SQLException {
+		List<Sql> all = new ArrayList<>();
+		if (row.isChanged()) {
+			all.add(Sql.of(this.updateRow, row.state(), row.attempt(), row.instance(), row.firstToken(),
+					row.lastToken(), row.expiresAt(), (long) row.waited(), row.key(), row.read().lastToken(),
+					row.read().expiresAt()));
+		}
+		this.claims.write(List.of(row), (sql, executions) -> executions.forEach((each) -> all.add(Sql.of(sql, each))));
+		return all;
 	}
 
 	private void write(Connection connection, String sql, List<LockRow> rows, boolean insert) throws SQLException {
@@ -186,9 +202,10 @@ public final class LockTables {
 					statement.setLong(at++, row.read().lastToken());
 					statement.setLong(at, row.read().expiresAt());
 				}
-				statement.addBatch();
+				addBatch(statement, rows.size());
 			}
-			requireOneEach(statement.executeBatch(), !insert || this.dialect.sql().insertMode() == InsertMode.BATCH);
+			requireOneEach(execute(statement, rows.size()),
+					!insert || this.dialect.sql().insertMode() == InsertMode.BATCH);
 		}
 	}
 
@@ -251,18 +268,25 @@ public final class LockTables {
 		try (PreparedStatement statement = connection.prepareStatement(sql)) {
 			limit(statement, timeoutSeconds);
 			for (Object[] values : all) {
-				for (int i = 0; i < values.length; i++) {
-					if (values[i] instanceof Long number) {
-						statement.setLong(i + 1, number);
-					}
-					else {
-						statement.setString(i + 1, (String) values[i]);
-					}
-				}
-				statement.addBatch();
+				Sql.of(sql, values).bind(statement);
+				addBatch(statement, all.size());
 			}
-			return statement.executeBatch();
+			return execute(statement, all.size());
 		}
+	}
+
+	private static void addBatch(PreparedStatement statement, int rows) throws SQLException {
+		if (rows > 1) {
+			statement.addBatch();
+		}
+	}
+
+	/**
+	 * Executes a single row without a batch, for which MySQL's driver would first query
+	 * whether the session is read-only.
+	 */
+	private static int[] execute(PreparedStatement statement, int rows) throws SQLException {
+		return (rows > 1) ? statement.executeBatch() : new int[] { statement.executeUpdate() };
 	}
 
 	/**
@@ -302,23 +326,33 @@ public final class LockTables {
 
 	/**
 	 * Finds the reservations for an instance among keys, of the lock or of a share.
+	 * @param ahead receives, for each entry of the instance in the waiter table, the
+	 * number of entries before it
 	 */
-	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys)
+	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, IntConsumer ahead)
 			throws SQLException {
-		String sql = "SELECT lock_key, attempt FROM " + this.names.locks() + " " + this.dialect.sql().pollHint()
-				+ " WHERE lock_key IN " + this.names.placeholders(keys)
-				+ " AND lock_state = 'R' AND instance = ? UNION ALL SELECT lock_key, attempt FROM "
-				+ this.names.claims() + " " + this.dialect.sql().pollHint() + " WHERE lock_key IN "
-				+ this.names.placeholders(keys) + " AND claim_state = 'R' AND instance = ?";
+		String hint = " " + this.dialect.sql().pollHint();
+		String own = hint + " WHERE lock_key IN " + this.names.placeholders(keys) + " AND instance = ?";
+		String sql = "SELECT lock_key, attempt, -1 FROM " + this.names.locks() + own
+				+ " AND lock_state = 'R' UNION ALL SELECT lock_key, attempt, -1 FROM " + this.names.claims() + own
+				+ " AND claim_state = 'R' UNION ALL SELECT lock_key, attempt, (SELECT COUNT(*) FROM "
+				+ this.names.waiters() + " a" + hint + " WHERE a.lock_key = w.lock_key AND a.since < w.since) FROM "
+				+ this.names.waiters() + " w" + own;
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = query(connection, sql)) {
-			int next = bind(statement, 1, keys);
-			statement.setString(next, instance);
-			next = bind(statement, next + 1, keys);
-			statement.setString(next, instance);
+			int next = 1;
+			for (int table = 0; table < 3; table++) {
+				next = bind(statement, next, keys);
+				statement.setString(next++, instance);
+			}
 			try (ResultSet result = statement.executeQuery()) {
 				while (result.next()) {
-					found.add(new Reservation(result.getString(1), result.getString(2)));
+					if (result.getInt(3) < 0) {
+						found.add(new Reservation(result.getString(1), result.getString(2)));
+					}
+					else {
+						ahead.accept(result.getInt(3));
+					}
 				}
 			}
 		}

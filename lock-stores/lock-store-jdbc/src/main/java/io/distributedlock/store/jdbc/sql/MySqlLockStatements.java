@@ -17,6 +17,9 @@ import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.TableNames;
+import io.distributedlock.store.jdbc.row.Claim;
+import io.distributedlock.store.jdbc.row.LockRow;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,22 +50,24 @@ public final class MySqlLockStatements implements LockStatements {
 	 * during a statement, and it uses the session's time zone. A change of the zone's
 	 * offset, or the option sysdate-is-now, can only make the condition false.
 	 */
-	private static final String BEFORE = "TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)) BETWEEN 1 AND -1 - " + START
-			+ " + ";
+	static final String BEFORE = "TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)) BETWEEN 1 AND -1 - " + START + " + ";
 
 	/** Rule D12. The variable is a number or a word, depending on the server. */
-	private static final String WRITABLE = "CONCAT(@@read_only) IN ('0', 'OFF')";
+	static final String WRITABLE = "CONCAT(@@read_only) IN ('0', 'OFF')";
 
 	private static final String FREE = "waited = 0 AND expires_at <= " + START + " AND last_token < " + START;
+
+	private static final String RESERVED = "lock_state = 'R' AND attempt = i.a AND expires_at > " + START
+			+ " AND last_token < " + START;
 
 	/**
 	 * Assignments run from left to right. The first one decides, and marks an acquired
 	 * row with a first token above the last one, which no stored row has. Any other row
 	 * remains unchanged, and replaces the insert id with a small number.
 	 */
-	private static final String UPDATE_IF_FREE = " ON DUPLICATE KEY UPDATE first_token = IF(" + FREE + " AND " + BEFORE
-			+ "x.deadline, " + START + ", first_token),"
-			+ " waited = IF(first_token > last_token, 0, LAST_INSERT_ID(waited + 1) - 1),"
+	private static final String UPDATE_IF_FREE = " ON DUPLICATE KEY UPDATE first_token = IF((" + FREE + " OR "
+			+ RESERVED + ") AND " + BEFORE + "x.deadline, " + START + ", first_token),"
+			+ " waited = IF(first_token > last_token, waited, LAST_INSERT_ID(waited + 1) - 1),"
 			+ " lock_state = IF(first_token > last_token, 'H', lock_state),"
 			+ " attempt = IF(first_token > last_token, i.a, attempt),"
 			+ " instance = IF(first_token > last_token, x.holder, instance),"
@@ -70,6 +75,8 @@ public final class MySqlLockStatements implements LockStatements {
 			+ " last_token = IF(first_token > last_token, first_token + i.c - 1, last_token)";
 
 	private final TableNames names;
+
+	private final MySqlConditionalWrites writes;
 
 	private final ServerClock clock;
 
@@ -84,6 +91,7 @@ public final class MySqlLockStatements implements LockStatements {
 	public MySqlLockStatements(TableNames names, ServerClock clock, String instance, boolean mariaDb, boolean routed) {
 		this.routed = routed;
 		this.names = names;
+		this.writes = new MySqlConditionalWrites(names);
 		this.clock = clock;
 		this.instance = instance;
 		this.mariaDb = mariaDb;
@@ -187,11 +195,12 @@ public final class MySqlLockStatements implements LockStatements {
 		List<Request> padded = IntStream.range(0, rows).mapToObj((i) -> requests.get(i % requests.size())).toList();
 		List<Object> values = new ArrayList<>();
 		padded.forEach((request) -> Collections.addAll(values, request.key(), request.attempt()));
-		String changes = "l.lock_state = 'F', l.attempt = NULL, l.instance = NULL, l.first_token = 0, l.expires_at = "
-				+ START;
-		if (kind == Kind.RENEW) {
-			changes = "l.expires_at = GREATEST(l.expires_at, " + START + " + CASE l.lock_key "
-					+ repeat("WHEN ? THEN CAST(? AS SIGNED)", " ", rows) + " END)";
+		String noOwner = "l.attempt = NULL, l.instance = NULL, l.first_token = 0, l.expires_at = ";
+		String changes = "l.lock_state = 'F', " + noOwner + START;
+		if (kind != Kind.RELEASE) {
+			String expiry = START + " + CASE l.lock_key " + repeat("WHEN ? THEN CAST(? AS SIGNED)", " ", rows) + " END";
+			changes = (kind == Kind.KEEP) ? "l.lock_state = 'C', " + noOwner + expiry
+					: "l.expires_at = GREATEST(l.expires_at, " + expiry + ")";
 			padded.forEach((request) -> Collections.addAll(values, request.key(), request.ttlMicros()));
 		}
 		values.add(requests.size());
@@ -211,7 +220,77 @@ public final class MySqlLockStatements implements LockStatements {
 		return (count == requests.size()) ? done(requests, 0) : List.of();
 	}
 
-	private Result execute(Session session, String sql, List<Object> values, long deadline) throws SQLException {
+	@Override
+	public <T> @Nullable T query(Session session, Sql sql, long deadline, ResultReader<T> reader) throws SQLException {
+		try (PreparedStatement statement = sql.prepare(session.connection())) {
+			statement.setQueryTimeout(Sessions.seconds(deadline));
+			try (ResultSet result = statement.executeQuery()) {
+				return reader.read(result);
+			}
+		}
+		catch (SQLException ex) {
+			recover(session, Kind.ACQUIRE, ex);
+			return null;
+		}
+	}
+
+	@Override
+	public boolean update(Session session, Sql sql, long deadline) throws SQLException {
+		return write(session, Kind.ACQUIRE, sql, deadline);
+	}
+
+	@Override
+	public boolean writesConditionally() {
+		return true;
+	}
+
+	@Override
+	public boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
+		// In any other case, the decision has also changed the lock's row.
+		boolean unchanged = row.expiresAt() == row.read().expiresAt() && row.lastToken() == row.read().lastToken();
+		if (entry.kind() != Claim.Kind.ALONE || !unchanged) {
+			return false;
+		}
+		if (!row.read().wasWaited()) {
+			update(session, this.writes.announceQueue(row), deadline);
+		}
+		return session.phase() != Session.Phase.COMMITTING
+				&& update(session, this.writes.join(row, entry, this.clock.at(deadline)), deadline);
+	}
+
+	@Override
+	public boolean release(Session session, LockRow row, boolean wait, long deadline) throws SQLException {
+		Sql release = this.writes.release(row, wait, this.clock.at(deadline));
+		if (release == null || !write(session, Kind.RELEASE, release, deadline)) {
+			return false;
+		}
+		Claim removed = row.claims().removed().get(0);
+		if (removed.kind() == Claim.Kind.ALONE && row.claims().added().isEmpty()) {
+			try {
+				update(session, this.writes.deleteExpired(row, removed), deadline);
+			}
+			catch (SQLException ex) {
+				session.broken();
+				logger.debug("An expired queue entry remains until the next full transaction", ex);
+			}
+		}
+		return true;
+	}
+
+	private boolean write(Session session, Kind kind, Sql sql, long deadline) throws SQLException {
+		try {
+			int count = execute(session, sql.text(), sql.values(), deadline).count();
+			session.done();
+			return count > 0;
+		}
+		catch (SQLException ex) {
+			recover(session, kind, ex);
+			return false;
+		}
+	}
+
+	private Result execute(Session session, String sql, List<? extends @Nullable Object> values, long deadline)
+			throws SQLException {
 		int seconds = Sessions.seconds(deadline);
 		// On MariaDB, a query timeout would also end the commit's wait for a replica.
 		String limits = this.mariaDb
@@ -259,7 +338,7 @@ public final class MySqlLockStatements implements LockStatements {
 		}
 		// A driver also reports a timeout for a statement that has been committed.
 		session.broken();
-		if (kind == Kind.RELEASE) {
+		if (kind == Kind.RELEASE || kind == Kind.KEEP) {
 			throw new SQLException("The outcome of the release is unknown: " + ex.getMessage(), "08007", ex);
 		}
 	}

@@ -5,16 +5,20 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
+import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.PostgresDialect;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.TableNames;
+import org.jspecify.annotations.Nullable;
 
 /**
  * PostgreSQL's fast path: acquires, releases, renewals and extensions of many locks, each
@@ -88,6 +92,10 @@ public final class PostgresLockStatements implements LockStatements {
 		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many));
 		statements.put(Kind.RELEASE, SOON + update(table, many, " AND l.waited = 0",
 				"lock_state = 'F', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW));
+		statements.put(Kind.KEEP,
+				DURABLE + update(table, many, "",
+						"lock_state = 'C', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW
+								+ " + i.ttl"));
 		statements.put(Kind.RENEW, DURABLE + update(table, many, "", expiry));
 		statements.put(Kind.EXTEND, DURABLE + update(table, many, " AND l.waited = 0",
 				"last_token = GREATEST(l.last_token + 1, " + NOW + ") + i.c - 1, " + expiry));
@@ -96,18 +104,27 @@ public final class PostgresLockStatements implements LockStatements {
 
 	private static String acquire(String table, boolean many) {
 		String base = "GREATEST(l.last_token + 1, excluded.first_token)";
+		// An insert would lock a conflicting row and wait for the disk, even without an
+		// update. The query "taken" therefore excludes the locks of other attempts first.
+		// OFFSET forces a lookup by key.
+		String taken = "WITH i AS (SELECT * FROM " + (many ? MANY : ONE)
+				+ "), taken AS (SELECT l.* FROM i, LATERAL (SELECT * FROM " + table
+				+ " WHERE lock_key = i.k OFFSET 0) l WHERE l.lock_state IN ('H', 'R', 'C') AND l.attempt IS DISTINCT FROM i.a"
+				+ " AND l.expires_at > " + NOW + ")";
 		// The planner does not inline a subquery with a volatile function, so all columns
 		// of a row are computed from the same reading of the clock.
-		return "INSERT INTO " + table
+		return taken + ", granted AS (INSERT INTO " + table
 				+ " AS l (lock_key, lock_state, first_token, last_token, expires_at, waited, attempt, instance)"
-				+ " SELECT i.k, 'H', x.t, x.t + i.c - 1, x.t + i.ttl, 0, i.a, x.instance FROM " + (many ? MANY : ONE)
-				+ ", (SELECT " + NOW + " AS t, ?::VARCHAR AS instance) x WHERE x.t <= ?"
+				+ " SELECT i.k, 'H', x.t, x.t + i.c - 1, x.t + i.ttl, 0, i.a, x.instance FROM i, (SELECT " + NOW
+				+ " AS t, ?::VARCHAR AS instance) x WHERE x.t <= ? AND i.k <> ALL (ARRAY(SELECT lock_key FROM taken))"
 				+ (many ? " ORDER BY i.k COLLATE \"C\"" : "")
 				+ " ON CONFLICT (lock_key) DO UPDATE SET lock_state = 'H', attempt = excluded.attempt,"
 				+ " instance = excluded.instance, first_token = " + base + ", last_token = " + base
 				+ " + excluded.last_token - excluded.first_token, expires_at = excluded.expires_at"
-				+ " WHERE l.waited = 0 AND l.expires_at <= " + NOW + " AND " + NOW + " <= ?"
-				+ " RETURNING l.lock_key, l.first_token, " + NOW;
+				+ " WHERE CASE WHEN l.expires_at <= " + NOW + " THEN l.waited = 0"
+				+ " ELSE l.lock_state = 'R' AND l.attempt = excluded.attempt END AND " + NOW + " <= ?"
+				+ " RETURNING l.lock_key, l.first_token) SELECT *, " + NOW + ", NULL, NULL FROM granted"
+				+ " UNION ALL SELECT lock_key, expires_at, " + NOW + ", lock_state, instance FROM taken";
 	}
 
 	private static String update(String table, boolean many, String condition, String set) {
@@ -147,13 +164,48 @@ public final class PostgresLockStatements implements LockStatements {
 			try (ResultSet result = PostgresDriver.nextResult(statement)) {
 				long received = System.nanoTime();
 				while (result.next()) {
-					all.add(new Done(result.getString(1), result.getLong(2)));
+					all.add((kind == Kind.ACQUIRE && result.getString(4) != null) ? rejection(result)
+							: new Done(result.getString(1), result.getLong(2)));
 					this.clock.observe(result.getLong(3), sent, received);
 				}
 			}
 			session.done();
 		}
 		return all;
+	}
+
+	private static Done rejection(ResultSet result) throws SQLException {
+		Duration remaining = Duration.of(Math.max(1, result.getLong(2) - result.getLong(3)), ChronoUnit.MICROS);
+		return new Done(result.getString(1), 0,
+				new Refused(result.getString(5), remaining, false, result.getString(4).equals("C")));
+	}
+
+	@Override
+	public <T> @Nullable T query(Session session, Sql sql, long deadline, ResultReader<T> reader) throws SQLException {
+		try (PreparedStatement statement = prepare(session, sql, deadline)) {
+			statement.execute();
+			try (ResultSet result = PostgresDriver.nextResult(statement)) {
+				return reader.read(result);
+			}
+		}
+	}
+
+	@Override
+	public boolean update(Session session, Sql sql, long deadline) throws SQLException {
+		try (PreparedStatement statement = prepare(session, sql.append(" RETURNING 1"), deadline)) {
+			session.committing();
+			statement.execute();
+			try (ResultSet result = PostgresDriver.nextResult(statement)) {
+				session.done();
+				return result.next();
+			}
+		}
+	}
+
+	private static PreparedStatement prepare(Session session, Sql sql, long deadline) throws SQLException {
+		return Sql.of(SOON, Math.max(1, (deadline - System.nanoTime()) / 1_000_000), 0L)
+			.append(sql)
+			.prepare(session.connection());
 	}
 
 	private void bind(PreparedStatement statement, Connection connection, Kind kind, List<Request> requests,

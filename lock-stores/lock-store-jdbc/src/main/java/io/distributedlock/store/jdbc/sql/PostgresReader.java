@@ -26,7 +26,10 @@ final class PostgresReader implements LockReader {
 
 	PostgresReader(LockTables tables) {
 		String locks = tables.names().locks();
-		this.sql = PostgresDialect.LIMITS
+		// A missing row is inserted, so that no later write can conflict (rule D37).
+		this.sql = PostgresDialect.LIMITS + "; INSERT INTO " + locks
+				+ " (lock_key, lock_state, first_token, last_token, expires_at, waited) SELECT k, 'F', 0, 0, 0, 0"
+				+ " FROM unnest(?::VARCHAR[]) k ON CONFLICT DO NOTHING RETURNING 1"
 				+ "; SELECT lock_key, lock_state, attempt, instance, first_token, last_token, expires_at, waited FROM "
 				+ locks + " WHERE lock_key = ANY (?) ORDER BY lock_key FOR UPDATE; " + tables.dialect().clock()
 				+ "; SELECT w.lock_key, w.instance, w.attempt, w.since, w.expires_at FROM " + tables.names().waiters()
@@ -37,14 +40,26 @@ final class PostgresReader implements LockReader {
 	@Override
 	public Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis)
 			throws SQLException {
+		return read(connection, keys, List.of(), timeoutMillis);
+	}
+
+	@Override
+	public Reading readToAcquire(Connection connection, String key, long timeoutMillis) throws SQLException {
+		return read(connection, List.of(key), List.of(key), timeoutMillis);
+	}
+
+	private Reading read(Connection connection, List<String> keys, List<String> inserted, long timeoutMillis)
+			throws SQLException {
 		Map<String, LockRow> rows = new LinkedHashMap<>();
 		Array array = connection.createArrayOf("varchar", keys.toArray());
 		try (PreparedStatement statement = LockTables.query(connection, this.sql)) {
 			PostgresDialect.bindLimits(statement, keys.size(), timeoutMillis);
-			statement.setArray(4, array);
+			statement.setArray(4, connection.createArrayOf("varchar", inserted.toArray()));
 			statement.setArray(5, array);
 			statement.setArray(6, array);
+			statement.setArray(7, array);
 			statement.execute();
+			PostgresDriver.nextResult(statement).close();
 			try (ResultSet locked = PostgresDriver.nextResult(statement)) {
 				while (locked.next()) {
 					LockRow row = LockTables.row(locked);

@@ -90,7 +90,7 @@ class DialectTests {
 			assertThat(row.signals()).singleElement().extracting(Signal::attempt).isEqualTo("attempt-2000");
 			row.end();
 			tables.write(connection, List.of(row), 0);
-			assertThat(tables.reservations(connection, "jvm-1", keys))
+			assertThat(tables.reservations(connection, "jvm-1", keys, (ahead) -> assertThat(ahead).isNotNegative()))
 				.containsExactly(new Reservation("b", "attempt-2000"));
 			assertThat(tables.readWord(connection, "jvm-1")).isEmpty();
 			OldRows old = new OldRows(tables);

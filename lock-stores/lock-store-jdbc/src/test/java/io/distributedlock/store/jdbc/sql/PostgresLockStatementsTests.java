@@ -108,10 +108,12 @@ class PostgresLockStatementsTests {
 	void onlyTheCurrentHolderChangesALock(int locks) throws SQLException {
 		run(Kind.ACQUIRE, locks, "a");
 		assertNoEffect(locks, "b", Kind.values());
+		assertThat(run(Kind.ACQUIRE, locks, "a")).isEmpty();
 		update("lock_state = 'R'");
-		assertNoEffect(locks, "a", Kind.values());
+		assertNoEffect(locks, "b", Kind.ACQUIRE);
+		assertNoEffect(locks, "a", Kind.RELEASE, Kind.KEEP, Kind.RENEW, Kind.EXTEND);
 		update("lock_state = 'H', expires_at = 1");
-		assertNoEffect(locks, "a", Kind.RELEASE, Kind.RENEW, Kind.EXTEND);
+		assertNoEffect(locks, "a", Kind.RELEASE, Kind.KEEP, Kind.RENEW, Kind.EXTEND);
 	}
 
 	@ParameterizedTest
@@ -127,6 +129,23 @@ class PostgresLockStatementsTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
+	void claimAndKeptKeyLeaveTheQueueAnnounced(int locks) throws SQLException {
+		run(Kind.ACQUIRE, locks, "a");
+		update("lock_state = 'R', waited = 2, expires_at = 1");
+		assertNoEffect(locks, "a", Kind.ACQUIRE);
+		update("expires_at = " + (now() + TTL));
+		assertThat(run(Kind.ACQUIRE, locks, "a")).containsExactlyInAnyOrderElementsOf(tokens("first_token"));
+		assertThat(run(Kind.ACQUIRE, locks, "b")).hasSize(locks)
+			.allMatch((done) -> "jvm".equals(done.rejection().holder()));
+		long before = now();
+		assertThat(run(Kind.KEEP, locks, "a")).hasSize(locks);
+		assertThat(rows("lock_state, attempt, instance, first_token, waited, expires_at >= " + (before + TTL)))
+			.containsOnly("C 0 2 t");
+		assertThat(run(Kind.ACQUIRE, locks, "a")).hasSize(locks).allMatch((done) -> done.rejection().kept());
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 3 })
 	void anAcquisitionAfterItsDeadlineHasNoEffect(int locks) throws SQLException {
 		// Every deadline is now in the database's past.
 		this.clock.reset(now() - TTL, System.nanoTime());
@@ -135,7 +154,7 @@ class PostgresLockStatementsTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "RELEASE", "RENEW", "EXTEND" })
+	@ValueSource(strings = { "RELEASE", "KEEP", "RENEW", "EXTEND" })
 	void conditionsAreCheckedAgainAfterAWaitForTheRow(Kind kind) throws Exception {
 		run(Kind.ACQUIRE, 1, "a");
 		FutureTask<List<Done>> command = new FutureTask<>(() -> run(kind, 1, "a"));
@@ -153,7 +172,7 @@ class PostgresLockStatementsTests {
 	private void assertNoEffect(int locks, String attempt, Kind... kinds) throws SQLException {
 		List<String> before = rows("l");
 		for (Kind kind : kinds) {
-			assertThat(run(kind, locks, attempt)).as("%s", kind).isEmpty();
+			assertThat(run(kind, locks, attempt)).as("%s", kind).allMatch((done) -> done.rejection() != null);
 		}
 		assertThat(rows("l")).isEqualTo(before);
 	}

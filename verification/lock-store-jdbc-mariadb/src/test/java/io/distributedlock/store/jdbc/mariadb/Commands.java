@@ -61,6 +61,10 @@ final class Commands implements AutoCloseable {
 		return new AcquireCommand(key, attempt, TTL, 1, false, timeout);
 	}
 
+	static AcquireCommand repeated(LockKey key, AttemptId attempt) {
+		return new AcquireCommand(key, attempt, TTL, 1, true, TIMEOUT);
+	}
+
 	AcquireReply acquire(LockKey key, AttemptId attempt) {
 		return get(this.store.acquire(command(key, attempt, this.timeout)));
 	}

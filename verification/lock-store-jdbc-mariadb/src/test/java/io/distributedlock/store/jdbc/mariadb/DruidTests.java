@@ -44,9 +44,16 @@ class DruidTests {
 			// The poller and the clean-up only log their failures.
 			await().atMost(Duration.ofSeconds(20))
 				.until(() -> hasRun(pool, "UNION ALL") && hasRun(pool, "SELECT attempt") && hasRun(pool, "NOT EXISTS"));
+			AttemptId last = AttemptId.random();
+			assertThat(holder.enqueue(key, last)).isInstanceOf(Refused.class);
+			assertThat(Commands.get(holder.store.acquireOrEnqueue(Commands.repeated(key, last))))
+				.isInstanceOf(Refused.class);
 			assertThat(holder.renew(key, held)).isEqualTo(RenewReply.RENEWED);
 			holder.release(key, held);
 			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Granted.class);
+			waiter.release(key, waiting);
+			assertThat(List.of("SELECT g.k", "_waiter SET expires_at", "HAVING"))
+				.allMatch((text) -> hasRun(pool, text));
 			List<AcquireCommand> batch = List.of(Commands.command(LockKey.of("stock", 2), held, TIMEOUT),
 					Commands.command(LockKey.of("stock", 3), held, TIMEOUT));
 			assertThat(holder.store.acquireEach(batch)).allMatch((reply) -> Commands.get(reply) instanceof Granted);
@@ -64,9 +71,12 @@ class DruidTests {
 	}
 
 	private static Commands commands(DruidDataSource pool) {
-		return new Commands(
-				JdbcLockStore.builder(pool).commandTimeout(TIMEOUT).cleanUpAfter(Duration.ofSeconds(1)).build(),
-				TIMEOUT);
+		return new Commands(JdbcLockStore.builder(pool)
+			.commandTimeout(TIMEOUT)
+			.queueEntryTtl(Commands.TTL)
+			.reservation(Commands.TTL)
+			.cleanUpAfter(Duration.ofSeconds(1))
+			.build(), TIMEOUT);
 	}
 
 	private static DruidDataSource pool(String driver) throws SQLException {

@@ -102,6 +102,7 @@ class FastPathTests {
 		}
 		for (String row : List.of("'H', 'other', 'x', 1, 1, " + FUTURE + ", 0",
 				"'H', 'by-a', 'jvm', 1, 1, " + FUTURE + ", 0", "'S', NULL, NULL, 0, 1, " + FUTURE + ", 0",
+				"'R', 'other', 'jvm', 0, 1, " + FUTURE + ", 0", "'R', 'by-a', 'jvm', 0, 1, 1, 1",
 				"'F', NULL, NULL, 0, 1, 1, 2", "'F', NULL, NULL, 0, " + FUTURE + ", 1, 0")) {
 			sql("REPLACE INTO distributed_lock VALUES ('a', " + row + ")");
 			assertNoEffect(Kind.ACQUIRE, "a");
@@ -131,13 +132,25 @@ class FastPathTests {
 		sql("UPDATE distributed_lock SET expires_at = 1 WHERE lock_key = 'c'");
 		sql("UPDATE distributed_lock SET lock_state = 'R' WHERE lock_key = 'd'");
 		sql("UPDATE distributed_lock SET waited = 1 WHERE lock_key = 'e'");
-		for (Kind kind : List.of(Kind.RENEW, Kind.RELEASE)) {
+		for (Kind kind : List.of(Kind.RENEW, Kind.RELEASE, Kind.KEEP)) {
 			for (String key : List.of("b", "c", "d", "missing")) {
 				assertNoEffect(kind, key);
 				assertNoEffect(kind, "a", key);
 			}
 		}
 		assertNoEffect(Kind.RELEASE, "a", "e");
+	}
+
+	@Test
+	void claimAndKeptKeyLeaveTheQueueAnnounced() throws SQLException {
+		connect("mysql", "");
+		sql("INSERT INTO distributed_lock VALUES ('a', 'R', 'by-a', 'jvm', 0, 1, " + FUTURE + ", 2)");
+		long token = run(Kind.ACQUIRE, "a").get(0).firstToken();
+		assertThat(rows()).containsExactly("a H by-a jvm " + token + " " + (token + 2) + " " + (token + TTL) + " 2");
+		assertThat(run(Kind.KEEP, "a")).hasSize(1);
+		assertThat(rows()).singleElement().asString().startsWith("a C 0 " + (token + 2)).endsWith(" 2");
+		assertThat(Long.parseLong(sql("SELECT expires_at FROM distributed_lock").get(0))).isBetween(token + TTL,
+				now() + TTL);
 	}
 
 	@Test

@@ -184,8 +184,9 @@ final class MariaDbServer {
 	static List<String> lockedKeys(HikariDataSource pool) {
 		try (Connection connection = pool.getConnection();
 				Statement statement = connection.createStatement();
-				ResultSet result = statement.executeQuery("SELECT lock_key FROM distributed_lock_claim UNION ALL "
-						+ "SELECT lock_key FROM distributed_lock WHERE lock_state <> 'F'")) {
+				ResultSet result = statement
+					.executeQuery("SELECT lock_key FROM distributed_lock_claim WHERE expires_at > 0 UNION ALL "
+							+ "SELECT lock_key FROM distributed_lock WHERE lock_state <> 'F'")) {
 			List<String> keys = new ArrayList<>();
 			while (result.next()) {
 				keys.add(result.getString(1));

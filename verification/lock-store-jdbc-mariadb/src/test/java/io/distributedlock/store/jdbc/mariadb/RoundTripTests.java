@@ -1,19 +1,24 @@
 package io.distributedlock.store.jdbc.mariadb;
 
 import java.util.List;
+import java.util.Map;
+
+import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.testsupport.CallRoundTrips;
 import io.distributedlock.testsupport.RoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Counts the round trips of the fast path on the wire (rule D31).
+ * Counts the round trips of each kind of call on the wire.
  */
 @Tag("gate")
 class RoundTripTests {
@@ -41,6 +46,28 @@ class RoundTripTests {
 				}
 			}
 		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "mariadb", "mysql" })
+	void otherCallsTakeTheDocumentedRoundTrips(String driver) {
+		MariaDbServer server = MariaDbServer.shared();
+		try (HikariDataSource direct = server.pool(driver);
+				TcpProxy proxy = new TcpProxy(server.port());
+				HikariDataSource proxied = new HikariDataSource()) {
+			proxied.setJdbcUrl(direct.getJdbcUrl().replace(":" + server.port(), ":" + proxy.port()));
+			proxied.setMaximumPoolSize(1);
+			DataSource source = CallRoundTrips.commandsOnly(proxied, direct);
+			try (CallRoundTrips<JdbcLockStore> calls = new CallRoundTrips<>(proxy, store(source), store(source))) {
+				assertThat(calls.medians())
+					.isEqualTo(Map.of("rejected", 2, "duplicate", 2, "keepFor", 2, "read lock", 13, "permit", 13,
+							"first waiter", 3, "re-check", 2, "yield", 1, "handoff", 5, "handoff with successor", 3));
+			}
+		}
+	}
+
+	private static JdbcLockStore store(DataSource source) {
+		return JdbcLockStore.builder(source).queueEntryTtl(Commands.TTL).reservation(Commands.TTL).build();
 	}
 
 }

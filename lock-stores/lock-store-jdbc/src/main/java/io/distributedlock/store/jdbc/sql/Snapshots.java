@@ -1,0 +1,121 @@
+package io.distributedlock.store.jdbc.sql;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+import io.distributedlock.store.jdbc.database.Dialect;
+import io.distributedlock.store.jdbc.database.Session;
+import io.distributedlock.store.jdbc.database.TableNames;
+import io.distributedlock.store.jdbc.row.Claim;
+import io.distributedlock.store.jdbc.row.LockRow;
+import io.distributedlock.store.jdbc.sql.LockReader.Reading;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads locks with their queues and shares, and refreshes queue entries, without locking
+ * the row of a lock (rule D35).
+ */
+public final class Snapshots {
+
+	private final Dialect dialect;
+
+	private final TableNames names;
+
+	private final LockStatements fast;
+
+	private final String instance;
+
+	public Snapshots(LockTables tables, LockStatements fast, String instance) {
+		this.instance = instance;
+		this.dialect = tables.dialect();
+		this.names = tables.names();
+		this.fast = fast;
+	}
+
+	/**
+	 * Reads all three tables with one query, so that the result is consistent.
+	 * @param wholeQueue whether to read all waiting instances, and not only this one and
+	 * the first two. A caller that a part of the queue rejects is also rejected by all of
+	 * it.
+	 * @return {@code null} if none of the locks has a row, or the server is read-only
+	 */
+	public @Nullable Reading read(Session session, List<String> keys, boolean wholeQueue, long deadline)
+			throws SQLException {
+		Object[] padded = IntStream.range(0, TableNames.padded(keys.size()))
+			.mapToObj((i) -> keys.get(i % keys.size()))
+			.toArray();
+		String select = this.dialect.clock() + ", lock_key, attempt, instance, expires_at, ";
+		String where = " WHERE lock_key IN " + this.names.placeholders(keys);
+		Sql waiters = Sql.of(this.names.waiters() + where, padded);
+		if (!wholeQueue) {
+			waiters = Sql.of("(SELECT * FROM ")
+				.append(waiters)
+				.append(" ORDER BY instance = ? DESC, since LIMIT " + 3 * padded.length + ") w", this.instance);
+		}
+		Sql query = Sql
+			.of(select + "'L' AS kind, lock_state AS entry_state, first_token AS token, last_token AS since,"
+					+ " waited AS permits FROM " + this.names.locks() + where, padded)
+			.append(" UNION ALL " + select + "'A', 'W', 0, since, 0 FROM ")
+			.append(waiters)
+			.append(" UNION ALL " + select + "claim_kind, claim_state, token, since, permits FROM "
+					+ this.names.claims() + where + this.dialect.sql().allRows(), padded);
+		return this.fast.query(session, query, deadline, this::reading);
+	}
+
+	private @Nullable Reading reading(ResultSet result) throws SQLException {
+		Map<String, LockRow> rows = new HashMap<>();
+		List<Map.Entry<String, Claim>> claims = new ArrayList<>();
+		long now = 0;
+		while (result.next()) {
+			String key = result.getString("lock_key");
+			String kind = result.getString("kind");
+			String state = result.getString("entry_state");
+			String attempt = result.getString("attempt");
+			String instance = result.getString("instance");
+			long token = result.getLong("token");
+			long since = result.getLong("since");
+			long expiresAt = result.getLong("expires_at");
+			int permits = result.getInt("permits");
+			if (!kind.equals("L")) {
+				claims.add(Map.entry(key, new Claim(Claim.Kind.of(kind), Claim.State.of(state), instance, attempt,
+						permits, token, since, expiresAt)));
+			}
+			else if (this.dialect.readOnlyServer(result) == null) {
+				now = this.dialect.readClock(result);
+				// The last token and "waited" share their columns with those of a claim.
+				rows.put(key, new LockRow(key, state, attempt, instance, token, since, expiresAt, permits));
+			}
+		}
+		for (Map.Entry<String, Claim> claim : claims) {
+			LockRow row = rows.get(claim.getKey());
+			// Entries that the lock's row does not announce have ended (rule D2).
+			if (row != null && ((claim.getValue().kind() == Claim.Kind.ALONE) ? row.read().wasWaited()
+					: row.read().mayHaveClaims())) {
+				row.add(claim.getValue());
+			}
+		}
+		return rows.isEmpty() ? null : new Reading(rows, Set.of(), now, 0);
+	}
+
+	/**
+	 * Writes the new expiry of a queue entry. A late statement neither shortens an entry,
+	 * nor revives one that a handover has expired.
+	 * @return {@code false} if the entry has left the queue or was replaced
+	 */
+	public boolean refresh(Session session, String key, Claim entry, long deadline) throws SQLException {
+		boolean exclusive = entry.kind() == Claim.Kind.ALONE;
+		return this.fast.update(session,
+				Sql.of("UPDATE " + (exclusive ? this.names.waiters() : this.names.claims())
+						+ " SET expires_at = ? WHERE lock_key = ? AND instance = ? AND attempt = ? AND since = ?"
+						+ " AND expires_at BETWEEN 1 AND ?" + (exclusive ? "" : " AND claim_state = 'W'"),
+						entry.expiresAt(), key, entry.instance(), entry.attempt(), entry.since(), entry.expiresAt()),
+				deadline);
+	}
+
+}
