@@ -83,7 +83,8 @@ class MovedHostNameTests {
 					awaitLocksOn(former, List.of(jedis, lettuce));
 					point(Path.of(System.getProperty("jdk.net.hosts.file")), "127.0.0.2");
 					awaitLocksOn(next, List.of(jedis, lettuce));
-					await().untilAsserted(() -> assertThat(former.command("CLIENT", "LIST").lines()).hasSize(1));
+					// Replaced connections remain open for one command timeout.
+					await().atMost(StoreFixture.TIMEOUT.multipliedBy(3)).untilAsserted(() -> assertThat(former.command("CLIENT", "LIST").lines()).hasSize(1));
 				}
 				finally {
 					resources.shutdown();
