@@ -100,7 +100,7 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 	 * another one. Locks must not be looked for elsewhere then.
 	 */
 	private static TableNames find(Connection connection, Dialect dialect, TableNames names) throws SQLException {
-		String query = dialect.schemaOfTable();
+		String query = dialect.sql().schemaOfTable();
 		if (query == null || !names.isOpen()) {
 			return names;
 		}

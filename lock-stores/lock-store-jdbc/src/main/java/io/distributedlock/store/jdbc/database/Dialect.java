@@ -3,13 +3,9 @@ package io.distributedlock.store.jdbc.database;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-
-import org.jspecify.annotations.Nullable;
 
 /**
  * The supported databases. Each constant registers an {@link SqlDialect}, and its name in
@@ -70,38 +66,6 @@ public enum Dialect {
 	 */
 	public SqlDialect sql() {
 		return this.sql;
-	}
-
-	public String clock() {
-		return this.sql.clock();
-	}
-
-	public long readClock(ResultSet result) throws SQLException {
-		return this.sql.readClock(result);
-	}
-
-	public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
-		return this.sql.readOnlyServer(result);
-	}
-
-	public @Nullable String schemaOfTable() {
-		return this.sql.schemaOfTable();
-	}
-
-	public String key() {
-		return this.sql.key();
-	}
-
-	public String lockHint(boolean skip) {
-		return this.sql.lockHint(skip);
-	}
-
-	public String lockClause(boolean skip) {
-		return this.sql.lockClause(skip);
-	}
-
-	public String lookHint() {
-		return this.sql.lookHint();
 	}
 
 	/**

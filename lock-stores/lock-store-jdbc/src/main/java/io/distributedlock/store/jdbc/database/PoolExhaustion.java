@@ -1,6 +1,5 @@
 package io.distributedlock.store.jdbc.database;
 
-import java.lang.reflect.Method;
 import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
@@ -21,26 +20,9 @@ final class PoolExhaustion {
 	 */
 	static BooleanSupplier check(DataSource source, BooleanSupplier otherwise) {
 		Object pool = Wrappers.unwrap(source, "com.zaxxer.hikari.HikariDataSource");
-		if (pool == null) {
-			return otherwise;
-		}
-		try {
-			Class<?> hikari = Class.forName("com.zaxxer.hikari.HikariDataSource");
-			Method state = hikari.getMethod("getHikariPoolMXBean");
-			Method active = state.getReturnType().getMethod("getActiveConnections");
-			Method maximum = hikari.getMethod("getMaximumPoolSize");
-			return () -> {
-				try {
-					return (int) active.invoke(state.invoke(pool)) >= (int) maximum.invoke(pool);
-				}
-				catch (ReflectiveOperationException | RuntimeException ex) {
-					return otherwise.getAsBoolean();
-				}
-			};
-		}
-		catch (ReflectiveOperationException | RuntimeException ex) {
-			return otherwise;
-		}
+		return () -> (Wrappers.get(pool, "getHikariPoolMXBean", "getActiveConnections") instanceof Integer active
+				&& Wrappers.get(pool, "getMaximumPoolSize") instanceof Integer maximum) ? active >= maximum
+						: otherwise.getAsBoolean();
 	}
 
 }

@@ -115,8 +115,8 @@ public final class Sessions {
 			return false;
 		}
 		try (Statement statement = connection.createStatement();
-				ResultSet result = statement.executeQuery(this.dialect.clock())) {
-			return result.next() && this.dialect.readOnlyServer(result) != null;
+				ResultSet result = statement.executeQuery(this.dialect.sql().clock())) {
+			return result.next() && this.dialect.sql().readOnlyServer(result) != null;
 		}
 	}
 

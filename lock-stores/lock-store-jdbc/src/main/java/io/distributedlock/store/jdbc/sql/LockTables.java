@@ -50,9 +50,9 @@ public final class LockTables {
 
 	public LockTables(Dialect dialect, TableNames names, boolean routed) {
 		// Without a table, the query could read the clock of any shard or replica.
-		this.clock = dialect.clock() + (routed ? ", COUNT(*) FROM " + names.locks() + " WHERE 1 = 0 FOR UPDATE" : "");
+		this.clock = dialect.sql().clock() + (routed ? ", COUNT(*) FROM " + names.locks() + " WHERE 1 = 0 FOR UPDATE" : "");
 		this.dialect = dialect;
-		this.names = names.comparedWith(dialect.key());
+		this.names = names.comparedWith(dialect.sql().key());
 		this.insertRow = insert(1);
 		this.updateRow = "UPDATE " + names.locks() + " SET lock_state = ?, attempt = ?, instance = ?, first_token = ?,"
 				+ " last_token = ?, expires_at = ?, waited = ? WHERE lock_key = " + this.names.key()
@@ -86,11 +86,11 @@ public final class LockTables {
 		try (PreparedStatement statement = connection.prepareStatement(this.clock);
 				ResultSet result = statement.executeQuery()) {
 			result.next();
-			String readOnly = this.dialect.readOnlyServer(result);
+			String readOnly = this.dialect.sql().readOnlyServer(result);
 			if (readOnly != null) {
 				throw new ReadOnlyServerException(readOnly);
 			}
-			return this.dialect.readClock(result);
+			return this.dialect.sql().readClock(result);
 		}
 	}
 
@@ -102,9 +102,9 @@ public final class LockTables {
 	 */
 	Map<String, LockRow> rows(Connection connection, List<String> keys, boolean skip, int timeoutSeconds)
 			throws SQLException {
-		String sql = "SELECT " + COLUMNS + " FROM " + this.names.locks() + " " + this.dialect.lockHint(skip)
+		String sql = "SELECT " + COLUMNS + " FROM " + this.names.locks() + " " + this.dialect.sql().lockHint(skip)
 				+ " WHERE lock_key IN " + this.names.placeholders(keys) + " ORDER BY lock_key"
-				+ this.dialect.sql().allRows() + " " + this.dialect.lockClause(skip);
+				+ this.dialect.sql().allRows() + " " + this.dialect.sql().lockClause(skip);
 		Map<String, LockRow> rows = new LinkedHashMap<>();
 		try (PreparedStatement statement = query(connection, sql)) {
 			limit(statement, timeoutSeconds);
@@ -123,7 +123,7 @@ public final class LockTables {
 	 * Finds out which rows are there, locked or not.
 	 */
 	Set<String> stored(Connection connection, List<String> keys) throws SQLException {
-		String sql = "SELECT lock_key FROM " + this.names.locks() + " " + this.dialect.lookHint()
+		String sql = "SELECT lock_key FROM " + this.names.locks() + " " + this.dialect.sql().lookHint()
 				+ " WHERE lock_key IN " + this.names.placeholders(keys) + this.dialect.sql().allRows();
 		Set<String> stored = new HashSet<>();
 		try (PreparedStatement statement = query(connection, sql)) {

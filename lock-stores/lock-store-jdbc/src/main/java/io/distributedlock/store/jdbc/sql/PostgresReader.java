@@ -31,7 +31,7 @@ final class PostgresReader implements LockReader {
 				+ " (lock_key, lock_state, first_token, last_token, expires_at, waited) SELECT k, 'F', 0, 0, 0, 0"
 				+ " FROM unnest(?::VARCHAR[]) k ON CONFLICT DO NOTHING RETURNING 1"
 				+ "; SELECT lock_key, lock_state, attempt, instance, first_token, last_token, expires_at, waited FROM "
-				+ locks + " WHERE lock_key = ANY (?) ORDER BY lock_key FOR UPDATE; " + tables.dialect().clock()
+				+ locks + " WHERE lock_key = ANY (?) ORDER BY lock_key FOR UPDATE; " + tables.dialect().sql().clock()
 				+ "; SELECT w.lock_key, w.instance, w.attempt, w.since, w.expires_at FROM " + tables.names().waiters()
 				+ " w WHERE w.lock_key = ANY (?) ORDER BY w.lock_key, w.since; "
 				+ ClaimTables.claims(tables.names(), "= ANY (?)");

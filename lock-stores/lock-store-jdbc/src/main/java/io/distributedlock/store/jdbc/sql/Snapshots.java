@@ -50,7 +50,7 @@ public final class Snapshots {
 		Object[] padded = IntStream.range(0, TableNames.padded(keys.size()))
 			.mapToObj((i) -> keys.get(i % keys.size()))
 			.toArray();
-		String select = this.dialect.clock() + ", lock_key, attempt, instance, expires_at, ";
+		String select = this.dialect.sql().clock() + ", lock_key, attempt, instance, expires_at, ";
 		String where = " WHERE lock_key IN " + this.names.placeholders(keys);
 		Sql waiters = Sql.of(this.names.waiters() + where, padded);
 		if (!wholeQueue) {
@@ -86,8 +86,8 @@ public final class Snapshots {
 				claims.add(Map.entry(key, new Claim(Claim.Kind.of(kind), Claim.State.of(state), instance, attempt,
 						permits, token, since, expiresAt)));
 			}
-			else if (this.dialect.readOnlyServer(result) == null) {
-				now = this.dialect.readClock(result);
+			else if (this.dialect.sql().readOnlyServer(result) == null) {
+				now = this.dialect.sql().readClock(result);
 				// The last token and "waited" share their columns with those of a claim.
 				rows.put(key, new LockRow(key, state, attempt, instance, token, since, expiresAt, permits));
 			}

@@ -203,7 +203,7 @@ class PostgresLockStatementsTests {
 	}
 
 	private static long now() {
-		return Long.parseLong(server.query(Dialect.POSTGRESQL.clock()).get(0));
+		return Long.parseLong(server.query(Dialect.POSTGRESQL.sql().clock()).get(0));
 	}
 
 }
