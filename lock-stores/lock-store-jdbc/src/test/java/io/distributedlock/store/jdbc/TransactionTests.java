@@ -228,6 +228,7 @@ class TransactionTests {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			AttemptId before = AttemptId.random();
 			fixture.acquire(this.key, before);
+			fixture.release(this.key, before);
 			Connection rude = server.dataSource().getConnection();
 			rude.setAutoCommit(false);
 			Databases.execute(oneUse(rude),
@@ -245,7 +246,7 @@ class TransactionTests {
 			assertThat(stuck.toCompletableFuture()).isNotDone();
 			rude.rollback();
 			rude.close();
-			assertThat(StoreFixture.get(stuck)).isInstanceOf(Refused.class);
+			assertThat(StoreFixture.get(stuck)).isInstanceOf(Granted.class);
 		}
 	}
 
@@ -313,7 +314,7 @@ class TransactionTests {
 	@Test
 	void whatFailsAfterTheDatabaseHasDoneItLeavesTheOutcomeOpen() {
 		try (HikariDataSource pool = Databases.pool(server.url(), 2);
-				StoreFixture fixture = new StoreFixture(StoreFixture.builder(onStatement(pool, "INSERT INTO",
+				StoreFixture fixture = new StoreFixture(StoreFixture.builder(onStatement(pool, "granted AS",
 						(statement) -> Proxies.of(PreparedStatement.class, (called, values) -> {
 							if (called.getName().equals("close")) {
 								throw new SQLException("lost", "08006");

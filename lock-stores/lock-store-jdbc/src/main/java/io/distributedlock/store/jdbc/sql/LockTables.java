@@ -50,7 +50,8 @@ public final class LockTables {
 
 	public LockTables(Dialect dialect, TableNames names, boolean routed) {
 		// Without a table, the query could read the clock of any shard or replica.
-		this.clock = dialect.sql().clock() + (routed ? ", COUNT(*) FROM " + names.locks() + " WHERE 1 = 0 FOR UPDATE" : "");
+		this.clock = dialect.sql().clock()
+				+ (routed ? ", COUNT(*) FROM " + names.locks() + " WHERE 1 = 0 FOR UPDATE" : "");
 		this.dialect = dialect;
 		this.names = names.comparedWith(dialect.sql().key());
 		this.insertRow = insert(1);

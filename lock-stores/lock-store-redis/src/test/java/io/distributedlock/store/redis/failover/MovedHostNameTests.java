@@ -84,7 +84,8 @@ class MovedHostNameTests {
 					point(Path.of(System.getProperty("jdk.net.hosts.file")), "127.0.0.2");
 					awaitLocksOn(next, List.of(jedis, lettuce));
 					// Replaced connections remain open for one command timeout.
-					await().atMost(StoreFixture.TIMEOUT.multipliedBy(3)).untilAsserted(() -> assertThat(former.command("CLIENT", "LIST").lines()).hasSize(1));
+					await().atMost(StoreFixture.TIMEOUT.multipliedBy(3))
+						.untilAsserted(() -> assertThat(former.command("CLIENT", "LIST").lines()).hasSize(1));
 				}
 				finally {
 					resources.shutdown();
