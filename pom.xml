@@ -570,7 +570,7 @@
 				</pluginManagement>
 			</build>
 		</profile>
-		<!-- All tests except those with only @Tag("all"). -->
+		<!-- All tests except those with @Tag("long"), or with only @Tag("all"). -->
 		<profile>
 			<id>gate</id>
 			<modules>
@@ -580,7 +580,7 @@
 				<kotlin-tests.phase>process-test-sources</kotlin-tests.phase>
 				<excluded.test-sources>none</excluded.test-sources>
 				<maven.source.skip>false</maven.source.skip>
-				<test.tags>gate | !all</test.tags>
+				<test.tags>(gate | !all) &amp; !long</test.tags>
 				<timing-tests.phase>test</timing-tests.phase>
 			</properties>
 		</profile>

@@ -15,10 +15,10 @@ case ${1:-} in
   gate)
     # The quick tests do not compile Kotlin, so a Kotlin test without the tag would never run.
     [[ -z $(git grep -L '@Tag("gate")' -- '*Tests.kt') ]] || fail 'add @Tag("gate") to each Kotlin test class'
-    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !(${quick.tags})'
+    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !long & !(${quick.tags})'
     ;;
   all)
-    run_tests all "${MVN[@]}" verify -Pall '-Dtest.tags=all & !gate'
+    run_tests all "${MVN[@]}" verify -Pall '-Dtest.tags=(all & !gate) | long'
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
   *) fail "usage: tests.sh [gate | all]" ;;

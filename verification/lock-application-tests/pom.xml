@@ -287,8 +287,6 @@
 			<plugin>
 				<artifactId>maven-surefire-plugin</artifactId>
 				<configuration>
-					<!-- They share their applications and servers. -->
-					<forkCount>1</forkCount>
 					<!-- Also reaches the applications that run in separate processes. -->
 					<environmentVariables>
 						<DISTRIBUTEDLOCK_AUDIT_FAILONWARNING>true</DISTRIBUTEDLOCK_AUDIT_FAILONWARNING>

@@ -127,7 +127,7 @@ class InMemoryLockServerTests {
 	}
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	void nothingIsLeftAfterAMillionKeys() {
 		for (int i = 0; i < 1_000_000; i++) {
 			AttemptId attempt = AttemptId.random();

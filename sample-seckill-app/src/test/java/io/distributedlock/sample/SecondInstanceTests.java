@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for the second instance that the sample starts automatically.
  */
-@Tag("gate")
+@Tag("all")
 class SecondInstanceTests {
 
 	private static final Pattern READY = Pattern.compile("second instance is ready. Open http://127.0.0.1:(\\d+)");

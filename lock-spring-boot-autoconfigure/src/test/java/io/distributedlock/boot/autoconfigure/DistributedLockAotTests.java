@@ -73,6 +73,7 @@ class DistributedLockAotTests {
 
 	@Test
 	@CompileWithForkedClassLoader
+	@Tag("long")
 	void locksThatWereOffAtBuildTimeCanBeSwitchedOn() {
 		process(Map.of("distributed-lock.enabled", "false"), (generation, generated) -> runGenerated(generated,
 				Map.of("distributed-lock.enabled", "true"),
@@ -81,6 +82,7 @@ class DistributedLockAotTests {
 
 	@Test
 	@CompileWithForkedClassLoader
+	@Tag("long")
 	void locksThatWereOnAtBuildTimeCanBeSwitchedOff() {
 		process(Map.of("distributed-lock.enabled", "true"), (generation, generated) -> runGenerated(generated,
 				Map.of("distributed-lock.enabled", "false"),

@@ -3,6 +3,7 @@ package io.distributedlock.starter.redis;
 import io.distributedlock.boot.starter.StarterContractTests;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 
+import org.junit.jupiter.api.Tag;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
@@ -14,6 +15,7 @@ import org.springframework.context.annotation.Import;
  * An application with this starter and nothing else.
  */
 @SpringBootTest
+@Tag("gate")
 class RedisStarterTests extends StarterContractTests {
 
 	RedisStarterTests() {

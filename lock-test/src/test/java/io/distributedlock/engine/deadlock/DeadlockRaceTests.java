@@ -41,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * the victim still holds what it held: then all others of the cycle must still wait. And
  * where only ordinary locks are taken, none may be missed.
  */
-@Tag("gate")
+@Tag("all")
 class DeadlockRaceTests extends EngineFixture {
 
 	private static final Logger logger = LoggerFactory.getLogger("race.DeadlockRaceTests");

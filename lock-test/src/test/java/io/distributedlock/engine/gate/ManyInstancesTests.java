@@ -51,6 +51,7 @@ class ManyInstancesTests extends VirtualTimeFixture {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 10, 20, 80 })
+	@Tag("long")
 	void roundIsBoundedByItsTargetPlusTheShortestSliceOfEachInstance(int instances) throws Exception {
 		int bound = TARGET_ROUND_MILLIS + instances * SHORTEST_SLICE_MILLIS;
 		List<Call> calls = run(instances, 4, 3 * bound);

@@ -46,7 +46,7 @@ class ParkedCallerTests extends EngineFixture {
 	private volatile int served;
 
 	@Test
-	@Tag("gate")
+	@Tag("all")
 	@Tag("E4")
 	void aCallerThatIsGrantedTheLockInTheMomentItParksDoesNotSleepThroughIt() throws Exception {
 		Aim aim = new Aim();

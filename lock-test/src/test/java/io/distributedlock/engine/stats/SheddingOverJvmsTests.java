@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * of its turns to the next holds the turns of the others. Time passes only by hand, so
  * that what is foretold can be compared with what comes true.
  */
-@Tag("gate")
+@Tag("all")
 class SheddingOverJvmsTests extends EngineFixture {
 
 	private static final int LINE = 8;

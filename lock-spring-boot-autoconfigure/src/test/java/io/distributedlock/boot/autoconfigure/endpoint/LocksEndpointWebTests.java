@@ -8,6 +8,7 @@ import io.distributedlock.LockKey;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The endpoint over HTTP, with force-release permitted.
  */
+@Tag("gate")
 class LocksEndpointWebTests {
 
 	private static EndpointApplication application;

@@ -155,6 +155,7 @@ class EtcdLockStoreAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("long")
 	void unreachableEtcdIsAnErrorAtStartUpThatNamesTheServer() {
 		this.bare.withPropertyValues("distributed-lock.etcd.endpoints=http://127.0.0.1:1").run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());

@@ -260,7 +260,7 @@ class JdbcLockStoreAutoConfigurationTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "never", "embedded", "always" })
-	@Tag("gate")
+	@Tag("all")
 	void unreachableDatabaseIsAnErrorAtStartUp(String initializeSchema) {
 		this.bare
 			.withPropertyValues("spring.datasource.url=jdbc:h2:tcp://127.0.0.1:1/none",

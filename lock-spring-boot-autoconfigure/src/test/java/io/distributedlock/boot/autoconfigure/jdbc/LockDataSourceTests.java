@@ -14,6 +14,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.testsupport.TestTimes;
 import net.bytebuddy.ByteBuddy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -41,6 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockDataSource}, on a pool of one's own beside that of Spring Boot.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class LockDataSourceTests {
 
 	private static final AtomicInteger number = new AtomicInteger();

@@ -10,6 +10,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -31,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockRedisConnectionFactory}, on a server for locks beside that of the
  * application.
  */
+@Tag("gate")
 class LockRedisConnectionFactoryTests {
 
 	private static RedisServerProcess locks;

@@ -10,6 +10,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.tracing.MicrometerTracing;
 import io.micrometer.observation.ObservationRegistry;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -21,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The application's Redis commands are traced, and those of locks are not.
  */
+@Tag("gate")
 class OwnCommandsAreNotTracedTests {
 
 	@Test

@@ -36,6 +36,7 @@ import static org.awaitility.Awaitility.await;
  * Settings of ShedLock's locks, by their name.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class ShedLockSettingsCheckTests {
 
 	private static final String LOCAL = "distributed-lock.locks.shedlock.on-outage=local";
@@ -84,7 +85,6 @@ class ShedLockSettingsCheckTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void reportOfAnOverrunIsNoFurtherWarning(CapturedOutput output) {
 		this.runner.withConfiguration(AutoConfigurations.of(LockIncidentAutoConfiguration.class)).run((context) -> {
 			SimpleLock lock = context.getBean(LockProvider.class)

@@ -11,6 +11,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockPropertiesCheck}.
  */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("gate")
 class LockPropertiesCheckTests {
 
 	private final ApplicationContextRunner runner = new ApplicationContextRunner().withConfiguration(

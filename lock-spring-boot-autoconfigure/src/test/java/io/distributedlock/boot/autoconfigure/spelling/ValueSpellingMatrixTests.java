@@ -50,7 +50,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** Tests the usual spellings of every boolean and duration property in every format. */
-@Tag("gate")
+@Tag("all")
 @ExtendWith(OutputCaptureExtension.class)
 class ValueSpellingMatrixTests {
 

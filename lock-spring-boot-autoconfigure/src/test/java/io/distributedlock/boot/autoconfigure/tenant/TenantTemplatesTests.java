@@ -16,6 +16,7 @@ import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ import static org.mockito.Mockito.spy;
 /**
  * Tests for tenants with templates that the application or its tests supply.
  */
+@Tag("gate")
 class TenantTemplatesTests {
 
 	private final InheritableThreadLocal<String> inherited = new InheritableThreadLocal<>();

@@ -50,6 +50,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  */
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("E15")
+@Tag("gate")
 class OwnTransactionManagerTests {
 
 	private static final String WARNING = "does not support the lock check before a commit";

@@ -16,6 +16,7 @@ import io.distributedlock.boot.autoconfigure.ReactiveLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -44,6 +45,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for locks around reactive transactions.
  */
+@Tag("gate")
 class ReactiveTransactionTests {
 
 	private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -34,7 +34,7 @@ import static org.awaitility.Awaitility.await;
  * More of everything than fits into one of etcd's transactions, which have 128 operations
  * at most.
  */
-@Tag("gate")
+@Tag("all")
 class ManyInEtcdTests {
 
 	private static final int MANY = 300;

@@ -15,7 +15,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Deadlocks of JVMs over one Redis, whose probes go over the channels of the signals.
  */
-@Tag("gate")
+@Tag("all")
 class DeadlockOnRedisTests extends DeadlockContractTests {
 
 	static RedisServerProcess redis;

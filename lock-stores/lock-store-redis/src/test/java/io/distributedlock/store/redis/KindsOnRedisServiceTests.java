@@ -13,7 +13,7 @@ import io.distributedlock.store.redis.server.ServiceProxy;
  * Every kind of lock, and several at once, behind one address that stands before several
  * shards.
  */
-@Tag("gate")
+@Tag("all")
 class KindsOnRedisServiceTests extends KindsOnRedisTests {
 
 	private static ServiceProxy service;

@@ -26,7 +26,7 @@ import static org.awaitility.Awaitility.await;
  * Three JVMs over one Redis shed callers of one key. The engines' time passes only by
  * hand, so that what is foretold can be compared with what comes true.
  */
-@Tag("gate")
+@Tag("all")
 class SheddingOnRedisTests {
 
 	private static final int LINE = 6;

@@ -75,6 +75,7 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	}
 
 	@Test
+	@Tag("long")
 	void aThousandLocksCanBeHeldTogether() throws Exception {
 		List<LockRequest> many = IntStream.range(0, 1000).mapToObj((i) -> request("many", i)).toList();
 		try (MultiLease leases = jvm(0).acquireAll(many)) {
@@ -84,6 +85,7 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 	}
 
 	@Test
+	@Tag("long")
 	void aReaderWhoseJvmDiesLetsTheWriterThatWaitsGoOnSoonAfterItsTtl() throws Exception {
 		Duration ttl = Duration.ofSeconds(1);
 		LockRequest write = request("book");

@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * An ensemble where the administrator has closed the root, and made the namespace for the
  * locks.
  */
-@Tag("gate")
+@Tag("all")
 class PermissionsTests {
 
 	private static final Duration TTL = Duration.ofSeconds(2);

@@ -158,6 +158,7 @@ class SessionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void theLockOfAJvmThatDiesIsFreeSoonAfterItsTtl() throws Exception {
 		Duration ttl = Duration.ofSeconds(2);
 		Process holder = holder(ttl);

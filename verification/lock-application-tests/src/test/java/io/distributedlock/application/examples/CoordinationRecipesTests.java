@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Runs the recipes in which two instances share a task or a limited resource.
  */
-@Tag("gate")
+@Tag("all")
 class CoordinationRecipesTests {
 
 	private static final String TIMEOUT = "--distributed-lock.command-timeout=10s";

@@ -49,7 +49,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Runs each recipe with the configuration of its own section.
  */
-@Tag("gate")
+@Tag("all")
 class RecipesTests {
 
 	private static final String BOOK = "{\"productId\":\"book\",\"quantity\":1}";

@@ -13,7 +13,7 @@ import io.distributedlock.test.DeadlockContractTests;
 /**
  * Deadlocks over JVMs that poll H2.
  */
-@Tag("gate")
+@Tag("all")
 class DeadlockOnH2Tests extends DeadlockContractTests {
 
 	private static HikariDataSource pool;

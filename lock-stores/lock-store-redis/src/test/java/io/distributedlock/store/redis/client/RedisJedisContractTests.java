@@ -3,6 +3,8 @@ package io.distributedlock.store.redis.client;
 import java.time.Duration;
 import java.util.Random;
 
+import io.distributedlock.store.redis.OutcomesInGate;
+import io.distributedlock.test.contract.BurstTest;
 import io.distributedlock.testsupport.TestTimes;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,8 +33,8 @@ import io.distributedlock.testsupport.TcpProxy;
  * The contract of all stores, over connections that block. A round trip takes 1 to 2 ms,
  * so many calls are in flight and overtake each other.
  */
-@Tag("gate")
-class RedisJedisContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
+@Tag("all")
+class RedisJedisContractTests extends LockStoreContractTests implements RealTimeBench, OutcomesInGate, SignalContractTests,
 		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
 		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
 
@@ -63,6 +65,13 @@ class RedisJedisContractTests extends LockStoreContractTests implements RealTime
 			.queueEntryTtl(PERIOD)
 			.commandTimeout(TestTimes.TIMEOUT)
 			.build();
+	}
+
+	@Override
+	@BurstTest
+	@Tag("gate")
+	public void storeKeepsWhatLeasesPromiseOnAnUnreliableNetwork() {
+		UnreliableNetworkContractTests.super.storeKeepsWhatLeasesPromiseOnAnUnreliableNetwork();
 	}
 
 }

@@ -33,7 +33,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A Cluster whose primaries die while it is used.
  */
-@Tag("gate")
+@Tag("all")
 class RedisClusterFaultTests {
 
 	private static final List<String> CLIENTS = List.of("lettuce", "jedis");

@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * A node of a Cluster that takes connections and says nothing.
  */
-@Tag("gate")
+@Tag("all")
 class SilentNodeTests {
 
 	/** Several times what a client has threads for. */

@@ -36,6 +36,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Rule R8: operations that meet go out together, and do not harm each other.
  */
+@Tag("gate")
 class RedisCoalescingTests {
 
 	private static final int THREADS = 64;
@@ -107,7 +108,6 @@ class RedisCoalescingTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void manyThreadsAcquireAndReleaseTheirOwnKeysAndLeaveNoRecords() throws Exception {
 		onEachThread((key) -> {
 			for (int round = 0; round < ROUNDS; round++) {

@@ -154,6 +154,7 @@ class RedisReplicasTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void refusalsAndReleasesDoNotWaitForReplicas(String client) {
 		Duration timeout = Duration.ofSeconds(4);
 		try (StoreFixture one = connect(client,

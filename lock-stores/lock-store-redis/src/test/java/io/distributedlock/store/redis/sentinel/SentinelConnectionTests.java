@@ -283,6 +283,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void sentinelAndPrimaryAreReachedWithTls() throws Exception {
 		try (RedisCertificate certificate = RedisCertificate.create()) {
 			int primaryPort = FreePorts.reserve();

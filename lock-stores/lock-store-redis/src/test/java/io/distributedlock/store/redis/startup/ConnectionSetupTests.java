@@ -68,6 +68,7 @@ class ConnectionSetupTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void connectTimeoutAppliesAtStartupAndToAReconnectDuringTheCheck(String client) {
 		this.proxy.delaySetup(Duration.ofMillis(1300));
 		try (RedisLockStore store = RedisLockStore.builder(factory(client, this.proxy.port())).build()) {
@@ -80,6 +81,7 @@ class ConnectionSetupTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void setupThatHangsDelaysNeitherCallsNorAFailover(String client) {
 		try (TcpProxy hanging = new TcpProxy(this.redis.port());
 				RedisLockStore store = RedisLockStore.builder(factory(client, this.proxy.port())).build()) {

@@ -201,6 +201,7 @@ class RedisAclTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void signalsArriveAgainAfterASubscriptionWasRefusedForAWhile(String client) {
 		permit(documented());
 		try (StoreFixture fixture = StoreFixture.of(user(client, "secret"))) {

@@ -128,6 +128,7 @@ class RedisShardsTests {
 	 * However few servers there are: who does not notice uses other keys than the rest.
 	 */
 	@Test
+	@Tag("long")
 	void everyStartNoticesAProxyThatLooksAtTheFirstKeyOnly() {
 		try (RedisServerProcess first = RedisServerProcess.start();
 				RedisServerProcess second = RedisServerProcess.start();
@@ -193,6 +194,7 @@ class RedisShardsTests {
 	 * As after {@code ACL SETUSER} on some nodes only, which do not tell each other.
 	 */
 	@Test
+	@Tag("long")
 	void locksWorkIfOneNodeOfAClusterDoesNotLetScriptsAskForTheTime() {
 		redis.nodes().forEach((node) -> node.command("ACL", "SETUSER", "some", "on", ">secret", "+@all", "~*", "&*"));
 		redis.nodes().get(0).command("ACL", "SETUSER", "some", "-time");

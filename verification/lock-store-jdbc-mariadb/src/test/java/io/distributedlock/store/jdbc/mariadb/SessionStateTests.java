@@ -90,6 +90,7 @@ class SessionStateTests {
 	@CsvSource({ "mariadb, distributed_lock, false", "mariadb, distributed_lock, true",
 			"mariadb, distributed_lock_waiter, false", "mysql, distributed_lock, false",
 			"mysql, distributed_lock, true", "mysql, distributed_lock_waiter, false" })
+	@Tag("long")
 	void serverStopsWaitingForABlockedWriteAfterTheCommandTimeout(String driver, String table, boolean fastPath)
 			throws SQLException {
 		try (HikariDataSource pool = MariaDbServer.shared().pool(driver);
