@@ -85,8 +85,11 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	 */
 	enum Expectation {
 
-		/** A rejection that writes nothing. */
+		/** The rejection of a caller that does not wait. */
 		REJECTION,
+
+		/** The reply that a holder has to yield to waiting instances. */
+		YIELD,
 
 		/** A rejection that extends the caller's queue entry. */
 		REFRESH,

@@ -287,7 +287,7 @@ public final class Operations {
 
 		@Override
 		Expectation expectation() {
-			return Expectation.REJECTION;
+			return Expectation.YIELD;
 		}
 
 		@Override

@@ -20,6 +20,7 @@ import io.distributedlock.store.jdbc.sql.LockReader.Reading;
 import io.distributedlock.store.jdbc.sql.LockStatements;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.Snapshots;
+import io.distributedlock.store.jdbc.sql.Snapshots.Scope;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +58,7 @@ public final class SnapshotDecisions {
 			return operations.stream().allMatch((each) -> each.expectation() == Expectation.REJECTION);
 		}
 		return switch (operations.get(0).expectation()) {
-			case REJECTION, REFRESH -> true;
+			case REJECTION, YIELD, REFRESH -> true;
 			case QUEUE_CHANGE -> this.fast.writesConditionally();
 			case TRANSACTION -> false;
 		};
@@ -71,8 +72,14 @@ public final class SnapshotDecisions {
 	 */
 	List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
-		Reading reading = this.snapshots.read(session, operations.stream().map(Operation::id).toList(),
-				operations.get(0).expectation() == Expectation.QUEUE_CHANGE, deadline);
+		Scope scope = switch (operations.get(0).expectation()) {
+			// With separate lanes, the fast path has already examined the row.
+			case REJECTION -> this.fast.usesSeparateLanes() ? Scope.HEAD : Scope.ROW;
+			case YIELD, REFRESH -> Scope.HEAD;
+			case QUEUE_CHANGE, TRANSACTION -> Scope.ALL;
+		};
+		Reading reading = this.snapshots.read(session, operations.stream().map(Operation::id).toList(), scope,
+				deadline);
 		List<Runnable> answers = new ArrayList<>();
 		Set<String> decided = new HashSet<>();
 		for (Operation<?> operation : operations) {
@@ -103,7 +110,8 @@ public final class SnapshotDecisions {
 		if (!isRejection(reply)) {
 			return false;
 		}
-		if (!row.needsWrite()) {
+		// Without the queue, the row would seem to need a correction of "waited".
+		if (!row.needsWrite() || operation.expectation() == Expectation.REJECTION) {
 			return true;
 		}
 		Claim entry = row.claims().onlyWritten();

@@ -39,33 +39,30 @@ public final class Snapshots {
 	}
 
 	/**
-	 * Reads all three tables with one query, so that the result is consistent.
-	 * @param wholeQueue whether to read all waiting instances, and not only this one and
-	 * the first two. A caller that a part of the queue rejects is also rejected by all of
-	 * it.
+	 * Reads with one query, so that the result is consistent.
 	 * @return {@code null} if none of the locks has a row, or the server is read-only
 	 */
-	public @Nullable Reading read(Session session, List<String> keys, boolean wholeQueue, long deadline)
-			throws SQLException {
+	public @Nullable Reading read(Session session, List<String> keys, Scope scope, long deadline) throws SQLException {
 		Object[] padded = IntStream.range(0, TableNames.padded(keys.size()))
 			.mapToObj((i) -> keys.get(i % keys.size()))
 			.toArray();
 		String select = this.dialect.sql().clock() + ", lock_key, attempt, instance, expires_at, ";
 		String where = " WHERE lock_key IN " + this.names.placeholders(keys);
+		Sql query = Sql.of(select + "'L' AS kind, lock_state AS entry_state, first_token AS token, last_token AS since,"
+				+ " waited AS permits FROM " + this.names.locks() + where, padded);
 		Sql waiters = Sql.of(this.names.waiters() + where, padded);
-		if (!wholeQueue) {
+		if (scope == Scope.HEAD) {
 			waiters = Sql.of("(SELECT * FROM ")
 				.append(waiters)
 				.append(" ORDER BY instance = ? DESC, since LIMIT " + 3 * padded.length + ") w", this.instance);
 		}
-		Sql query = Sql
-			.of(select + "'L' AS kind, lock_state AS entry_state, first_token AS token, last_token AS since,"
-					+ " waited AS permits FROM " + this.names.locks() + where, padded)
-			.append(" UNION ALL " + select + "'A', 'W', 0, since, 0 FROM ")
-			.append(waiters)
-			.append(" UNION ALL " + select + "claim_kind, claim_state, token, since, permits FROM "
-					+ this.names.claims() + where + this.dialect.sql().allRows(), padded);
-		return this.fast.query(session, query, deadline, this::reading);
+		if (scope != Scope.ROW) {
+			query = query.append(" UNION ALL " + select + "'A', 'W', 0, since, 0 FROM ")
+				.append(waiters)
+				.append(" UNION ALL " + select + "claim_kind, claim_state, token, since, permits FROM "
+						+ this.names.claims() + where, padded);
+		}
+		return this.fast.query(session, query.append(this.dialect.sql().allRows()), deadline, this::reading);
 	}
 
 	private @Nullable Reading reading(ResultSet result) throws SQLException {
@@ -116,6 +113,23 @@ public final class Snapshots {
 						+ " AND expires_at BETWEEN 1 AND ?" + (exclusive ? "" : " AND claim_state = 'W'"),
 						entry.expiresAt(), key, entry.instance(), entry.attempt(), entry.since(), entry.expiresAt()),
 				deadline);
+	}
+
+	/**
+	 * How much of a lock is read. A caller that a part of the entries rejects is also
+	 * rejected by all of them.
+	 */
+	public enum Scope {
+
+		/** Only the lock's row. */
+		ROW,
+
+		/** Also the claims, this instance's queue entry, and the first two of others. */
+		HEAD,
+
+		/** All entries. */
+		ALL
+
 	}
 
 }
