@@ -43,7 +43,8 @@ abstract class QuickOperation<R> extends Operation<R> {
 	final Request request() {
 		// Rounded up: the client counts on all of it.
 		long micros = (this.ttl.toNanos() + 999) / 1000;
-		return new Request(id(), this.attempt.toString(), this.tokens, micros, deadline());
+		return new Request(id(), this.attempt.toString(), this.tokens, micros, deadline(),
+				expectation() == Expectation.REJECTION);
 	}
 
 	/**

@@ -111,8 +111,9 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	 * @param ttlMicros the ttl
 	 * @param deadline the {@link System#nanoTime()} after which an acquisition must not
 	 * take effect
+	 * @param rejectable whether a rejection without a queue entry is a complete reply
 	 */
-	record Request(String key, String attempt, int tokens, long ttlMicros, long deadline) {
+	record Request(String key, String attempt, int tokens, long ttlMicros, long deadline, boolean rejectable) {
 	}
 
 	/**

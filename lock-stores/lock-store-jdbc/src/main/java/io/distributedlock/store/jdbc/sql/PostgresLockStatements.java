@@ -79,17 +79,23 @@ public final class PostgresLockStatements implements LockStatements {
 
 	private final Map<Kind, String> forMany;
 
+	private final String rejectingOne;
+
+	private final String rejectingMany;
+
 	public PostgresLockStatements(TableNames names, ServerClock clock, String instance) {
 		this.clock = clock;
 		this.instance = instance;
 		this.forOne = statements(names.locks(), false);
 		this.forMany = statements(names.locks(), true);
+		this.rejectingOne = DURABLE + acquireOrReject(names.locks(), false);
+		this.rejectingMany = DURABLE + acquireOrReject(names.locks(), true);
 	}
 
 	private static Map<Kind, String> statements(String table, boolean many) {
 		String expiry = "expires_at = GREATEST(l.expires_at, " + NOW + " + i.ttl)";
 		Map<Kind, String> statements = new EnumMap<>(Kind.class);
-		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many));
+		statements.put(Kind.ACQUIRE, DURABLE + acquire(table, many, many ? MANY : ONE, ""));
 		statements.put(Kind.RELEASE, SOON + update(table, many, " AND l.waited = 0",
 				"lock_state = 'F', attempt = NULL, instance = NULL, first_token = 0, expires_at = " + NOW));
 		statements.put(Kind.KEEP,
@@ -102,29 +108,37 @@ public final class PostgresLockStatements implements LockStatements {
 		return statements;
 	}
 
-	private static String acquire(String table, boolean many) {
-		String base = "GREATEST(l.last_token + 1, excluded.first_token)";
-		// An insert would lock a conflicting row and wait for the disk, even without an
-		// update. The query "taken" therefore excludes the locks of other attempts first.
-		// OFFSET forces a lookup by key.
-		String taken = "WITH i AS (SELECT * FROM " + (many ? MANY : ONE)
+	/**
+	 * An insert locks a conflicting row and waits for the disk, even without an update.
+	 * This statement therefore excludes the locks of other attempts first, and returns
+	 * their holders. It takes longer, so callers that would wait do not use it.
+	 */
+	private static String acquireOrReject(String table, boolean many) {
+		// OFFSET forces a lookup by key, also in a plan for a table that was empty.
+		return "WITH i AS (SELECT * FROM " + (many ? MANY : ONE)
 				+ "), taken AS (SELECT l.* FROM i, LATERAL (SELECT * FROM " + table
-				+ " WHERE lock_key = i.k OFFSET 0) l WHERE l.lock_state IN ('H', 'R', 'C') AND l.attempt IS DISTINCT FROM i.a"
-				+ " AND l.expires_at > " + NOW + ")";
+				+ " WHERE lock_key = i.k OFFSET 0) l WHERE l.lock_state IN ('H', 'R', 'C')"
+				+ " AND l.attempt IS DISTINCT FROM i.a AND l.expires_at > " + NOW + "), granted AS ("
+				+ acquire(table, many, "i", " AND i.k <> ALL (ARRAY(SELECT lock_key FROM taken))")
+				+ ") SELECT *, NULL, NULL FROM granted UNION ALL SELECT lock_key, expires_at, " + NOW
+				+ ", lock_state, instance FROM taken";
+	}
+
+	private static String acquire(String table, boolean many, String requests, String condition) {
+		String base = "GREATEST(l.last_token + 1, excluded.first_token)";
 		// The planner does not inline a subquery with a volatile function, so all columns
 		// of a row are computed from the same reading of the clock.
-		return taken + ", granted AS (INSERT INTO " + table
+		return "INSERT INTO " + table
 				+ " AS l (lock_key, lock_state, first_token, last_token, expires_at, waited, attempt, instance)"
-				+ " SELECT i.k, 'H', x.t, x.t + i.c - 1, x.t + i.ttl, 0, i.a, x.instance FROM i, (SELECT " + NOW
-				+ " AS t, ?::VARCHAR AS instance) x WHERE x.t <= ? AND i.k <> ALL (ARRAY(SELECT lock_key FROM taken))"
+				+ " SELECT i.k, 'H', x.t, x.t + i.c - 1, x.t + i.ttl, 0, i.a, x.instance FROM " + requests
+				+ ", (SELECT " + NOW + " AS t, ?::VARCHAR AS instance) x WHERE x.t <= ?" + condition
 				+ (many ? " ORDER BY i.k COLLATE \"C\"" : "")
 				+ " ON CONFLICT (lock_key) DO UPDATE SET lock_state = 'H', attempt = excluded.attempt,"
 				+ " instance = excluded.instance, first_token = " + base + ", last_token = " + base
 				+ " + excluded.last_token - excluded.first_token, expires_at = excluded.expires_at"
 				+ " WHERE CASE WHEN l.expires_at <= " + NOW + " THEN l.waited = 0"
 				+ " ELSE l.lock_state = 'R' AND l.attempt = excluded.attempt END AND " + NOW + " <= ?"
-				+ " RETURNING l.lock_key, l.first_token) SELECT *, " + NOW + ", NULL, NULL FROM granted"
-				+ " UNION ALL SELECT lock_key, expires_at, " + NOW + ", lock_state, instance FROM taken";
+				+ " RETURNING l.lock_key, l.first_token, " + NOW;
 	}
 
 	private static String update(String table, boolean many, String condition, String set) {
@@ -153,7 +167,11 @@ public final class PostgresLockStatements implements LockStatements {
 	@Override
 	public List<Done> run(Session session, Kind kind, List<Request> requests, long deadline) throws SQLException {
 		List<Done> all = new ArrayList<>(requests.size());
-		String sql = ((requests.size() == 1) ? this.forOne : this.forMany).get(kind);
+		boolean rejects = requests.stream().anyMatch(Request::rejectable);
+		String sql = (requests.size() == 1) ? this.forOne.get(kind) : this.forMany.get(kind);
+		if (rejects) {
+			sql = (requests.size() == 1) ? this.rejectingOne : this.rejectingMany;
+		}
 		try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
 			bind(statement, session.connection(), kind, requests, deadline);
 			long sent = System.nanoTime();
@@ -164,7 +182,7 @@ public final class PostgresLockStatements implements LockStatements {
 			try (ResultSet result = PostgresDriver.nextResult(statement)) {
 				long received = System.nanoTime();
 				while (result.next()) {
-					all.add((kind == Kind.ACQUIRE && result.getString(4) != null) ? rejection(result)
+					all.add((rejects && result.getString(4) != null) ? rejection(result)
 							: new Done(result.getString(1), result.getLong(2)));
 					this.clock.observe(result.getLong(3), sent, received);
 				}

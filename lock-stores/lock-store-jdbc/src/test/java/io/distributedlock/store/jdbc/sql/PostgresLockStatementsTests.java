@@ -25,6 +25,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,6 +38,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * then executes the command.
  */
 @Tag("gate")
+@ParameterizedClass
+@ValueSource(booleans = { false, true })
 class PostgresLockStatementsTests {
 
 	private static final long TTL = TimeUnit.HOURS.toMicros(1);
@@ -52,6 +56,9 @@ class PostgresLockStatementsTests {
 
 	private final PostgresLockStatements statements = new PostgresLockStatements(new TableNames(TableNames.DEFAULT),
 			this.clock, "jvm");
+
+	@Parameter
+	private boolean rejectable;
 
 	@BeforeAll
 	static void start() {
@@ -135,13 +142,14 @@ class PostgresLockStatementsTests {
 		assertNoEffect(locks, "a", Kind.ACQUIRE);
 		update("expires_at = " + (now() + TTL));
 		assertThat(run(Kind.ACQUIRE, locks, "a")).containsExactlyInAnyOrderElementsOf(tokens("first_token"));
-		assertThat(run(Kind.ACQUIRE, locks, "b")).hasSize(locks)
+		assertThat(run(Kind.ACQUIRE, locks, "b")).hasSize(this.rejectable ? locks : 0)
 			.allMatch((done) -> "jvm".equals(done.rejection().holder()));
 		long before = now();
 		assertThat(run(Kind.KEEP, locks, "a")).hasSize(locks);
 		assertThat(rows("lock_state, attempt, instance, first_token, waited, expires_at >= " + (before + TTL)))
 			.containsOnly("C 0 2 t");
-		assertThat(run(Kind.ACQUIRE, locks, "a")).hasSize(locks).allMatch((done) -> done.rejection().kept());
+		assertThat(run(Kind.ACQUIRE, locks, "a")).hasSize(this.rejectable ? locks : 0)
+			.allMatch((done) -> done.rejection().kept());
 	}
 
 	@ParameterizedTest
@@ -180,7 +188,8 @@ class PostgresLockStatementsTests {
 	private List<Done> run(Kind kind, int locks, String attempt) throws SQLException {
 		long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
 		List<Request> requests = IntStream.range(0, locks)
-			.mapToObj((i) -> new Request("stock:" + i, attempt, TOKENS, TTL, deadline))
+			.mapToObj((i) -> new Request("stock:" + i, attempt, TOKENS, TTL, deadline,
+					kind == Kind.ACQUIRE && this.rejectable))
 			.toList();
 		try (Session session = this.sessions.open(true, deadline)) {
 			return this.statements.run(session, kind, requests, deadline);

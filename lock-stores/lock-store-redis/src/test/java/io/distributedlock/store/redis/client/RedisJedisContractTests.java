@@ -34,9 +34,10 @@ import io.distributedlock.testsupport.TcpProxy;
  * so many calls are in flight and overtake each other.
  */
 @Tag("all")
-class RedisJedisContractTests extends LockStoreContractTests implements RealTimeBench, OutcomesInGate, SignalContractTests,
-		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
-		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {
+class RedisJedisContractTests extends LockStoreContractTests
+		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
+		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests,
+		UnreliableNetworkContractTests {
 
 	static RedisServerProcess redis;
 

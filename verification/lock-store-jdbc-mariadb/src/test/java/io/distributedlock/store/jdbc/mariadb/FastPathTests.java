@@ -157,8 +157,8 @@ class FastPathTests {
 	void renewalUsesTheTtlOfEachLockAndShortensNone() throws SQLException {
 		connect("mysql", "");
 		long start = run(Kind.ACQUIRE, "a", "b").get(0).firstToken();
-		assertThat(run(Kind.RENEW,
-				List.of(new Request("a", "by-a", 0, 1000, in(20)), new Request("b", "by-b", 0, 2 * TTL, in(20)))))
+		assertThat(run(Kind.RENEW, List.of(new Request("a", "by-a", 0, 1000, in(20), false),
+				new Request("b", "by-b", 0, 2 * TTL, in(20), false))))
 			.hasSize(2);
 		List<String> expiries = sql("SELECT expires_at FROM distributed_lock ORDER BY lock_key");
 		assertThat(Long.parseLong(expiries.get(0))).isEqualTo(start + TTL);
@@ -185,9 +185,9 @@ class FastPathTests {
 	void acquisitionHasNoEffectIfItArrivesOrGetsItsRowAfterTheDeadline() throws SQLException {
 		connect("mysql", "&sessionVariables=time_zone='-08:00'");
 		sql("INSERT INTO distributed_lock VALUES ('a', 'F', NULL, NULL, 0, 1, 1, 0)");
-		assertThat(run(Kind.ACQUIRE, List.of(new Request("new", "late", 1, TTL, in(0))))).isEmpty();
+		assertThat(run(Kind.ACQUIRE, List.of(new Request("new", "late", 1, TTL, in(0), false)))).isEmpty();
 		try (Connection blocker = lockRows("'a'")) {
-			Request request = new Request("a", "late", 1, TTL, in(1));
+			Request request = new Request("a", "late", 1, TTL, in(1), false);
 			CompletableFuture<List<Done>> result = CompletableFuture
 				.supplyAsync(() -> run(Kind.ACQUIRE, List.of(request)));
 			await().until(() -> System.nanoTime() - request.deadline() > 0);
@@ -350,7 +350,7 @@ class FastPathTests {
 	}
 
 	private List<Done> run(Kind kind, String... keys) {
-		return run(kind, Stream.of(keys).map((key) -> new Request(key, "by-" + key, 3, TTL, in(10))).toList());
+		return run(kind, Stream.of(keys).map((key) -> new Request(key, "by-" + key, 3, TTL, in(10), false)).toList());
 	}
 
 	private List<Done> run(Kind kind, List<Request> requests) {
