@@ -6,7 +6,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 import com.zaxxer.hikari.HikariDataSource;
-
 import io.distributedlock.benchmarks.plan.Group;
 
 /**
