@@ -12,6 +12,7 @@ readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-ap
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
   io.distributedlock.store.jdbc.mariadb.{FastPath,ConditionalWrite,RoundTrip,DriverOptions,DriverMatrix,ShardingSphere}Tests
+  io.distributedlock.store.jdbc.mariadb.MySqlCrashDrill
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
   io.distributedlock.application.examples.OperatorRecipesTests
 )
@@ -40,7 +41,7 @@ start_mysql() {
   echo 'CREATE DATABASE IF NOT EXISTS test;' >"$work/init.sql"
   for ((try = 0; try < 5; try++)); do
     mysql_port=$((20000 + RANDOM % 10000))
-    # No test crashes the server, so commits do not have to wait for the disk.
+    # No test crashes this server, so commits do not have to wait for the disk.
     "${server[@]}" --bind-address=127.0.0.1 "--port=$mysql_port" --mysqlx=OFF "--socket=$work/mysql.sock" \
       "--init-file=$work/init.sql" --max-connections=500 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2 \
       >"$work/mysql.log" 2>&1 &
@@ -87,6 +88,7 @@ test_redis() {
 command -v micromamba >/dev/null || skip "the tests on MySQL, Redis 8 and Valkey 9 need micromamba on the PATH"
 require_history
 install_server mysql "$MYSQL"
+export LOCK_TEST_MYSQLD=$work/mysql/bin/mysqld
 start_mysql || { tail -n 20 "$work/mysql.log"; fail "MySQL could not be started"; }
 test_server "$(installed mysql "$MYSQL")" "$MYSQL_MODULES" "-Dlock.test.mysql.port=$mysql_port" "${MYSQL_TESTS[@]}"
 test_mysql_upgrade

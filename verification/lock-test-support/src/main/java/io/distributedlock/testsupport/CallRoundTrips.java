@@ -90,6 +90,7 @@ public final class CallRoundTrips<S extends QueueingLockStore & SignallingLockSt
 			share("permit", new Share.Permits(3));
 			handOff("handoff", false);
 			handOff("handoff with successor", true);
+			leave();
 		}
 		Map<String, Integer> medians = new HashMap<>();
 		this.counts.forEach((call, all) -> medians.put(call, all.stream().sorted().toList().get(all.size() / 2)));
@@ -138,6 +139,15 @@ public final class CallRoundTrips<S extends QueueingLockStore & SignallingLockSt
 			assertThat(this.second.enqueue(key, waiter)).isInstanceOf(Granted.class);
 		});
 		this.first.abandon(key, next);
+	}
+
+	private void leave() {
+		LockKey key = newKey();
+		AttemptId waiter = AttemptId.random();
+		this.first.acquire(key, AttemptId.random());
+		this.first.enqueue(key, AttemptId.random());
+		this.second.enqueue(key, waiter);
+		count("leave", () -> this.second.abandon(key, waiter));
 	}
 
 	private void count(String call, Runnable commands) {

@@ -51,8 +51,9 @@ class PostgresRoundTripTests {
 			DataSource source = CallRoundTrips.commandsOnly(proxied, direct);
 			try (CallRoundTrips<JdbcLockStore> calls = new CallRoundTrips<>(proxy, store(source), store(source))) {
 				assertThat(calls.medians())
-					.isEqualTo(Map.of("rejected", 1, "duplicate", 1, "keepFor", 2, "read lock", 4, "permit", 4,
-							"first waiter", 2, "re-check", 2, "yield", 2, "handoff", 3, "handoff with successor", 3));
+					.containsAllEntriesOf(Map.of("rejected", 1, "duplicate", 1, "keepFor", 2, "read lock", 4, "permit",
+							4, "first waiter", 2, "re-check", 2, "yield", 2, "handoff", 3, "handoff with successor", 3))
+					.containsEntry("leave", 2);
 			}
 		}
 	}

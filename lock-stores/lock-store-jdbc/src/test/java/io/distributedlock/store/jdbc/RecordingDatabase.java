@@ -135,7 +135,7 @@ final class RecordingDatabase implements AutoCloseable {
 		if (has(Trait.NO_TABLES)) {
 			throw new SQLException("no table", "42S02");
 		}
-		if (sql.contains(" RETURNING ") || sql.contains("UTC_TIMESTAMP")) {
+		if (sql.contains(" RETURNING ") || sql.contains("UTC_TIMESTAMP") || sql.contains("@@read_only")) {
 			// The fast path changes no row, so that the full transaction follows.
 			return new Result(List.of(), 0);
 		}

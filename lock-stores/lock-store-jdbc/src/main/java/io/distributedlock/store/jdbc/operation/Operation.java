@@ -97,6 +97,9 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		/** A new queue entry, or a release that removes one entry or share. */
 		QUEUE_CHANGE,
 
+		/** The removal of the caller's queue entry. */
+		LEAVE,
+
 		/** An outcome that needs a full transaction. */
 		TRANSACTION
 

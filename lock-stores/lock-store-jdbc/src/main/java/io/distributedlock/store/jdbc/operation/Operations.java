@@ -317,9 +317,18 @@ public final class Operations {
 			this.signals = signals;
 		}
 
+		String attempt() {
+			return this.command.attempt().toString();
+		}
+
+		@Override
+		Expectation expectation() {
+			return Expectation.LEAVE;
+		}
+
 		@Override
 		@Nullable Void run(LockRow row) {
-			new ExclusiveCommands(row).abandon(this.command.attempt().toString());
+			new ExclusiveCommands(row).abandon(attempt());
 			return null;
 		}
 

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides operations on a snapshot, with the same rules as a {@link LockTransaction} but
- * without locking a row (rule D35). A decision is used only if it rejects the caller, or
- * if it is a release that a conditional statement has written. Any other decision is
- * discarded, so a snapshot never grants, renews or denies the ownership of a lock.
+ * without locking a row (rule D35). A decision is used only if it rejects the caller, if
+ * it is a release that a conditional statement has written, or if it confirms that an
+ * abandoned attempt has nothing left. Any other decision is discarded, so a snapshot
+ * never grants or renews a lock, and never reports its loss.
  */
 public final class SnapshotDecisions {
 
@@ -59,7 +60,7 @@ public final class SnapshotDecisions {
 		}
 		return switch (operations.get(0).expectation()) {
 			case REJECTION, YIELD, REFRESH -> true;
-			case QUEUE_CHANGE -> this.fast.writesConditionally();
+			case QUEUE_CHANGE, LEAVE -> this.fast.writesConditionally();
 			case TRANSACTION -> false;
 		};
 	}
@@ -72,10 +73,14 @@ public final class SnapshotDecisions {
 	 */
 	List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
+		if (operations.get(0) instanceof Operations.Abandon abandon
+				&& !this.fast.leave(session, abandon.id(), abandon.attempt(), deadline)) {
+			return List.of();
+		}
 		Scope scope = switch (operations.get(0).expectation()) {
 			// With separate lanes, the fast path has already examined the row.
 			case REJECTION -> this.fast.usesSeparateLanes() ? Scope.HEAD : Scope.ROW;
-			case YIELD, REFRESH -> Scope.HEAD;
+			case YIELD, REFRESH, LEAVE -> Scope.HEAD;
 			case QUEUE_CHANGE, TRANSACTION -> Scope.ALL;
 		};
 		Reading reading = this.snapshots.read(session, operations.stream().map(Operation::id).toList(), scope,
@@ -106,6 +111,9 @@ public final class SnapshotDecisions {
 			throws SQLException {
 		if (reply instanceof ReleaseReply.Released || reply instanceof ReleaseReply.Queued) {
 			return this.fast.release(session, row, wait, operation.deadline());
+		}
+		if (operation.expectation() == Expectation.LEAVE) {
+			return !row.needsWrite();
 		}
 		if (!isRejection(reply)) {
 			return false;

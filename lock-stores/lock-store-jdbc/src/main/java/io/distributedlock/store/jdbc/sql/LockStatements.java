@@ -42,7 +42,8 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	boolean update(Session session, Sql sql, long deadline) throws SQLException;
 
 	/**
-	 * Returns whether {@link #join} and {@link #release} can succeed (rule D36).
+	 * Returns whether {@link #join}, {@link #leave} and {@link #release} can succeed
+	 * (rule D36).
 	 */
 	default boolean writesConditionally() {
 		return false;
@@ -53,6 +54,16 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	 * @return {@code false} if the full transaction has to follow
 	 */
 	default boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
+		return false;
+	}
+
+	/**
+	 * Waits for the row of a lock, and deletes this instance's queue entry for an
+	 * attempt. A later snapshot therefore shows the effect of the attempt's earlier
+	 * commands.
+	 * @return {@code false} if the full transaction has to follow
+	 */
+	default boolean leave(Session session, String key, String attempt, long deadline) throws SQLException {
 		return false;
 	}
 

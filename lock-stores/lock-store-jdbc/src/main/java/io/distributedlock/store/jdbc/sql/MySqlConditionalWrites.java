@@ -48,6 +48,19 @@ final class MySqlConditionalWrites {
 	}
 
 	/**
+	 * Deletes a queue entry. The statement is correct at any time, so it has no deadline.
+	 * An alias for the waiter table would require a default database.
+	 */
+	Sql leave(String key, String instance, String attempt) {
+		return Sql.of(
+				"DELETE " + this.names.waiters() + " FROM (SELECT lock_key AS k FROM " + this.names.locks()
+						+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockStatements.WRITABLE
+						+ " LIMIT 1 FOR UPDATE) g STRAIGHT_JOIN " + this.names.waiters()
+						+ " FORCE INDEX (PRIMARY) ON lock_key = g.k AND instance = ? AND attempt = ?",
+				key, instance, attempt);
+	}
+
+	/**
 	 * Returns the statement for a release that reserves the lock for a waiting instance,
 	 * or that ends the only share. An update cannot insert or delete rows. The row of the
 	 * removed entry therefore becomes the entry of the successor, or expires.

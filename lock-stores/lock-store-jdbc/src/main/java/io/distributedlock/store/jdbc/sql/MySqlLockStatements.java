@@ -259,6 +259,20 @@ public final class MySqlLockStatements implements LockStatements {
 	}
 
 	@Override
+	public boolean leave(Session session, String key, String attempt, long deadline) throws SQLException {
+		Sql leave = this.writes.leave(key, this.instance, attempt);
+		try {
+			execute(session, leave.text(), leave.values(), deadline);
+			session.done();
+			return true;
+		}
+		catch (SQLException ex) {
+			recover(session, Kind.ACQUIRE, ex);
+			return false;
+		}
+	}
+
+	@Override
 	public boolean release(Session session, LockRow row, boolean wait, long deadline) throws SQLException {
 		Sql release = this.writes.release(row, wait, this.clock.at(deadline));
 		if (release == null || !write(session, Kind.RELEASE, release, deadline)) {

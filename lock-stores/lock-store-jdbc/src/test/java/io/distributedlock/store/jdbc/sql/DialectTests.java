@@ -85,13 +85,16 @@ class DialectTests {
 			assertThat(row.firstToken()).isEqualTo(1000);
 			assertThat(row.read().wasWaited()).isTrue();
 			tables.claims().readQueues(connection, Map.of("b", row), keys);
+			List<Integer> ahead = new ArrayList<>();
+			assertThat(tables.reservations(connection, "jvm-1", List.of("b"), ahead::add)).isEmpty();
 			row.begin(5000, RULES);
 			new ExclusiveCommands(row).release("attempt-1000", Duration.ZERO);
 			assertThat(row.signals()).singleElement().extracting(Signal::attempt).isEqualTo("attempt-2000");
 			row.end();
 			tables.write(connection, List.of(row), 0);
-			assertThat(tables.reservations(connection, "jvm-1", keys, (ahead) -> assertThat(ahead).isNotNegative()))
+			assertThat(tables.reservations(connection, "jvm-1", keys, ahead::add))
 				.containsExactly(new Reservation("b", "attempt-2000"));
+			assertThat(ahead).containsExactly(0);
 			assertThat(tables.readWord(connection, "jvm-1")).isEmpty();
 			OldRows old = new OldRows(tables);
 			assertThat(old.deleteOldWaiters(connection, 0, 10)).isZero();
@@ -107,7 +110,7 @@ class DialectTests {
 				.noneMatch((sql) -> sql.contains("READPAST") && !sql.contains("READCOMMITTEDLOCK"));
 			assertThat(statements).as("the poller must not wait for a locked row")
 				.filteredOn((sql) -> sql.contains("_state = 'R'") || sql.startsWith("SELECT attempt FROM"))
-				.hasSize(2)
+				.hasSize(3)
 				.noneMatch((sql) -> sql.matches(".*FROM \\w+ +WHERE.*"))
 				.allMatch((sql) -> sql.contains("READPAST"));
 		}

@@ -7,7 +7,9 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 import javax.sql.DataSource;
@@ -54,6 +56,12 @@ class ConditionalWriteTests {
 
 	private static final String JOIN = "SELECT g.k, ?";
 
+	private static final String LEAVE = "lock_key = g.k AND instance";
+
+	private static final String POLL = "a.since < w.since";
+
+	private final AtomicInteger polls = new AtomicInteger();
+
 	private final AttemptId own = AttemptId.random();
 
 	private final AttemptId second = AttemptId.random();
@@ -82,7 +90,11 @@ class ConditionalWriteTests {
 	void start() {
 		this.pool = MariaDbServer.shared().pool(this.driver, this.options);
 		this.tested = commands("tested", Proxies.connections(this.pool, (connection, method, arguments) -> {
-			if (method.getName().equals("prepareStatement") && ((String) arguments[0]).contains(this.trigger)) {
+			String sql = method.getName().equals("prepareStatement") ? (String) arguments[0] : "";
+			if (sql.contains(POLL)) {
+				this.polls.incrementAndGet();
+			}
+			if (sql.contains(this.trigger)) {
 				this.trigger = "none";
 				this.interference.getAndSet(null).run();
 			}
@@ -198,6 +210,59 @@ class ConditionalWriteTests {
 		// The row is granted in the order of the requests.
 		lockRow().close();
 		assertThat(queue()).containsExactly("another");
+	}
+
+	@Test
+	void lockThatIsReservedWhileItsWaiterLeavesIsPassedOn() {
+		holdElsewhere();
+		this.tested.enqueue(KEY, this.own);
+		this.another.enqueue(KEY, this.third);
+		before(LEAVE, () -> this.other.release(KEY, this.second));
+		Commands.get(abandon());
+		assertThat(lock()).isEqualTo("R another 0");
+	}
+
+	@Test
+	void lastWaiterThatLeavesRestoresTheFastPath() {
+		holdElsewhere();
+		this.tested.enqueue(KEY, this.own);
+		Commands.get(abandon());
+		assertThat(lock()).isEqualTo("H other 0");
+		assertThat(queue()).isEmpty();
+	}
+
+	@Test
+	void abandonedAttemptLosesAnAcquisitionThatWasNotYetCommitted() throws SQLException {
+		holdElsewhere();
+		try (Connection late = lockRow(); Statement statement = late.createStatement()) {
+			statement.execute("UPDATE distributed_lock SET instance = 'tested', attempt = '" + this.own + "'");
+			CompletableFuture<Void> abandoned = abandon().toCompletableFuture();
+			await().until(() -> abandoned.isDone() || !column("ID FROM information_schema.PROCESSLIST"
+					+ " WHERE DB = DATABASE() AND ID <> CONNECTION_ID() AND INFO LIKE '%" + LEAVE + "%'")
+				.isEmpty());
+			late.commit();
+			Commands.get(abandoned);
+		}
+		assertThat(lock()).isEqualTo("F 0");
+	}
+
+	@Test
+	void instanceFarBehindInTheQueuePollsRarely() {
+		holdElsewhere();
+		for (int i = 1; i <= 20; i++) {
+			execute("INSERT INTO distributed_lock_waiter (lock_key, instance, attempt, since, expires_at) VALUES ('"
+					+ KEY.id() + "', 'ahead-" + i + "', 'attempt', " + i + ", " + Long.MAX_VALUE + ")");
+		}
+		execute("UPDATE distributed_lock SET waited = 1");
+		long start = System.nanoTime();
+		this.tested.enqueue(KEY, this.own);
+		await().until(() -> this.polls.get() >= 4);
+		// Each instance ahead adds 15 ms to the pause between two polls (rule D19).
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(3 * 20 * 15));
+	}
+
+	private CompletionStage<Void> abandon() {
+		return this.tested.store.abandon(new AbandonCommand(KEY, this.own, Commands.TIMEOUT));
 	}
 
 	private void holdWithOneWaiter() {

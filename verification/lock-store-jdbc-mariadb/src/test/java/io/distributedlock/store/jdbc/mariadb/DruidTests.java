@@ -9,6 +9,7 @@ import java.util.List;
 import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.wall.WallFilter;
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
@@ -49,10 +50,11 @@ class DruidTests {
 			assertThat(Commands.get(holder.store.acquireOrEnqueue(Commands.repeated(key, last))))
 				.isInstanceOf(Refused.class);
 			assertThat(holder.renew(key, held)).isEqualTo(RenewReply.RENEWED);
+			Commands.get(holder.store.abandon(new AbandonCommand(key, last, TIMEOUT)));
 			holder.release(key, held);
 			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Granted.class);
 			waiter.release(key, waiting);
-			assertThat(List.of("SELECT g.k", "_waiter SET expires_at", "HAVING"))
+			assertThat(List.of("SELECT g.k", "_waiter SET expires_at", "HAVING", "lock_key = g.k AND instance"))
 				.allMatch((text) -> hasRun(pool, text));
 			List<AcquireCommand> batch = List.of(Commands.command(LockKey.of("stock", 2), held, TIMEOUT),
 					Commands.command(LockKey.of("stock", 3), held, TIMEOUT));

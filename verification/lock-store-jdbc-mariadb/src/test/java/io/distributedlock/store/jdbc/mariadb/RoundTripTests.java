@@ -60,8 +60,10 @@ class RoundTripTests {
 			DataSource source = CallRoundTrips.commandsOnly(proxied, direct);
 			try (CallRoundTrips<JdbcLockStore> calls = new CallRoundTrips<>(proxy, store(source), store(source))) {
 				assertThat(calls.medians())
-					.isEqualTo(Map.of("rejected", 2, "duplicate", 2, "keepFor", 2, "read lock", 13, "permit", 13,
-							"first waiter", 3, "re-check", 2, "yield", 1, "handoff", 5, "handoff with successor", 3));
+					.containsAllEntriesOf(Map.of("rejected", 2, "duplicate", 2, "keepFor", 2, "read lock", 13, "permit",
+							13, "first waiter", 3, "re-check", 2, "yield", 1, "handoff", 5, "handoff with successor",
+							3))
+					.containsEntry("leave", 2);
 			}
 		}
 	}
