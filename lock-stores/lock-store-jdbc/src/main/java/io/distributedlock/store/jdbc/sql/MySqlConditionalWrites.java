@@ -56,7 +56,7 @@ final class MySqlConditionalWrites {
 				"DELETE " + this.names.waiters() + " FROM (SELECT lock_key AS k FROM " + this.names.locks()
 						+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockStatements.WRITABLE
 						+ " LIMIT 1 FOR UPDATE) g STRAIGHT_JOIN " + this.names.waiters()
-						+ " FORCE INDEX (PRIMARY) ON lock_key = g.k AND instance = ? AND attempt = ?",
+						+ " FORCE INDEX (PRIMARY) ON lock_key = g.k WHERE instance = ? AND attempt = ?",
 				key, instance, attempt);
 	}
 

@@ -56,7 +56,7 @@ class ConditionalWriteTests {
 
 	private static final String JOIN = "SELECT g.k, ?";
 
-	private static final String LEAVE = "lock_key = g.k AND instance";
+	private static final String LEAVE = "lock_key = g.k WHERE instance";
 
 	private static final String POLL = "a.since < w.since";
 

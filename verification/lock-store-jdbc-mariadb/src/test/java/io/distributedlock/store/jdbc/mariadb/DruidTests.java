@@ -54,7 +54,7 @@ class DruidTests {
 			holder.release(key, held);
 			assertThat(waiter.enqueue(key, waiting)).isInstanceOf(Granted.class);
 			waiter.release(key, waiting);
-			assertThat(List.of("SELECT g.k", "_waiter SET expires_at", "HAVING", "lock_key = g.k AND instance"))
+			assertThat(List.of("SELECT g.k", "_waiter SET expires_at", "HAVING", "lock_key = g.k WHERE instance"))
 				.allMatch((text) -> hasRun(pool, text));
 			List<AcquireCommand> batch = List.of(Commands.command(LockKey.of("stock", 2), held, TIMEOUT),
 					Commands.command(LockKey.of("stock", 3), held, TIMEOUT));

@@ -133,10 +133,10 @@ class MySqlCrashDrill {
 				callers.add(threads.submit(() -> call(engine)));
 			}
 			for (int i = 0; i < 3; i++) {
-				awaitLeases();
+				awaitLeases(callers);
 				crash();
 			}
-			awaitLeases();
+			awaitLeases(callers);
 			this.finished.set(true);
 			for (Future<?> caller : callers) {
 				caller.get();
@@ -167,9 +167,13 @@ class MySqlCrashDrill {
 		return null;
 	}
 
-	private void awaitLeases() {
+	/**
+	 * Also returns if a caller has failed, so that its error is reported.
+	 */
+	private void awaitLeases(List<Future<?>> callers) {
 		int before = this.leases.get();
-		await().atMost(LIMIT).until(() -> this.leases.get() > before + 500);
+		await().atMost(LIMIT)
+			.until(() -> this.leases.get() > before + 500 || callers.stream().anyMatch(Future::isDone));
 	}
 
 	private static Commands commands() {
