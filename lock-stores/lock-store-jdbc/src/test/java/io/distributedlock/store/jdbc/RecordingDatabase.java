@@ -48,6 +48,9 @@ final class RecordingDatabase implements AutoCloseable {
 	private static final Pattern UNKNOWN_TO_H2 = Pattern.compile("FORCE INDEX \\(PRIMARY\\)|WITH \\([A-Z, ]+\\)"
 			+ "|FOR UPDATE.*|ON DUPLICATE KEY.*|ON CONFLICT DO NOTHING");
 
+	/** What remains of a command's timeout of one minute depends on the machine. */
+	private static final Pattern REMAINING_SECONDS = Pattern.compile("(?<=lock_wait_timeout = )[456]\\d\\b");
+
 	private final String product;
 
 	private final Connection h2;
@@ -91,7 +94,7 @@ final class RecordingDatabase implements AutoCloseable {
 	synchronized void note(String line) {
 		Matcher background = BACKGROUND.matcher(Thread.currentThread().getName());
 		if (!background.find()) {
-			this.calls.add(line);
+			this.calls.add(REMAINING_SECONDS.matcher(line).replaceAll("<remaining>"));
 		}
 		else if (line.startsWith("execute")) {
 			this.backgroundCalls.add(background.group(1) + ": " + line);
