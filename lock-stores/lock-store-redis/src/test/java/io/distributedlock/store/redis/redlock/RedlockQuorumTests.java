@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -203,25 +204,24 @@ class RedlockQuorumTests {
 		// Far above the clock, so that only marks can keep tokens from falling.
 		long future = System.currentTimeMillis() * 1000 + 3_600_000_000L;
 		this.redlock.servers().forEach((server) -> server.command("SET", "lock:mark", String.valueOf(future)));
-		long last = future;
+		List<Long> tokens = new ArrayList<>(List.of(future));
 		for (int restarted = 0; restarted < 5; restarted++) {
 			this.redlock.server(restarted).kill();
 			this.redlock.server(restarted).restart();
-			AttemptId attempt = AttemptId.random();
 			// Its token is written back to each server that grants it. With fewer than
-			// four, the next restart could
-			// leave a quorum that does not know it.
-			Granted granted = await().ignoreExceptions().until(() -> {
-				Granted got = (Granted) RedlockFixture.acquire(this.store, KEY, attempt);
-				boolean everywhere = IntStream.range(0, 5)
-					.allMatch((server) -> this.redlock.mark(server) >= got.firstToken());
-				return everywhere ? got : null;
-			}, java.util.Objects::nonNull);
-			assertThat(granted.firstToken()).isGreaterThan(last);
-			last = granted.firstToken();
-			RedlockFixture.release(this.store, KEY, attempt);
-			awaitNothingLeftOn(0, 1, 2, 3, 4);
+			// four, the next restart could leave a quorum that does not know it.
+			await().atMost(BEFORE_ITS_TTL).until(() -> {
+				// A repeated attempt would renew the lock, and its restoration on the
+				// restarted server takes a node timeout.
+				AttemptId attempt = AttemptId.random();
+				long token = RedlockFixture.hold(this.store, KEY, attempt).firstToken();
+				tokens.add(token);
+				RedlockFixture.release(this.store, KEY, attempt);
+				awaitNothingLeftOn(0, 1, 2, 3, 4);
+				return IntStream.range(0, 5).allMatch((server) -> this.redlock.mark(server) >= token);
+			});
 		}
+		assertThat(tokens).isSorted().doesNotHaveDuplicates();
 	}
 
 	@Test
