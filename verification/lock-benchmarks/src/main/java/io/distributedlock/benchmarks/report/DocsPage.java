@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.plan.Scenario;
 import io.distributedlock.benchmarks.report.Results.Comparison;
@@ -37,16 +37,20 @@ public final class DocsPage {
 	/**
 	 * Updates the page, and the charts in the directory {@code benchmarks} next to it.
 	 * Only scenarios with a marker on the page get a chart, which shows the first network
-	 * that has results. The environment and the {@link Overview} tables show the first
-	 * network.
+	 * that has results. The environment and the tables show the first network.
 	 * @param runs the runs, of which the last one applies if several have the same
 	 * scenario and network
-	 * @param tables the file that is overwritten with all figures
+	 * @param tables the file with all figures, in which the sections of other networks
+	 * remain
 	 */
 	public static void write(List<Results> runs, Path page, Path tables) throws IOException {
 		List<Section> sections = sections(runs);
 		Section first = sections.get(0);
+		requireOneEnvironment(first.runs().stream().map(Results::environment).toList());
 		String text = replace(Files.readString(page), "environment", Report.environment(first.runs()));
+		if (text.contains(marker("latency"))) {
+			text = replace(text, "latency", Overview.latency(first.comparisons()));
+		}
 		for (Overview overview : Overview.ALL) {
 			if (text.contains(marker(overview.marker()))) {
 				text = replace(text, overview.marker(), overview.table(first.comparisons()));
@@ -61,8 +65,30 @@ public final class DocsPage {
 			}
 		}
 		Files.writeString(page, text);
-		Files.writeString(tables,
-				TABLES_INTRODUCTION + sections.stream().map(Section::tables).collect(Collectors.joining()));
+		writeSections(tables, TABLES_INTRODUCTION, sections.stream().map(Section::tables).toList());
+	}
+
+	/**
+	 * Rejects runs whose figures must not appear on one page.
+	 */
+	static void requireOneEnvironment(List<Environment> runs) {
+		List<String> origins = runs.stream().map((run) -> run.commit() + " on " + run.machine()).distinct().toList();
+		if (origins.size() > 1) {
+			throw new IllegalArgumentException("The page shows one commit on one machine, but the runs are of "
+					+ origins + ". Pass only the result files of one of them.");
+		}
+	}
+
+	/**
+	 * Replaces the sections that have the same heading, and keeps the others.
+	 */
+	static void writeSections(Path file, String introduction, List<String> sections) throws IOException {
+		String previous = Files.exists(file) ? Files.readString(file) : "";
+		Map<String, String> byHeading = new LinkedHashMap<>();
+		Stream.concat(Stream.of(previous.split("(?=\n## )")), sections.stream())
+			.filter((section) -> section.startsWith("\n## "))
+			.forEach((section) -> byHeading.put(section.substring(0, section.indexOf('\n', 1)), section));
+		Files.writeString(file, introduction + String.join("", byHeading.values()));
 	}
 
 	/**

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 import io.distributedlock.benchmarks.plan.FleetScenario;
@@ -74,24 +76,53 @@ public final class FleetReport {
 	}
 
 	/**
-	 * Writes the chart of the first run, and the tables of all runs.
+	 * Writes the chart of the runs on Redis, the page's table of the runs on databases,
+	 * and the tables of all runs. The results of other servers remain in the tables.
 	 */
 	public static void write(List<FleetResults> runs, Path page, Path tables) throws IOException {
-		String text = DocsPage.replace(Files.readString(page), "fleet",
-				"""
-						![Throughput and longest wait against the number of instances](benchmarks/fleet.svg)
-
-						The [fleet results](../../verification/lock-benchmarks/fleet-results.md) add timeouts, Redis commands, and 100 instances whose callers pause.
-						""");
-		Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
-		Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(runs.get(0).rows()));
-		Files.writeString(page, text);
-		StringBuilder sections = new StringBuilder(INTRODUCTION);
-		for (FleetResults run : runs) {
-			sections.append("\n## %s (%s)\n\n%s".formatted(run.rows().get(0).server(), run.environment().network(),
-					tables(run, false)));
+		DocsPage.requireOneEnvironment(runs.stream().map(FleetResults::environment).toList());
+		Map<Boolean, List<Row>> onRedis = runs.stream()
+			.flatMap((run) -> run.rows().stream())
+			.collect(Collectors.partitioningBy(Row::onRedis));
+		List<Row> redis = onRedis.getOrDefault(true, List.of());
+		List<Row> databases = onRedis.getOrDefault(false, List.of());
+		if (!databases.isEmpty()) {
+			Files.writeString(page, DocsPage.replace(Files.readString(page), "database-fleets", medians(databases)));
 		}
-		Files.writeString(tables, sections);
+		if (!redis.isEmpty()) {
+			Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
+			Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(redis));
+		}
+		DocsPage.writeSections(tables, INTRODUCTION,
+				runs.stream()
+					.map((run) -> "\n## %s (%s)\n\n%s".formatted(run.rows().get(0).server(),
+							run.environment().network(), tables(run, false)))
+					.toList());
+	}
+
+	/**
+	 * Returns a row for each server and fleet, with the medians of its measurements.
+	 */
+	private static String medians(List<Row> rows) {
+		Map<List<String>, List<Row>> fleets = rows.stream()
+			.collect(Collectors.groupingBy((row) -> List.of(row.server(), Integer.toString(row.scenario().instances())),
+					LinkedHashMap::new, Collectors.toList()));
+		List<List<String>> lines = new ArrayList<>();
+		lines.add(List.of("database", "instances", "this library", "the database's own lock", "Spring Integration"));
+		fleets.forEach((fleet, measured) -> lines.add(List.of(fleet.get(0), fleet.get(1), medians(measured, "ours"),
+				medians(measured, "native"), medians(measured, "si"))));
+		return Report.markdown(lines, 1, false);
+	}
+
+	private static String medians(List<Row> fleet, String contender) {
+		List<Row> rows = fleet.stream().filter((row) -> row.contender().id().equals(contender)).toList();
+		if (rows.isEmpty()) {
+			return "-";
+		}
+		double calls = Quartiles.of(rows.stream().map(Row::callsPerSecond).toList()).median();
+		double wait = Quartiles.of(rows.stream().map(Row::longestWaitMillis).toList()).median();
+		boolean timeouts = rows.stream().anyMatch((row) -> row.timeouts() > 0);
+		return Report.number(calls) + ", " + (timeouts ? "timeouts" : Report.number(wait) + " ms");
 	}
 
 }

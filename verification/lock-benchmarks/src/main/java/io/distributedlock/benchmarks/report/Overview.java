@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 import io.distributedlock.benchmarks.plan.Contender;
+import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.benchmarks.report.Results.Comparison;
 import io.distributedlock.benchmarks.report.Results.Measurement;
@@ -44,6 +45,31 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 				.forEach((comparison) -> addRows(comparison, rows));
 		}
 		return Report.markdown(rows, 3, false);
+	}
+
+	/**
+	 * Returns the table of the median and the 99th percentile at a fixed rate.
+	 */
+	static String latency(List<Comparison> comparisons) {
+		List<List<String>> rows = new ArrayList<>();
+		rows.add(List.of("scenario", "this library", "ShedLock", "Spring Integration"));
+		for (Comparison comparison : comparisons) {
+			if (List.of("new-latency", "postgres-latency", "mysql-latency").contains(comparison.scenario())) {
+				rows.add(List.of(comparison.title(), latency(comparison, Library.OURS),
+						latency(comparison, Library.SHEDLOCK), latency(comparison, Library.SPRING_INTEGRATION)));
+			}
+		}
+		return Report.markdown(rows, 1, false);
+	}
+
+	private static String latency(Comparison comparison, Library library) {
+		return comparison.measurements()
+			.stream()
+			.filter((row) -> row.contender().library() == library && row.contender().client() != Client.JEDIS)
+			.findFirst()
+			.map((row) -> "%s and %s ms".formatted(Report.number(Quartiles.of(row.rounds()).median() / 1000),
+					Report.number(row.p99Micros() / 1000)))
+			.orElse("-");
 	}
 
 	private void addRows(Comparison comparison, List<List<String>> rows) {

@@ -52,6 +52,27 @@ class FleetReportTests {
 		assertThat(chart.getElementsByTagName("circle").getLength()).isEqualTo(4);
 	}
 
+	@Test
+	void pageShowsTheMediansOfADatabaseAndTheResultsOfRedisRemain(@TempDir Path directory) throws Exception {
+		Path page = Files.copy(Path.of("../../docs/reference/benchmarks.md"), directory.resolve("benchmarks.md"));
+		Path tables = directory.resolve("tables.md");
+		FleetReport.write(List.of(this.results), page, tables);
+		String chart = Files.readString(directory.resolve("benchmarks/fleet.svg"));
+		FleetResults database = new FleetResults(this.results.environment(),
+				List.of(onDatabase("ours", 900, 20, 0), onDatabase("ours", 100, 70, 0), onDatabase("ours", 300, 30, 0),
+						onDatabase("si", 40, 900, 0), onDatabase("si", 60, 3000, 2)));
+		FleetReport.write(List.of(database), page, tables);
+		assertThat(page).content().contains("| MySQL 9 | 80 | 300, 30 ms | - | 50, timeouts |");
+		assertThat(tables).content().containsSubsequence("## Redis", "| 80x4 | mixed | 700 |", "## MySQL 9");
+		assertThat(directory.resolve("benchmarks/fleet.svg")).hasContent(chart);
+	}
+
+	private static Row onDatabase(String id, double calls, double longestWait, long timeouts) {
+		Row row = row(id, calls, longestWait, 0);
+		return new Row(row.scenario(), row.contender(), "MySQL 9", calls, longestWait, timeouts, 0, 0, 50, row.shares(),
+				0, 0, 0, true);
+	}
+
 	private static Row row(String id, double calls, double longestWait, long overlaps) {
 		FleetContender contender = FleetContender.ALL.stream()
 			.filter((each) -> each.id().equals(id))

@@ -114,6 +114,39 @@ class ReportTests {
 	}
 
 	@Test
+	void newRunReplacesOnlyTheSectionOfItsNetwork() throws IOException {
+		Path page = page("environment");
+		Results replaced = results(false, List.of(row(Library.LOCK4J, Client.JEDIS, 1)));
+		DocsPage.write(List.of(replaced, results(3, false, ROWS)), page, tables());
+		DocsPage.write(List.of(results(false, ROWS)), page, tables());
+		assertThat(tables()).content()
+			.containsOnlyOnce("# Benchmark results")
+			.containsOnlyOnce("## Summary (1 ms round trip)")
+			.containsSubsequence("## Summary (1 ms round trip)", "Redisson", "## Summary (3 ms round trip)", "Redisson")
+			.doesNotContain("Lock4j");
+	}
+
+	@Test
+	void pageRejectsRunsOfDifferentCommits() throws IOException {
+		Path page = page("environment");
+		Results other = new Results(new Environment("2026-01-01", "xyz", null, "machine", List.of(), 300, 10, 1, 1020),
+				List.of());
+		assertThatIllegalArgumentException()
+			.isThrownBy(() -> DocsPage.write(List.of(results(false, ROWS), other), page, tables()))
+			.withMessageContainingAll("abc-dirty on machine", "xyz on machine");
+		assertThat(tables()).doesNotExist();
+	}
+
+	@Test
+	void latencyTableShowsTheMedianAndThePercentileOnLettuce() {
+		List<Measurement> rows = List.of(row(Library.OURS, Client.JEDIS, 500),
+				new Measurement(Contender.of(Library.OURS, Client.LETTUCE), List.of(2000.0, 2700.0, 9000.0), 1, 1, 1, 1,
+						14_200, 0, 0, 0, 0));
+		assertThat(Overview.latency(List.of(new Comparison("new-latency", "Latency", "Redis 7", true, 1, 2, rows))))
+			.endsWith("| Latency | 2.7 and 14 ms | - | - |\n");
+	}
+
+	@Test
 	void runsOnOneNetworkShareOneLine() {
 		Results other = new Results(
 				new Environment("2026-01-02", "abc-dirty", null, "machine", List.of("jedis 8"), 600, 10, 1, 1300),
