@@ -108,7 +108,7 @@ class KeyShapesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "03-8a1b021a", "04-71c1e418", "05-e65aa5f8" })
+	@ValueSource(strings = { "03-8a1b021a", "04-71c1e418", "05-e65aa5f8", "06-ae1c5185" })
 	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
 	void laterReleaseGivesTheRecordedIdsAndNoOthers(String checkout) throws Exception {
 		try (ReleasedKeys release = ReleasedKeys.since8a1b021a(checkout)) {
