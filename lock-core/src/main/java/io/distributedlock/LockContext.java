@@ -1,5 +1,6 @@
 package io.distributedlock;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -87,6 +88,30 @@ public final class LockContext {
 	 */
 	public static Scope resume(LockOwner owner) {
 		return bind(owner.resumedFrom(CURRENT.get()));
+	}
+
+	/**
+	 * Marks the beginning of a request on a pooled thread. When the scope is closed, the
+	 * leases that the request has left open no longer belong to the thread. For the
+	 * library, not for applications.
+	 * @return the scope, to be closed on the same thread
+	 */
+	public static Scope beginRequest() {
+		LockOwner previous = CURRENT.get();
+		LockOwner owner = owner();
+		if (owner.inRequest || boundOwner() != null) {
+			return () -> {
+			};
+		}
+		List<Lease> outer = owner.leases();
+		owner.inRequest = true;
+		return () -> {
+			List<Lease> open = owner.leases();
+			boolean leftOpen = !open.isEmpty() && !new HashSet<>(outer).containsAll(open);
+			LockOwner next = leftOpen ? owner.leaveThread(outer) : owner;
+			owner.inRequest = false;
+			restore((previous != null) ? next : null);
+		};
 	}
 
 	private static void restore(@Nullable LockOwner previous) {

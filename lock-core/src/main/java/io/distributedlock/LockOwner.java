@@ -1,22 +1,27 @@
 package io.distributedlock;
 
 import java.lang.ref.WeakReference;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * On whose behalf locks are held. Locks are re-entrant per owner. An owner is compared by
  * identity and means nothing outside its JVM. There are three kinds of owner:
  * <ul>
- * <li>Each thread has one.</li>
+ * <li>Each thread has one. If a servlet request leaves leases open, their owner becomes
+ * an explicit owner, and the thread receives a new one.</li>
  * <li>An application {@linkplain #create creates} an explicit owner, which all code that
  * is given this owner shares.</li>
  * <li>The library creates a nested owner for each asynchronous locked call, and for each
@@ -33,7 +38,14 @@ public final class LockOwner {
 
 	private final String description;
 
-	private final @Nullable WeakReference<Thread> thread;
+	/** Only that thread clears it, in {@link #leaveThread}. */
+	private volatile @Nullable WeakReference<Thread> thread;
+
+	/** The thread whose end stops the renewal of this owner's leases. */
+	private volatile @Nullable WeakReference<Thread> lifetime;
+
+	/** Whether the thread is serving a request. Only that thread writes it. */
+	volatile boolean inRequest;
 
 	/** Null if none is known, and always for the owner of a thread. */
 	private volatile @Nullable Thread actingThread;
@@ -53,7 +65,7 @@ public final class LockOwner {
 	/** Outermost first. Fixed at creation, so later leases of the parent are excluded. */
 	private final List<EnclosingLease> enclosing;
 
-	/** Shared by the owners of one call, and empty for the other kinds. */
+	/** Shared by the owners of one call, or inherited in {@link #leaveThread}. */
 	private final List<Lease> keptInCall;
 
 	/**
@@ -61,12 +73,13 @@ public final class LockOwner {
 	 */
 	private volatile boolean scoped;
 
-	private LockOwner(String description, @Nullable Thread thread) {
+	private LockOwner(String description, @Nullable Thread thread, List<EnclosingLease> enclosing, List<Lease> kept) {
 		this.description = description;
 		this.thread = (thread != null) ? new WeakReference<>(thread) : null;
+		this.lifetime = this.thread;
 		this.call = null;
-		this.enclosing = List.of();
-		this.keptInCall = List.of();
+		this.enclosing = enclosing;
+		this.keptInCall = kept;
 	}
 
 	private LockOwner(String description, @Nullable LockOwner call, List<EnclosingLease> enclosing) {
@@ -83,12 +96,52 @@ public final class LockOwner {
 	 * @return a new owner
 	 */
 	public static LockOwner create(String description) {
-		return new LockOwner(description + "#" + SEQUENCE.incrementAndGet(), null);
+		return new LockOwner(description + "#" + SEQUENCE.incrementAndGet(), null, List.of(), List.of());
 	}
 
 	static LockOwner ofThread(Thread thread) {
 		String name = thread.getName();
-		return new LockOwner(name.isEmpty() ? "thread-" + SEQUENCE.incrementAndGet() : name, thread);
+		return new LockOwner(name.isEmpty() ? "thread-" + SEQUENCE.incrementAndGet() : name, thread, List.of(),
+				List.of());
+	}
+
+	/**
+	 * Makes the owner of the calling thread an explicit owner. No lease changes its
+	 * owner, so the engine treats the thread's next owner like any other caller.
+	 * @param outer the leases that the thread can still re-enter and unlock
+	 * @return the thread's next owner
+	 */
+	LockOwner leaveThread(List<Lease> outer) {
+		List<EnclosingLease> scope = new ArrayList<>(this.enclosing);
+		List<Lease> kept = new ArrayList<>(this.keptInCall);
+		this.mutex.lock();
+		try {
+			scope.addAll(this.open.enclosing(outer));
+			kept.addAll(this.open.kept());
+		}
+		finally {
+			this.mutex.unlock();
+		}
+		scope.removeIf(EnclosingLease::hasEnded);
+		Map<Boolean, List<Lease>> byOuter = kept.stream()
+			.filter((lease) -> lease.owner().leases(lease.key()).contains(lease))
+			.collect(Collectors.partitioningBy((lease) -> lease.owner() != this || outer.contains(lease)));
+		LockOwner next = new LockOwner(this.description, Thread.currentThread(), scope, byOuter.get(true));
+		next.scoped = this.scoped;
+		this.thread = null;
+		// No code can unlock these locks any more, and they have no maxHold.
+		byOuter.get(false).forEach(LockOwner::warnOfMissingUnlock);
+		if (byOuter.get(false).isEmpty()) {
+			this.lifetime = null;
+		}
+		return next;
+	}
+
+	private static void warnOfMissingUnlock(Lease lease) {
+		LoggerFactory.getLogger(LockOwner.class)
+			.warn("A request ended without unlocking '{}'. The lock stays held until its thread ends or it is"
+					+ " force released. Call unlock() in a finally block. To pass a lock to another thread,"
+					+ " use LockTemplate.acquire, and close the lease there.", lease.key().toDisplayString());
 	}
 
 	/**
@@ -207,7 +260,29 @@ public final class LockOwner {
 
 	/** Tells whether this is a thread's own owner. */
 	boolean isThread(Thread candidate) {
-		return this.thread != null && this.thread.get() == candidate;
+		WeakReference<Thread> own = this.thread;
+		return own != null && own.get() == candidate;
+	}
+
+	/**
+	 * Returns whether a lease has been passed from the thread that acquired it to the
+	 * calling thread, although the first thread can re-enter the lock. For the library,
+	 * not for applications.
+	 * @param lease a lease of this owner
+	 * @return false if a request or a transaction ends the thread's use of the lease
+	 */
+	public boolean isPassedOn(Lease lease) {
+		// The end of a request clears the thread first, so the flag is read first.
+		if (this.inRequest || !isThread() || isThread(Thread.currentThread())) {
+			return false;
+		}
+		this.mutex.lock();
+		try {
+			return this.open.isConfined(lease);
+		}
+		finally {
+			this.mutex.unlock();
+		}
 	}
 
 	/**
@@ -231,7 +306,8 @@ public final class LockOwner {
 	 * {@linkplain LockContext#bind bound} to this owner; null if none is known
 	 */
 	public @Nullable Thread thread() {
-		return (this.thread != null) ? this.thread.get() : this.actingThread;
+		WeakReference<Thread> own = this.thread;
+		return (own != null) ? own.get() : this.actingThread;
 	}
 
 	/**
@@ -273,10 +349,11 @@ public final class LockOwner {
 	 * to no thread
 	 */
 	public boolean isGone() {
-		if (this.thread == null) {
+		WeakReference<Thread> own = this.lifetime;
+		if (own == null) {
 			return false;
 		}
-		Thread owningThread = this.thread.get();
+		Thread owningThread = own.get();
 		return owningThread == null || !owningThread.isAlive();
 	}
 
@@ -302,7 +379,7 @@ public final class LockOwner {
 		}
 		this.mutex.lock();
 		try {
-			this.open.add(lease, work || !isThread());
+			this.open.add(lease, work || !isThread(), isThread(Thread.currentThread()));
 		}
 		finally {
 			this.mutex.unlock();

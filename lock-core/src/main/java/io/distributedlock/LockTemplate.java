@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Settings that the request does not specify are taken from the configuration. The
  * calling thread owns what it acquires, unless the request names an owner; the same owner
  * may acquire the same key again and gets a nested lease. Asynchronous locked calls and
- * their tasks have {@linkplain LockOwner nested owners}, which exclude each other.
+ * their tasks have {@linkplain LockOwner nested owners}, which exclude each other. To
+ * pass a lease to another thread, acquire it {@linkplain LockRequest#withOwner with an
+ * explicit owner}. Later tasks on the first thread could otherwise re-enter the lock.
  * <p>
  * A lock that was lost stays lost for its owner until all leases are closed that the
  * owner has of it. Until then each method here that would take the same lock for the same

@@ -6,9 +6,12 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,17 +42,19 @@ final class OpenLeases {
 	private @Nullable Map<Entry, EnclosingLease> enclosing;
 
 	void add(Lease lease) {
-		add(lease, true);
+		add(lease, true, false);
 	}
 
 	/**
 	 * Adds a lease.
 	 * @param encloses whether work that starts while it is open is nested in it
+	 * @param confined whether the owner's thread has acquired it
 	 */
-	void add(Lease lease, boolean encloses) {
+	void add(Lease lease, boolean encloses, boolean confined) {
 		forgetUnreachable();
 		Entry added = new Entry(lease);
 		added.encloses = encloses;
+		added.confined = confined;
 		added.outerOfKey = (this.byKey != null) ? this.byKey.put(lease.key(), added) : innermostOf(lease.key());
 		added.outer = this.innermost;
 		if (this.innermost != null) {
@@ -105,10 +110,20 @@ final class OpenLeases {
 
 	/** Returns the leases that work is nested in if it starts now, outermost first. */
 	List<EnclosingLease> enclosing() {
+		return enclosing((entry) -> entry.encloses);
+	}
+
+	/** Returns the given leases in the form that other owners can be nested in. */
+	List<EnclosingLease> enclosing(List<Lease> leases) {
+		Set<Lease> selected = new HashSet<>(leases);
+		return enclosing((entry) -> selected.contains(entry.lease()));
+	}
+
+	private List<EnclosingLease> enclosing(Predicate<Entry> filter) {
 		List<EnclosingLease> found = new ArrayList<>();
 		for (Entry each = this.innermost; each != null; each = each.outer) {
 			Lease lease = each.lease();
-			if (each.encloses && lease != null) {
+			if (filter.test(each) && lease != null) {
 				if (this.enclosing == null) {
 					this.enclosing = new HashMap<>();
 				}
@@ -117,6 +132,16 @@ final class OpenLeases {
 		}
 		Collections.reverse(found);
 		return found;
+	}
+
+	/** Returns the leases that only their owner can close, outermost first. */
+	List<Lease> kept() {
+		return all().stream().filter((lease) -> Objects.requireNonNull(find(lease), "entry").kept).toList();
+	}
+
+	boolean isConfined(Lease lease) {
+		Entry found = find(lease);
+		return found != null && found.confined;
 	}
 
 	/** Ends the nesting of other owners in a lease that stays open. */
@@ -129,6 +154,7 @@ final class OpenLeases {
 
 	private void stopEnclosing(Entry entry) {
 		entry.encloses = false;
+		entry.confined = false;
 		EnclosingLease shared = (this.enclosing != null) ? this.enclosing.remove(entry) : null;
 		if (shared != null) {
 			shared.end();
@@ -261,6 +287,9 @@ final class OpenLeases {
 
 		/** Work that starts now is nested in it. */
 		private boolean encloses;
+
+		/** The owner's thread has acquired it, and is expected to close it. */
+		private boolean confined;
 
 		/** The same for all that were taken together. */
 		private @Nullable Object group;

@@ -153,6 +153,7 @@ final class LastWork {
 			List<Lease> open = owner.leases();
 			for (int i = open.size() - 1; i >= 0; i--) {
 				if (open.get(i) instanceof LeaseHandle lease && stores.stream().anyMatch(lease::isOf)) {
+					owner.callReturned(lease);
 					answers.add(lease.releaseAsync().toCompletableFuture());
 				}
 			}

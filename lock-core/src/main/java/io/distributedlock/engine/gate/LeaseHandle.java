@@ -356,6 +356,9 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold permits Nes
 	}
 
 	private KeyGate.Closing beginRelease(boolean awaited) {
+		if (owner().isPassedOn(this) && isHeld()) {
+			gate().gates().warnOfPassedLease(this);
+		}
 		if (!STAGE.compareAndSet(this, Stage.OPEN, Stage.CLOSING)) {
 			return KeyGate.Closing.AGAIN;
 		}

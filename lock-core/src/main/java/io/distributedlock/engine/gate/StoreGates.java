@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,6 +40,9 @@ public final class StoreGates implements SignalReceiver {
 	/** A power of two. */
 	private static final int MUTEXES = 1024;
 
+	/** Limits the memory and the log if an application generates lock names. */
+	private static final int MAX_WARNINGS = 1000;
+
 	private final EngineContext context;
 
 	private final StoreCalls calls;
@@ -55,6 +59,8 @@ public final class StoreGates implements SignalReceiver {
 	private final AtomicInteger waiters = new AtomicInteger();
 
 	private final AtomicBoolean warnedOfFairQueue = new AtomicBoolean();
+
+	private final Set<String> warnedOfPassedLease = ConcurrentHashMap.newKeySet();
 
 	private final LocalFallback fallback;
 
@@ -237,6 +243,18 @@ public final class StoreGates implements SignalReceiver {
 						+ " later callers of other instances can overtake those beyond that number. If that order"
 						+ " matters, limit the number of concurrent calls. This warning is logged once.",
 						AskSchedule.PLACES, key.toDisplayString());
+		}
+	}
+
+	void warnOfPassedLease(LeaseHandle lease) {
+		if (this.warnedOfPassedLease.size() < MAX_WARNINGS && this.warnedOfPassedLease.add(lease.key().name())) {
+			EngineLog.logger.atWarn()
+				.addKeyValue("lock.key", lease.key().id())
+				.log("Lock '{}' was acquired by thread '{}', and is released by another thread. Until then, other"
+						+ " tasks on the first thread re-enter the lock instead of being excluded. To pass a lease to"
+						+ " another thread, acquire it with request.withOwner(LockOwner.create(\"task\")).asWork()."
+						+ " This warning is logged once for each lock name.", lease.key().toDisplayString(),
+						lease.owner());
 		}
 	}
 
