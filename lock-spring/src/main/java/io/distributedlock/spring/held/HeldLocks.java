@@ -117,8 +117,9 @@ public sealed interface HeldLocks {
 				LoggerFactory.getLogger(HeldLocks.class)
 					.warn("A call failed under the lock '{}' after a transaction had committed. The key is kept,"
 							+ " so a retry does not run until keepFor (or the ttl, with keep) has elapsed. To repeat"
-							+ " the call now, use a different key. To allow retries, use one transaction that rolls back on every"
-							+ " exception (rollbackFor), or remove keepFor and keep and detect completed work in the method.",
+							+ " the call now, clear the key with LockInspector.clearKeptKey or the locks endpoint (Redis and"
+							+ " databases), or use a different key. To allow retries, use one transaction with"
+							+ " @Transactional(rollbackFor = Exception.class), or remove keepFor and keep and detect completed work in the method.",
 							this.lease.key().toDisplayString());
 			}
 		}

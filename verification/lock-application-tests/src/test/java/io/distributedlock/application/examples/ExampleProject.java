@@ -1,5 +1,6 @@
 package io.distributedlock.application.examples;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.URL;
@@ -203,6 +204,20 @@ final class ExampleProject {
 			.run(arguments);
 		this.contexts.add(context);
 		return new ExampleInstance(context, this::load);
+	}
+
+	/**
+	 * Runs the main method of a class in a separate JVM.
+	 */
+	Process startProcess(String className, String... arguments) throws IOException {
+		List<String> command = new ArrayList<>(
+				List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1",
+						"-cp", this.directory + File.pathSeparator + System.getProperty("java.class.path"),
+						PACKAGE + "." + className));
+		command.addAll(List.of(arguments));
+		return new ProcessBuilder(command).redirectErrorStream(true)
+			.redirectOutput(ProcessBuilder.Redirect.DISCARD)
+			.start();
 	}
 
 	/**

@@ -68,6 +68,8 @@ class ReadmeTests {
 
 				@DistributedLock(name = "report", %s)
 				public String report(LocalDate day) { return "done"; }
+				@DistributedLock(name = "submit", %s)
+				public String submit(String id) { return "done"; }
 				@DistributedLock(name = "webhook", %s)
 				public String webhook(String id) { return "done"; }
 				@DistributedLock(name = "pdf", %s)
@@ -101,6 +103,15 @@ class ReadmeTests {
 	}
 
 	@Test
+	void webhookRowAgreesWithRecipe() {
+		List<String> row = tasks(README, "Task").get(2);
+		assertThat(Page.read(Page.RECIPES).blocks("java")).filteredOn((block) -> block.section().equals("Webhook"))
+			.singleElement()
+			.satisfies((block) -> assertThat(block.code()).contains(row.get(0).replace("#id", "#event.id") + ")",
+					row.get(1)));
+	}
+
+	@Test
 	void translationHasSameTasks() {
 		assertThat(tasks(Page.read("README.zh-CN.md"), "任务")).isNotEmpty().isEqualTo(tasks(README, "Task"));
 	}
@@ -109,9 +120,9 @@ class ReadmeTests {
 	@Example(page = Page.README, classes = {})
 	void everyTaskWorksAcrossTwoInstances(ExampleProject project) throws IOException {
 		List<List<String>> tasks = tasks(README, "Task");
-		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(8);
+		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(9);
 		project.add("Tasks", TASKS.formatted(tasks.stream().map((code) -> code.get(0)).toArray()));
-		String[] arguments = { "--" + tasks.get(7).get(1), "--distributed-lock.locks.pdf.wait-time=0s",
+		String[] arguments = { "--" + tasks.get(8).get(1), "--distributed-lock.locks.pdf.wait-time=0s",
 				"--distributed-lock.locks.account.wait-time=0s", "--distributed-lock.locks.stock.wait-time=0s" };
 		ExampleInstance first = project.start(WebApplicationType.NONE, arguments);
 		ExampleInstance second = project.start(WebApplicationType.NONE, arguments);
@@ -133,9 +144,10 @@ class ReadmeTests {
 	}
 
 	private static void duplicateIsRejected(ExampleInstance first, ExampleInstance second) {
-		assertThat(first.call("Tasks", "webhook", "a")).isEqualTo("done");
-		assertRejected(second, "webhook", "a");
-		assertThat(second.call("Tasks", "webhook", "b")).isEqualTo("done");
+		assertThat(first.call("Tasks", "submit", "a")).isEqualTo("done");
+		assertRejected(second, "submit", "a");
+		assertThat(second.call("Tasks", "submit", "b")).isEqualTo("done");
+		first.whileHeld(LockRequest.of("webhook", "a"), () -> assertRejected(second, "webhook", "a"));
 	}
 
 	private static void fourthCallerIsRejected(ExampleInstance first, ExampleInstance second) {
