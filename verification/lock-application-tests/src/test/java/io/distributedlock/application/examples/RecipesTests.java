@@ -2,7 +2,6 @@ package io.distributedlock.application.examples;
 
 import java.io.IOException;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.security.Principal;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +15,6 @@ import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
-import io.distributedlock.LockMode;
-import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.leader.LeaderElection;
@@ -34,7 +31,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -43,7 +39,6 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.util.StringUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
@@ -126,48 +121,6 @@ class RecipesTests {
 			classes = { "PaymentController", "GlobalExceptionHandler" })
 	void catchAllHandlerKeepsHttpResponses(ExampleProject project) {
 		assertConflictAndUnavailable(project);
-	}
-
-	@Test
-	@Example(page = Page.RECIPES, section = "Fallback", classes = "ExportService")
-	void fallbackHandlesContentionAndUnavailableStore(ExampleProject project) {
-		try (RedisServerProcess redis = RedisServerProcess.start()) {
-			ExampleInstance instance = project.start(WebApplicationType.NONE,
-					"--spring.data.redis.port=" + redis.port());
-			assertThat(instance.call("ExportService", "export", "42")).isEqualTo("Exported 42");
-			instance.whileHeld(LockRequest.of("export", "42"),
-					() -> assertThat(instance.call("ExportService", "export", "42")).isEqualTo("Already running"));
-			redis.kill();
-			assertThat(instance.call("ExportService", "export", "42")).isEqualTo("Try again later");
-		}
-	}
-
-	@Test
-	@Example(page = Page.RECIPES, section = "Transfer between two accounts", classes = "TransferService")
-	void oppositeTransfersLoseNoUpdate(ExampleProject project) {
-		List<ExampleInstance> instances = startTwo(project, WebApplicationType.NONE);
-		Callers.run(60,
-				(index) -> (index % 2 == 0) ? instances.get(0).call("TransferService", "transfer", "alice", "bob", 3L)
-						: instances.get(1).call("TransferService", "transfer", "bob", "alice", 1L));
-		assertThatIllegalStateException()
-			.isThrownBy(() -> instances.get(0).call("TransferService", "transfer", "alice", "bob", 1000L))
-			.withMessage("Insufficient funds");
-		assertThat(project.database().queryForList("SELECT cents FROM account ORDER BY id", Long.class))
-			.containsExactly(940L, 1060L);
-	}
-
-	@Test
-	@Example(page = Page.RECIPES, section = "Read-write lock", classes = "CatalogService")
-	void readersShareLockAndWriterRunsAlone(ExampleProject project, @TempDir Path directory) {
-		ExampleInstance instance = project.start(WebApplicationType.NONE, "--catalog.directory=" + directory,
-				"--distributed-lock.wait-time=100ms");
-		instance.call("CatalogService", "write", 1L, "books");
-		instance.whileHeld(LockRequest.of("catalog", 1L).withMode(LockMode.READ), () -> {
-			assertThat(instance.call("CatalogService", "read", 1L)).isEqualTo("books");
-			assertNotAcquired(() -> instance.call("CatalogService", "write", 1L, "pens"));
-		});
-		instance.whileHeld(LockRequest.of("catalog", 1L),
-				() -> assertNotAcquired(() -> instance.call("CatalogService", "read", 1L)));
 	}
 
 	@Test
@@ -370,10 +323,6 @@ class RecipesTests {
 			assertThat(unavailable.statusCode()).isEqualTo(503);
 			assertThat(unavailable.headers().firstValue("Retry-After")).isPresent();
 		}
-	}
-
-	private static void assertNotAcquired(Runnable call) {
-		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(call::run);
 	}
 
 	/**

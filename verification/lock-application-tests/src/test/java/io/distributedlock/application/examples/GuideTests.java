@@ -1,0 +1,138 @@
+package io.distributedlock.application.examples;
+
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import io.distributedlock.LockMode;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.boot.WebApplicationType;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * Runs methods of the guide to the annotation, with bodies in place of their ellipses.
+ */
+@Tag("all")
+class GuideTests {
+
+	private static final String GUIDE = "docs/guide/annotation.md";
+
+	private static final String SERVICE = """
+			import java.math.BigDecimal;
+			import io.distributedlock.*;
+			import io.distributedlock.spring.*;
+			import org.springframework.transaction.annotation.Transactional;
+
+			@org.springframework.stereotype.Service
+			public class Guide {
+				@org.springframework.beans.factory.annotation.Autowired
+				org.springframework.jdbc.core.JdbcTemplate jdbc;
+				record Quote(String source) { }
+				record Catalog(String id) { }
+				%s
+			}
+			""";
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void fallbackHandlesContentionButOutageOnlyWithParameter(ExampleProject project) throws IOException {
+		String methods = methods("Quote refresh(", "return new Quote(\"fresh\");", "return new Quote(\"cached\");");
+		String withParameter = methods.replace("cachedQuote(String id", "cachedQuote(String id, LockException ex")
+			.replace("cachedQuote", "cachedPrice")
+			.replace("refresh", "price");
+		project.add("Guide", SERVICE.formatted(methods + withParameter));
+		try (RedisServerProcess redis = RedisServerProcess.start()) {
+			ExampleInstance instance = project.start(WebApplicationType.NONE,
+					"--spring.data.redis.port=" + redis.port());
+			assertThat(instance.call("Guide", "refresh", "42")).asString().contains("fresh");
+			instance.whileHeld(LockRequest.of("quote", "42"),
+					() -> assertThat(instance.call("Guide", "refresh", "42")).asString().contains("cached"));
+			redis.kill();
+			assertThatExceptionOfType(LockStoreException.class)
+				.isThrownBy(() -> instance.call("Guide", "refresh", "42"));
+			assertThat(instance.call("Guide", "price", "42")).asString().contains("cached");
+		}
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void failedPaymentCanBeRetriedButCompletedOneCannot(ExampleProject project) throws IOException {
+		project.database().execute("CREATE SEQUENCE attempt; CREATE TABLE payment (id text)");
+		project.add("Guide", SERVICE.formatted(methods("void pay(", """
+				jdbc.update("INSERT INTO payment VALUES (?)", paymentId);
+				if (jdbc.queryForObject("SELECT nextval('attempt')", Long.class) == 1) throw new Exception("declined");
+				""").replace("String paymentId)", "String paymentId) throws Exception")));
+		ExampleInstance instance = project.start(WebApplicationType.NONE);
+		assertThatException().isThrownBy(() -> instance.call("Guide", "pay", "42"))
+			.withStackTraceContaining("declined");
+		instance.call("Guide", "pay", "42");
+		assertNotAcquired(() -> instance.call("Guide", "pay", "42"));
+		assertThat(project.database().queryForList("SELECT id FROM payment", String.class)).containsExactly("42");
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void oppositeTransfersLoseNoUpdate(ExampleProject project) throws IOException {
+		project.database().execute("CREATE TABLE account AS SELECT unnest(ARRAY['alice', 'bob']) AS id, 1000 AS cents");
+		project.add("Guide", SERVICE.formatted(methods("void transfer(",
+				"""
+						for (String id : new String[] { from, to }) {
+							LockContext.current(LockKey.of("account", id)).orElseThrow().assertHeld();
+							BigDecimal cents = jdbc.queryForObject("SELECT cents FROM account WHERE id = ?", BigDecimal.class, id);
+							jdbc.update("UPDATE account SET cents = ? WHERE id = ?", id.equals(to) ? cents.add(amount) : cents.subtract(amount), id);
+						}
+						""")));
+		List<ExampleInstance> instances = List.of(project.start(WebApplicationType.NONE),
+				project.start(WebApplicationType.NONE));
+		Callers.run(60,
+				(index) -> (index % 2 == 0) ? instances.get(0).call("Guide", "transfer", "alice", "bob", BigDecimal.TEN)
+						: instances.get(1).call("Guide", "transfer", "bob", "alice", BigDecimal.ONE));
+		assertThat(project.database().queryForList("SELECT cents FROM account ORDER BY id", Long.class))
+			.containsExactly(730L, 1270L);
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void readersShareLockAndWriterRunsAlone(ExampleProject project) throws IOException {
+		project.add("Guide", SERVICE.formatted(methods("Catalog show(", "return new Catalog(id);", "")));
+		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.wait-time=100ms");
+		instance.call("Guide", "update", "books");
+		instance.whileHeld(LockRequest.of("catalog", "books").withMode(LockMode.READ), () -> {
+			assertThat(instance.call("Guide", "show", "books")).asString().contains("books");
+			assertNotAcquired(() -> instance.call("Guide", "update", "books"));
+		});
+		instance.whileHeld(LockRequest.of("catalog", "books"),
+				() -> assertNotAcquired(() -> instance.call("Guide", "show", "books")));
+	}
+
+	private static String methods(String signature, String... bodies) {
+		String code = Page.read(GUIDE)
+			.blocks("java")
+			.stream()
+			.map(Page.Block::code)
+			.filter((block) -> block.contains(signature))
+			.findFirst()
+			.orElseThrow()
+			.replaceAll("(?m)^import .*", "");
+		for (String body : bodies) {
+			code = code.replaceFirst(Pattern.quote("..."), Matcher.quoteReplacement(body));
+		}
+		return code;
+	}
+
+	private static void assertNotAcquired(Runnable call) {
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(call::run);
+	}
+
+}
