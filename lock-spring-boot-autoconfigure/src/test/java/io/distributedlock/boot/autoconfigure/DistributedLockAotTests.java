@@ -41,7 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for ahead-of-time processing: what a native image is told, and that the generated
  * code makes the same application.
  */
-@Tag("gate")
+@Tag("all")
 class DistributedLockAotTests {
 
 	@Test
@@ -73,7 +73,6 @@ class DistributedLockAotTests {
 
 	@Test
 	@CompileWithForkedClassLoader
-	@Tag("long")
 	void locksThatWereOffAtBuildTimeCanBeSwitchedOn() {
 		process(Map.of("distributed-lock.enabled", "false"), (generation, generated) -> runGenerated(generated,
 				Map.of("distributed-lock.enabled", "true"),
@@ -82,7 +81,6 @@ class DistributedLockAotTests {
 
 	@Test
 	@CompileWithForkedClassLoader
-	@Tag("long")
 	void locksThatWereOnAtBuildTimeCanBeSwitchedOff() {
 		process(Map.of("distributed-lock.enabled", "true"), (generation, generated) -> runGenerated(generated,
 				Map.of("distributed-lock.enabled", "false"),

@@ -44,7 +44,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for an application with two real stores: Redis, and a database.
  */
-@Tag("gate")
+@Tag("all")
 class SeveralStoresTests {
 
 	private static RedisServerProcess redis;
@@ -75,6 +75,7 @@ class SeveralStoresTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void eachLockIsKeptByTheStoreThatItNames() {
 		this.runner.withPropertyValues("distributed-lock.locks.configured.store=jdbc").run((context) -> {
 			LockInspector inspector = context.getBean(LockInspector.class);

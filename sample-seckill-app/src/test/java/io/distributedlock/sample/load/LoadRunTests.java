@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for load runs, on the real application and real servers.
  */
 @SeckillTest
-@Tag("gate")
+@Tag("all")
 class LoadRunTests {
 
 	@LocalServerPort

@@ -62,7 +62,7 @@ import static org.awaitility.Awaitility.await;
  * A cache in a real Redis that two applications share.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class CacheInRedisTests {
 
 	private static RedisServerProcess redis;
@@ -107,18 +107,21 @@ class CacheInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void valueIsLoadedOnceForAllCallersOfTwoInstances() {
 		onTwoInstances(runner(), (books) -> books.title("42"));
 		assertThat(Books.loads).hasValue(1);
 	}
 
 	@Test
+	@Tag("gate")
 	void valueOfAFutureIsLoadedOnceForAllCallersOfTwoInstances() {
 		onTwoInstances(runner(), (books) -> books.futureTitle("42").get(20, TimeUnit.SECONDS));
 		assertThat(Books.loads).hasValue(1);
 	}
 
 	@Test
+	@Tag("gate")
 	void valueOfAMonoIsLoadedOnceForAllCallersOfTwoInstances() {
 		onTwoInstances(runner(), (books) -> books.monoTitle("42").block(Duration.ofSeconds(20)));
 		assertThat(Books.loads).hasValue(1);

@@ -32,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for clearing a kept key through the endpoint.
  */
-@Tag("gate")
+@Tag("all")
 class ClearKeptKeyEndpointTests {
 
 	private static final LockRequest JOB = LockRequest.of("report", 7)
@@ -42,6 +42,7 @@ class ClearKeptKeyEndpointTests {
 	private static final String LOCK = "/actuator/locks?id=report:7";
 
 	@Test
+	@Tag("gate")
 	void onlyThePeriodOfTheLookupClearsTheKey() throws Exception {
 		try (EndpointApplication application = start(EndpointApplication.UNRESTRICTED)) {
 			long token = application.bean(LockTemplate.class).execute(JOB, Lease::fencingToken);
@@ -80,6 +81,7 @@ class ClearKeptKeyEndpointTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void clearingNeedsTheAccessOfAForceRelease() throws Exception {
 		try (EndpointApplication application = start("management.endpoints.access.default=unrestricted")) {
 			application.bean(LockTemplate.class).execute(JOB, Lease::fencingToken);

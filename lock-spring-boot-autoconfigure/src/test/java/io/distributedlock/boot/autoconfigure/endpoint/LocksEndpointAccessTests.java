@@ -70,6 +70,7 @@ class LocksEndpointAccessTests {
 
 	@ParameterizedTest(name = "{0}: GET {1}, DELETE {2}")
 	@CsvSource({ ", 401, 401", "viewer, 200, 403", "operator, 200, 200" })
+	@Tag("long")
 	void rolesDecideUnderSpringSecurityAndTheAuditNamesTheUser(String user, int get, int delete) throws Exception {
 		try (EndpointApplication application = EndpointApplication.start(
 				List.of(EndpointApplication.Application.class, Secured.class), EndpointApplication.EXPOSED,

@@ -28,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Tests that the endpoint finds a lock by the id that messages show.
  */
-@Tag("gate")
+@Tag("all")
 class LocksEndpointIdTests {
 
 	private static final String LOCKS = "/actuator/locks";
@@ -116,6 +116,7 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void nameAndPartsTakePrecedenceButTheTokenSelectsTheLockToRelease() throws Exception {
 		LockKey literal = LockKey.of("stock:42");
 		application.locks().heldHere(literal, 5);
@@ -143,6 +144,7 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void sanitizedIdDoesNotSelectALock() {
 		application.locks().heldHere(LockKey.of("account", 1), 15);
 		LocksEndpoint endpoint = new LocksEndpoint(application.locks(), "test",
@@ -173,6 +175,7 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void releaseByIdRequiresUnrestrictedAccess() throws Exception {
 		try (EndpointApplication readOnly = EndpointApplication.start(EndpointApplication.EXPOSED,
 				"management.endpoints.access.default=unrestricted")) {

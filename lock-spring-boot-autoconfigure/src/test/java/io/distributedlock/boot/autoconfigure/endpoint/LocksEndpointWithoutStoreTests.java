@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The endpoint of an application that runs without locks, and so without a store.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class LocksEndpointWithoutStoreTests {
 
 	@Test

@@ -56,7 +56,7 @@ import static org.awaitility.Awaitility.await;
  * Two instances of an application over one store: what an operator sees on the one while
  * work waits on the other.
  */
-@Tag("gate")
+@Tag("all")
 class OperationsEndToEndTests {
 
 	private static final LockRequest STOCK = LockRequest.of("stock", 42).withWaitTime(Duration.ofSeconds(20));

@@ -39,7 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A client bean that can move to another server is reported at startup.
  */
-@Tag("gate")
+@Tag("all")
 class MovableClientTests {
 
 	private static final Servers servers = new Servers();

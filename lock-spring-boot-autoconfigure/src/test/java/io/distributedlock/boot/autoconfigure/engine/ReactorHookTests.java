@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * The lifetime of the Reactor hook. The scenario runs in a separate class loader, because
  * other tests leave cached contexts open.
  */
-@Tag("gate")
+@Tag("all")
 class ReactorHookTests {
 
 	@Test

@@ -33,7 +33,7 @@ import static org.awaitility.Awaitility.await;
  * A context that is stopped and started again, as for a checkpoint of the JVM.
  */
 @Timeout(60)
-@Tag("gate")
+@Tag("all")
 class StopAndStartTests {
 
 	private static final Servers servers = new Servers();

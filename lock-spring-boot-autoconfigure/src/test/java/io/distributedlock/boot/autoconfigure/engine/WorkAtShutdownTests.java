@@ -103,11 +103,13 @@ class WorkAtShutdownTests {
 
 	@ParameterizedTest
 	@MethodSource("slowCells")
+	@Tag("long")
 	void workRunsUnderItsLocksOnTheOtherStores(Store store, Kind kind) {
 		workRunsUnderItsLocksAndLeavesNoLockAndNoWarning(store, kind);
 	}
 
 	@Test
+	@Tag("long")
 	void configurationClassThatDeclaresTheConnectionFactoryAcquiresLocksWhenDestroyed() {
 		Job job = new Job("configuration");
 		servers.application(Store.LETTUCE)
@@ -120,6 +122,7 @@ class WorkAtShutdownTests {
 
 	@ParameterizedTest
 	@EnumSource(names = { "LETTUCE", "JDBC" })
+	@Tag("long")
 	void withoutReorderingLockingStopsBeforeBeansAreDestroyed(Store store) {
 		CompletableFuture<Void> destroyed = new CompletableFuture<>();
 		servers.application(store)

@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  * Tests for {@link EtcdLockStoreAutoConfiguration}, with a real etcd that asks for a
  * password.
  */
-@Tag("gate")
+@Tag("all")
 class EtcdLockStoreAutoConfigurationTests {
 
 	private static EtcdServer etcd;
@@ -155,7 +155,6 @@ class EtcdLockStoreAutoConfigurationTests {
 	}
 
 	@Test
-	@Tag("long")
 	void unreachableEtcdIsAnErrorAtStartUpThatNamesTheServer() {
 		this.bare.withPropertyValues("distributed-lock.etcd.endpoints=http://127.0.0.1:1").run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());

@@ -49,7 +49,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * Spring Integration over a real Redis, with two applications as two instances.
  */
-@Tag("gate")
+@Tag("all")
 class IntegrationFlowInRedisTests {
 
 	private static RedisServerProcess redis;
@@ -90,6 +90,7 @@ class IntegrationFlowInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void handlersOfTwoInstancesNeverRunAtTheSameTimeForOneKey() {
 		ApplicationContextRunner flows = runner().withUserConfiguration(Flow.class);
 		flows.run((first) -> flows.run((second) -> {
@@ -108,6 +109,7 @@ class IntegrationFlowInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void locksOfTheRegistryAreThoseOfTheTemplate() {
 		runner().withPropertyValues("distributed-lock.integration.name=flows").run((context) -> {
 			LockRegistry<?> registry = context.getBean(LockRegistry.class);
@@ -158,6 +160,7 @@ class IntegrationFlowInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aThreadThatLosesItsLockIsInterruptedUntilItHasUnlockedIt() {
 		runner().run((context) -> {
 			DistributedLockRegistry registry = context.getBean(DistributedLockRegistry.class);

@@ -28,7 +28,7 @@ import org.springframework.jdbc.support.JdbcUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests that a job runs although the connection pool is busy when it is due. */
-@Tag("gate")
+@Tag("all")
 class BusyPoolTests {
 
 	@Test

@@ -42,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockDataSource}, on a pool of one's own beside that of Spring Boot.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class LockDataSourceTests {
 
 	private static final AtomicInteger number = new AtomicInteger();

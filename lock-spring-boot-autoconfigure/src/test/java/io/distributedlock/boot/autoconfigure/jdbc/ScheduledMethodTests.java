@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** Tests that only scheduled methods retry while the connection pool is busy. */
-@Tag("gate")
+@Tag("all")
 class ScheduledMethodTests {
 
 	private final ApplicationContextRunner runner = new ApplicationContextRunner().withBean(Reports.class);

@@ -36,7 +36,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for {@code distributed-lock.redis.url} with real servers.
  */
-@Tag("gate")
+@Tag("all")
 class DedicatedRedisTests {
 
 	private static final String PREFIX = "distributed-lock.redis.";
@@ -66,6 +66,7 @@ class DedicatedRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void locksUseTheUrlAndTheApplicationKeepsItsRedis() {
 		try (RedisServerProcess shop = RedisServerProcess.start()) {
 			withApplicationRedis(shop.port())

@@ -32,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockRedisConnectionFactory}, on a server for locks beside that of the
  * application.
  */
-@Tag("gate")
+@Tag("all")
 class LockRedisConnectionFactoryTests {
 
 	private static RedisServerProcess locks;

@@ -24,7 +24,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests the health status while Redis executes acquisitions that no replica confirms.
  */
-@Tag("gate")
+@Tag("all")
 class MissingReplicaHealthTests {
 
 	@Test

@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The application's Redis commands are traced, and those of locks are not.
  */
-@Tag("gate")
+@Tag("all")
 class OwnCommandsAreNotTracedTests {
 
 	@Test

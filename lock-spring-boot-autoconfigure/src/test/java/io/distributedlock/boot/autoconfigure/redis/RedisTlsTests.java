@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 /**
  * The store over TLS, with the application's SSL bundle, against a real Redis.
  */
-@Tag("gate")
+@Tag("all")
 class RedisTlsTests {
 
 	private static final char[] PASSWORD = "changeit".toCharArray();

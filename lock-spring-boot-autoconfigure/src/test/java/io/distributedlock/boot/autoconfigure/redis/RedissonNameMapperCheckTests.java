@@ -25,7 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link RedissonNameMapperCheck}.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class RedissonNameMapperCheckTests {
 
 	private static final String WARNING = "The NameMapper of the Redisson client 'redisson' does not apply";

@@ -43,7 +43,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for {@link RedlockStoreAutoConfiguration}, with three real Redis servers.
  */
-@Tag("gate")
+@Tag("all")
 class RedlockStoreAutoConfigurationTests {
 
 	private static final List<RedisServerProcess> servers = new ArrayList<>();
@@ -84,6 +84,7 @@ class RedlockStoreAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void annotatedMethodHoldsItsLockOnAMajority() {
 		runner().withBean(Shop.class).run((context) -> {
 			AtomicInteger held = new AtomicInteger();
@@ -187,6 +188,7 @@ class RedlockStoreAutoConfigurationTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void oneServerNamedTwiceIsAnError() {
 		assertThat(message("distributed-lock.redlock.nodes=one:6379,two:6379,redis://:geheim@one"))
 			.contains("lists a server twice")

@@ -31,7 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests TLS for {@code distributed-lock.redis.url} and Redlock with both clients.
  */
-@Tag("gate")
+@Tag("all")
 class RedisClientsTests {
 
 	private static final String BUNDLE = "spring.ssl.bundle.pem.locks.";
@@ -81,6 +81,7 @@ class RedisClientsTests {
 
 	@ParameterizedTest
 	@MethodSource("storesAndClients")
+	@Tag("gate")
 	void certificateOfAnotherHostIsRejected(String store, String client) {
 		runner(store, client, "localhost")
 			.run((context) -> assertThat(context).getFailure().hasMessageContaining("matching localhost"));

@@ -36,7 +36,7 @@ import static org.awaitility.Awaitility.await;
  * Settings of ShedLock's locks, by their name.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class ShedLockSettingsCheckTests {
 
 	private static final String LOCAL = "distributed-lock.locks.shedlock.on-outage=local";
@@ -47,6 +47,7 @@ class ShedLockSettingsCheckTests {
 		.withPropertyValues("distributed-lock.store=memory");
 
 	@Test
+	@Tag("gate")
 	void lockAtMostForIsNotReplacedByAnAdaptiveTtl(CapturedOutput output) {
 		this.runner.withPropertyValues("distributed-lock.locks.shedlock.adaptive-ttl.enabled=true").run((context) -> {
 			LockProvider provider = context.getBean(LockProvider.class);
@@ -107,6 +108,7 @@ class ShedLockSettingsCheckTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void lockAtLeastForOfAJobDoesNotGoWithLocalLocks() {
 		this.runner.withUserConfiguration(Scheduling.class)
 			.withBean(KeptJob.class)
@@ -117,6 +119,7 @@ class ShedLockSettingsCheckTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void lockAtLeastForOfAllJobsDoesNotGoWithLocalLocks() {
 		this.runner.withUserConfiguration(KeepingScheduling.class)
 			.withBean(Job.class)

@@ -42,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests that a setting either takes effect or is reported.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class DroppedSettingsTests {
 
 	private static final String LOCKS = "distributed-lock.locks";
@@ -121,6 +121,7 @@ class DroppedSettingsTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void spellingsThatCannotBeCombinedDoNotPreventStartup(CapturedOutput output) {
 		this.runner.withPropertyValues(LOCKS + ".order-service-buy.permits=2", LOCKS + "[OrderService.buy].fair=true")
 			.run((context) -> assertThat(settingsOfBuy(context).fair()).isTrue());
@@ -139,6 +140,7 @@ class DroppedSettingsTests {
 
 	@ParameterizedTest
 	@CsvSource({ ".stock=true, .stock.ttl=10s", ".库存-a.ttl=10s, [a].permits=2" })
+	@Tag("gate")
 	void unusualEntriesThatSpringBootBindsDoNotPreventStartup(String first, String second) {
 		this.runner.withPropertyValues(LOCKS + first, LOCKS + second)
 			.run((context) -> assertThat(context).hasNotFailed());
@@ -153,6 +155,7 @@ class DroppedSettingsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "order-import", "order.import", "orderImport" })
+	@Tag("gate")
 	void environmentVariableAppliesToLockOfTemplate(String name) {
 		withVariables(Map.of("DISTRIBUTEDLOCK_LOCKS_ORDERIMPORT_TTL", "11s",
 				"DISTRIBUTEDLOCK_LOCKS_ORDERIMPORT_MAXHOLD", "2m"))

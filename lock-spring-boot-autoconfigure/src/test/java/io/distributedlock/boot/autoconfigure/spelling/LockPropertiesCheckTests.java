@@ -40,7 +40,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for {@link LockPropertiesCheck}.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class LockPropertiesCheckTests {
 
 	private final ApplicationContextRunner runner = new ApplicationContextRunner().withConfiguration(
@@ -112,6 +112,7 @@ class LockPropertiesCheckTests {
 	@ValueSource(strings = { "locks.stock.waitTime", "locks.stock.wait_time", "locks.stock.WAIT_TIME",
 			"locks.stock.waittime", "locks.[Shop.buy].wait-time", "locks[stock].waitTime", "waitTime", "WAIT_TIME",
 			"lockS.stock.wait-time" })
+	@Tag("gate")
 	void everyRelaxedFormIsRight(String name) {
 		this.memory.withPropertyValues("distributed-lock." + name + "=7s")
 			.run((context) -> assertThat(context).hasNotFailed());
@@ -187,6 +188,7 @@ class LockPropertiesCheckTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void everyDescribedPropertyIsKnown() throws IOException {
 		JsonNode metadata = JsonMapper.shared()
 			.readTree(new ClassPathResource("META-INF/spring-configuration-metadata.json")

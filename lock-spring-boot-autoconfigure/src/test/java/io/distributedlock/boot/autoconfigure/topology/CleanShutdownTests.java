@@ -36,7 +36,7 @@ import static org.awaitility.Awaitility.await;
  * When an application shuts down cleanly, neither the library nor a store's client logs a
  * warning.
  */
-@Tag("gate")
+@Tag("all")
 class CleanShutdownTests {
 
 	/** Background threads can log after the context has been closed. */

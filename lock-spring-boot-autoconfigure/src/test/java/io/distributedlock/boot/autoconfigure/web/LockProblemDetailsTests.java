@@ -56,7 +56,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests for the responses that lock exceptions receive in Spring MVC and WebFlux.
  */
 @ExtendWith(OutputCaptureExtension.class)
-@Tag("gate")
+@Tag("all")
 class LockProblemDetailsTests {
 
 	private static final String PREFIX = "distributed-lock.problem-details.";
@@ -65,6 +65,7 @@ class LockProblemDetailsTests {
 
 	@ParameterizedTest
 	@EnumSource
+	@Tag("gate")
 	void eachFailureHasItsStatusAndRevealsNothing(Stack stack, CapturedOutput output) {
 		stack.run(List.of(), List.of(), (client) -> {
 			for (Reason reason : Reason.values()) {

@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for {@link ZooKeeperLockStoreAutoConfiguration}, with a real ZooKeeper.
  */
-@Tag("gate")
+@Tag("all")
 class ZooKeeperLockStoreAutoConfigurationTests {
 
 	private static ZooKeeperServerProcess server;

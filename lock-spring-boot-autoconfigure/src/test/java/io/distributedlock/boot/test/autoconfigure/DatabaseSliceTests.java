@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 		properties = "distributed-lock.jdbc.initialize-schema=always")
 @ImportAutoConfiguration(DataSourceAutoConfiguration.class)
 @AutoConfigureDistributedLock(store = "jdbc")
-@Tag("gate")
+@Tag("all")
 class DatabaseSliceTests {
 
 	@Autowired

@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The number of writes that a batch of locks needs.
  */
-@Tag("gate")
+@Tag("all")
 class BatchesOnEtcdTests {
 
 	private static final int LOCKS = 1000;

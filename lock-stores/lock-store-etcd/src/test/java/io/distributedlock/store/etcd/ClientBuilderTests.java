@@ -40,7 +40,7 @@ import static org.awaitility.Awaitility.await;
  * Tests for the threads and requests of a client from
  * {@link EtcdLockStore#clientBuilder()}.
  */
-@Tag("gate")
+@Tag("all")
 class ClientBuilderTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

@@ -22,7 +22,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A place in the queue whose time is over because its JVM or the server was too slow.
  */
-@Tag("gate")
+@Tag("all")
 class ExpiredPlaceTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

@@ -120,6 +120,7 @@ class FormerPrimaryTests {
 	}
 
 	@Test
+	@Tag("long")
 	void pollerLeavesAReadOnlyFormerPrimary() {
 		try (StoreFixture waiter = store(false, NEVER); StoreFixture holder = storeOn(this.former)) {
 			AttemptId held = AttemptId.random();
@@ -135,6 +136,7 @@ class FormerPrimaryTests {
 	}
 
 	@Test
+	@Tag("long")
 	void listenerLeavesAReadOnlyFormerPrimary() {
 		try (StoreFixture waiter = store(true, NEVER)) {
 			eventually().until(() -> waiter.store.check().isEmpty());
@@ -144,6 +146,7 @@ class FormerPrimaryTests {
 	}
 
 	@Test
+	@Tag("long")
 	void listenerFollowsThePoolAwayFromAWritableFormerPrimaryAndWarns() {
 		ListAppender<ILoggingEvent> log = new ListAppender<>();
 		Logger logger = (Logger) LoggerFactory.getLogger("io.distributedlock.store.jdbc.signal.ListenerServerCheck");

@@ -18,7 +18,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The connection of PostgreSQL that listens, over a longer time.
  */
-@Tag("gate")
+@Tag("all")
 class ListeningTests {
 
 	private static PostgresServer server;

@@ -38,7 +38,7 @@ import static org.awaitility.Awaitility.await;
  * What messages cost and leave behind in a database that is polled, and what comes of
  * those that are there in part.
  */
-@Tag("gate")
+@Tag("all")
 class MessagesTests {
 
 	private final HikariDataSource pool = Databases.pool("jdbc:h2:mem:" + AttemptId.random(), 10);
@@ -183,6 +183,7 @@ class MessagesTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void messagesAreNotTakenForWaitersOrWords() throws Exception {
 		try (JdbcLockStore store = store("jvm"); Connection connection = this.pool.getConnection()) {
 			this.table.insert(connection, List.of(new Message("jvm", "1p;lost")), 1, Long.MAX_VALUE);

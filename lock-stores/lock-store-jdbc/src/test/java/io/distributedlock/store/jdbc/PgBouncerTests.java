@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * Locks through PgBouncer, whose transaction pooling gives each transaction another
  * session of the server.
  */
-@Tag("gate")
+@Tag("all")
 class PgBouncerTests {
 
 	private static PostgresServer server;

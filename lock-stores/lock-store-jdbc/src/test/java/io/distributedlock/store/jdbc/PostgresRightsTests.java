@@ -36,7 +36,7 @@ import static org.awaitility.Awaitility.await;
  * Users with few rights, and pools whose connections are set in unusual ways, on
  * PostgreSQL.
  */
-@Tag("gate")
+@Tag("all")
 class PostgresRightsTests {
 
 	static PostgresServer server;
@@ -108,6 +108,7 @@ class PostgresRightsTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aServerThatIsReadOnlyGivesNoLocksAndNoNewsOfThemAlsoToASuperuser() {
 		server.query("CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'secret'");
 		server.query("ALTER ROLE admin SET default_transaction_read_only = on");

@@ -24,7 +24,7 @@ import static org.awaitility.Awaitility.await;
  * From the beginning of its commit to the end, a transaction that notifies keeps out all
  * others that do, on the whole server.
  */
-@Tag("gate")
+@Tag("all")
 class SlowDiskTests {
 
 	private static final int KEYS = 3;

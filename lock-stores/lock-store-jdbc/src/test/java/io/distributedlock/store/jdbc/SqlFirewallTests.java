@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Pools that inspect statements, such as Druid with {@code filters=stat,wall}.
  */
-@Tag("gate")
+@Tag("all")
 class SqlFirewallTests {
 
 	private static PostgresServer server;

@@ -305,6 +305,7 @@ class RedisFaultTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("long")
 	void aServerThatIsSlowWhenTheStoreIsBuiltIsAskedAgain(String client) {
 		this.redis.freeze();
 		CompletableFuture.delayedExecutor(1300, TimeUnit.MILLISECONDS).execute(this.redis::thaw);
@@ -314,6 +315,7 @@ class RedisFaultTests {
 	}
 
 	@Test
+	@Tag("long")
 	void aJvmThatIsSlowToOpenItsFirstConnectionTriesAgain() {
 		AtomicBoolean first = new AtomicBoolean(true);
 		// Holds up the I/O thread as loading classes does, so that no timeout of Lettuce

@@ -22,7 +22,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * One primary, one replica, three Sentinels.
  */
-@Tag("gate")
+@Tag("all")
 class RedisSentinelTests {
 
 	private RedisGroup redis;

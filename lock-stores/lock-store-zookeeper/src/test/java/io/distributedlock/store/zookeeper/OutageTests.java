@@ -65,7 +65,7 @@ import static org.awaitility.Awaitility.await;
  * that are missing, and about sessions that are opened or closed meanwhile: whatever it
  * was, it goes on when the cause is gone, without a restart.
  */
-@Tag("gate")
+@Tag("all")
 @Execution(ExecutionMode.CONCURRENT)
 class OutageTests {
 
@@ -340,6 +340,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aRenewalCountsOnlyInTheSessionThatTheNodeIsOf() throws Exception {
 		ZooKeeperLockStore store = store(this.direct, "jvm-1", TTL);
 		moveUnseen(store);
@@ -352,6 +353,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aMoveWhoseAnswerWasLostIsKnownBeforeTheOldSessionCanEnd() throws Exception {
 		ZooKeeperLockStore store = store(this.direct, "jvm-1", TTL);
 		Grant before = moveUnseen(store);
@@ -368,6 +370,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void deletingANodeFromAnotherSessionThanItsOwnNeverMeetsTheNextHoldersNode() throws Exception {
 		ZooKeeperLockStore dead = store(this.direct, "jvm-1", TTL);
 		ZooKeeperLockStore store = store(this.direct, "jvm-2", TTL);
@@ -400,6 +403,7 @@ class OutageTests {
 	 * start again.
 	 */
 	@Test
+	@Tag("gate")
 	void whoReleasesBeforeItKnowsThatTheLockNodesWereDeletedHarmsNobodyElse() throws Exception {
 		ZooKeeperLockStore store = store(this.direct, "jvm-1", TTL);
 		LockKey read = LockKey.of("outage", this.attempt.toString(), "read");
@@ -553,6 +557,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void closingTheStoreSaysOfACommandThatWasSentThatItMayHaveBeenExecuted() throws Exception {
 		ZooKeeperLockStore store = store(this.wired, "jvm-1", TTL);
 		Cluster.acquire(store, this.key, this.attempt, TTL);

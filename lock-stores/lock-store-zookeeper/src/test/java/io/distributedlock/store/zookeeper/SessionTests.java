@@ -37,7 +37,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What the end of a session means for the locks in it, and what does not end it.
  */
-@Tag("gate")
+@Tag("all")
 class SessionTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(SessionTests.class);
@@ -70,6 +70,7 @@ class SessionTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void whoHoldsALockWhileItsSessionExpiresIsToldAndNobodyOverlapsAtTheFencedTable() throws Exception {
 		ZooKeeperLockStore store = this.cluster.store("jvm-1");
 		LockEngine first = this.cluster.engine(store);
@@ -127,6 +128,7 @@ class SessionTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aJvmThatIsStoppedInItsTracksLosesTheLockAndKnowsItWhenItGoesOn() throws Exception {
 		Duration ttl = Duration.ofSeconds(2);
 		Process holder = holder(ttl);
@@ -158,7 +160,6 @@ class SessionTests {
 	}
 
 	@Test
-	@Tag("long")
 	void theLockOfAJvmThatDiesIsFreeSoonAfterItsTtl() throws Exception {
 		Duration ttl = Duration.ofSeconds(2);
 		Process holder = holder(ttl);
@@ -187,6 +188,7 @@ class SessionTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void closingAStoreWhoseLocksAreStillHeldLeavesThemUntilTheirTtlIsOver() throws Exception {
 		ZooKeeperLockStore store = this.cluster.store("jvm-1");
 		ZooKeeperLockStore other = this.cluster.store("jvm-2");
@@ -234,6 +236,7 @@ class SessionTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aGrantThatIsRenewedForLongerThanItsSessionLivesMovesToALongerOne() {
 		ZooKeeperLockStore store = this.cluster.store("jvm-1");
 		ZooKeeperLockStore other = this.cluster.store("jvm-2");

@@ -56,6 +56,7 @@ class SettingsTests {
 	}
 
 	@Test
+	@Tag("long")
 	void whereNobodyListensBuildingFailsInTimeAndNamesTheServers() throws IOException {
 		int port = FreePorts.reserve();
 		long start = System.nanoTime();

@@ -42,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Aspects without an order run behind the lock, which may be on another thread than the
  * caller's. They find there what Spring keeps in variables of the thread.
  */
-@Tag("gate")
+@Tag("long")
 class AspectsBehindTheLockTests {
 
 	private static final Duration PATIENCE = Duration.ofSeconds(10);

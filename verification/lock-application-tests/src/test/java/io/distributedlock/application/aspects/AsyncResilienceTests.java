@@ -39,7 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests Spring Retry and Resilience4j on locked {@code @Async} methods.
  */
-@Tag("gate")
+@Tag("long")
 @ExtendWith(OutputCaptureExtension.class)
 class AsyncResilienceTests {
 

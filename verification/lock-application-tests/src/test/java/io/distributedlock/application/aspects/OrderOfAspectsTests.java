@@ -33,7 +33,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Where the lock stands among the aspects of other libraries, if nobody says anything
  * about their order: within retries, around what guards or observes the work.
  */
-@Tag("gate")
+@Tag("long")
 class OrderOfAspectsTests {
 
 	private static void run(Consumer<ConfigurableApplicationContext> test, String... properties) {

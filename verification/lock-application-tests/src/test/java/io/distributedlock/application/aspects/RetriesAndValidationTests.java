@@ -40,7 +40,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * The lock is within the retries of Spring Retry and the validation of arguments, and
  * around the transaction, in which results are validated.
  */
-@Tag("gate")
+@Tag("long")
 class RetriesAndValidationTests {
 
 	private static void run(Consumer<ConfigurableApplicationContext> test) {

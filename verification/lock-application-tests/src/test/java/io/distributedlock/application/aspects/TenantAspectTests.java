@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 /**
  * Tests what the manual states about an aspect that sets the tenant.
  */
-@Tag("gate")
+@Tag("long")
 class TenantAspectTests {
 
 	private static final ThreadLocal<String> tenant = new ThreadLocal<>();

@@ -32,6 +32,7 @@ class EditLockTests {
 
 	@Test
 	@Example(page = PAGE, section = "Edit lock", classes = "DocumentController")
+	@Tag("long")
 	void oneUserEditsAtATime(ExampleProject project) {
 		ExampleInstance a = project.start(WebApplicationType.SERVLET, "--distributed-lock.command-timeout=10s");
 		ExampleInstance b = project.start(WebApplicationType.SERVLET, "--distributed-lock.command-timeout=10s");

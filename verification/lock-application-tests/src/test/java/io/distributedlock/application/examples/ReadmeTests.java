@@ -91,6 +91,7 @@ class ReadmeTests {
 
 	@Test
 	@Example(page = Page.README, classes = {})
+	@Tag("long")
 	void shopDoesNotOversell(ExampleProject project) throws IOException {
 		List<Block> blocks = README.blocks("java");
 		assertThat(blocks).as("Each Java block of the README needs a test").hasSize(1);
@@ -118,6 +119,7 @@ class ReadmeTests {
 
 	@Test
 	@Example(page = Page.README, classes = {})
+	@Tag("long")
 	void everyTaskWorksAcrossTwoInstances(ExampleProject project) throws IOException {
 		List<List<String>> tasks = tasks(README, "Task");
 		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(9);

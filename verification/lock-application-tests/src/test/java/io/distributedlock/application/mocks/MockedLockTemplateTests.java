@@ -24,7 +24,7 @@ import static org.mockito.Mockito.verify;
  */
 @SpringBootTest(classes = Shop.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE,
 		properties = { "spring.data.redis.host=127.0.0.1", "spring.data.redis.port=1" })
-@Tag("gate")
+@Tag("all")
 class MockedLockTemplateTests {
 
 	@MockitoBean

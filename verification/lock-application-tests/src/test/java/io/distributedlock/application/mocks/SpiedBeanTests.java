@@ -28,7 +28,7 @@ import static org.mockito.Mockito.verify;
  */
 @SpringBootTest(classes = Shop.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE,
 		properties = { "distributed-lock.store=memory", "distributed-lock.locks.stock.wait-time=0s" })
-@Tag("gate")
+@Tag("all")
 class SpiedBeanTests {
 
 	@MockitoSpyBean

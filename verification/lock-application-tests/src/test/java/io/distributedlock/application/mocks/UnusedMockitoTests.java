@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests the detection of mocks in a JVM in which Mockito has not been initialized.
  */
-@Tag("gate")
+@Tag("all")
 class UnusedMockitoTests {
 
 	@ParameterizedTest

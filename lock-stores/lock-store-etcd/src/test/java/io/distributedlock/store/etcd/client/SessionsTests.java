@@ -26,7 +26,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Leases that many things share, and how requests are made ineffective.
  */
-@Tag("gate")
+@Tag("all")
 class SessionsTests {
 
 	private static EtcdServer etcd;
@@ -109,6 +109,7 @@ class SessionsTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aRequestThatArrivesAfterItWasGivenUpDoesNothing() {
 		Session session = session(Duration.ofSeconds(5));
 		CompletableFuture<Boolean> reply = new CompletableFuture<>();

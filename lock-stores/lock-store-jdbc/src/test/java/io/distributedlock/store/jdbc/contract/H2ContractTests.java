@@ -24,7 +24,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
 /**
  * The contract of all stores, on H2 in this JVM.
  */
-@Tag("gate")
+@Tag("all")
 class H2ContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
 		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
 		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {

@@ -21,7 +21,7 @@ import static org.awaitility.Awaitility.await;
  * Redisson's starter provides a connection factory whose connections are the
  * application's, and whose subscriptions return at once.
  */
-@Tag("gate")
+@Tag("all")
 class ForeignFactoryTests {
 
 	private static final Duration A_WHILE = Duration.ofMillis(1500);

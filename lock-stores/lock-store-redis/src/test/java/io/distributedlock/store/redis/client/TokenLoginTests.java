@@ -29,7 +29,7 @@ import static org.awaitility.Awaitility.await;
  * An application whose Jedis logs in with tokens that are renewed again and again, as
  * with Microsoft's Entra ID.
  */
-@Tag("gate")
+@Tag("all")
 class TokenLoginTests {
 
 	private final AtomicInteger tokens = new AtomicInteger();

@@ -157,6 +157,7 @@ class RedisClusterMoveTests {
 	 * The slot may stay like that for longer than a ttl.
 	 */
 	@Test
+	@Tag("long")
 	void locksOfAUserWithoutTimeAreRenewedWhileTheirSlotMoves() {
 		redis.nodes()
 			.forEach((node) -> node.command("ACL", "SETUSER", "timeless", "on", ">secret", "+@all", "-time", "~*",

@@ -42,7 +42,7 @@ import static org.awaitility.Awaitility.await;
  * Three primaries with a replica each.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("gate")
+@Tag("all")
 class RedisClusterTests {
 
 	private static RedisClusterGroup redis;

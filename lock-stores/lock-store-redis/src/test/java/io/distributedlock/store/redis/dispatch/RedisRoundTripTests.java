@@ -29,7 +29,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests for the number of round trips for which a caller waits (rule R8).
  */
-@Tag("gate")
+@Tag("all")
 class RedisRoundTripTests {
 
 	private static final Duration LONG = Duration.ofSeconds(30);

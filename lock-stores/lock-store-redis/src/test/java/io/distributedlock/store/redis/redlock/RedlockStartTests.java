@@ -42,7 +42,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What is looked at before the first lock is taken, and servers that come later.
  */
-@Tag("gate")
+@Tag("all")
 class RedlockStartTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);
@@ -67,6 +67,7 @@ class RedlockStartTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void twoServersAreTooFew() {
 		assertThatIllegalArgumentException().isThrownBy(() -> RedlockLockStore.builder(nobodyOn(2)))
 			.withMessageContaining("at least three")
@@ -74,6 +75,7 @@ class RedlockStartTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aServerListedTwiceIsRefused() {
 		List<LettuceConnectionFactory> two = nobodyOn(2);
 		assertThatIllegalArgumentException()
@@ -113,6 +115,7 @@ class RedlockStartTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void theSameServerUnderTwoNamesIsRefused() {
 		RedlockFixture redlock = servers(2);
 		LettuceConnectionFactory alias = new LettuceConnectionFactory(
@@ -190,6 +193,7 @@ class RedlockStartTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aServerThatTurnsOutLaterToBeAnotherIsLeftOutForGood() {
 		RedlockFixture redlock = servers(3);
 		int later = FreePorts.reserve();

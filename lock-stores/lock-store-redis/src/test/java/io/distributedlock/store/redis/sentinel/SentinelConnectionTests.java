@@ -212,6 +212,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void documentedPermissionsSufficeAndClosingLeavesNothing() throws IOException {
 		RedisServerProcess sentinel = sentinel(this.current, 1, LOGIN + FAILOVERS);
 		this.current.command("ACL", "SETUSER", "data", "on", ">other", "+@all", "~*", "&*");
@@ -257,6 +258,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void userWhoMayOnlyLocateThePrimaryIsWarnedAndFollowsIt() throws IOException {
 		RedisServerProcess sentinel = sentinel(this.former, 0, LOGIN);
 		this.configuration.setSentinelUsername("locks");
@@ -271,6 +273,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void startupErrorsNameTheSentinelProperty() throws IOException {
 		sentinel(this.current, 1, "requirepass secret");
 		assertThatExceptionOfType(StoreException.class).isThrownBy(this::connect)

@@ -38,7 +38,7 @@ import static org.awaitility.Awaitility.await;
  * Tests for connections that are dropped during startup, or whose setup is slow. The
  * connect timeout is far longer than any test waits.
  */
-@Tag("gate")
+@Tag("all")
 class ConnectionSetupTests {
 
 	private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
@@ -68,7 +68,6 @@ class ConnectionSetupTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
-	@Tag("long")
 	void connectTimeoutAppliesAtStartupAndToAReconnectDuringTheCheck(String client) {
 		this.proxy.delaySetup(Duration.ofMillis(1300));
 		try (RedisLockStore store = RedisLockStore.builder(factory(client, this.proxy.port())).build()) {
@@ -81,7 +80,6 @@ class ConnectionSetupTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
-	@Tag("long")
 	void setupThatHangsDelaysNeitherCallsNorAFailover(String client) {
 		try (TcpProxy hanging = new TcpProxy(this.redis.port());
 				RedisLockStore store = RedisLockStore.builder(factory(client, this.proxy.port())).build()) {

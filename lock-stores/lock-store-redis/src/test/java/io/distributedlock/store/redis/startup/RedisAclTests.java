@@ -44,7 +44,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The rules of {@code docs/reference/stores/redis.md}: enough, and none too many.
  */
-@Tag("gate")
+@Tag("all")
 class RedisAclTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);
@@ -183,6 +183,7 @@ class RedisAclTests {
 	 */
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
+	@Tag("gate")
 	void eachCommandGetsItsOwnAnswerWhileTheSubscriptionIsRefusedAgainAndAgain(String client) {
 		permit(documented());
 		permit(List.of("-subscribe"));
@@ -201,7 +202,6 @@ class RedisAclTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
-	@Tag("long")
 	void signalsArriveAgainAfterASubscriptionWasRefusedForAWhile(String client) {
 		permit(documented());
 		try (StoreFixture fixture = StoreFixture.of(user(client, "secret"))) {

@@ -38,7 +38,7 @@ import static org.awaitility.Awaitility.await;
  * Servers and services that let scripts do less than Redis does by default: what locks
  * can do without is done without (rule R12), and the rest is named at the start.
  */
-@Tag("gate")
+@Tag("all")
 class RedisServiceTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);
@@ -203,6 +203,7 @@ class RedisServiceTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void instancesThatAskForTheTimeInDifferentWaysShareLocks() {
 		int port = service(ServiceProxy::withoutTime);
 		try (StoreFixture one = connect("lettuce", port); StoreFixture two = connect("lettuce", this.redis.port())) {

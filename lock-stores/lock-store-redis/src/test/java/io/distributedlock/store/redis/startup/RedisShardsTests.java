@@ -45,7 +45,7 @@ import static org.awaitility.Awaitility.await;
  * One address before several shards: the client knows nothing of a Cluster, and nothing
  * is set.
  */
-@Tag("gate")
+@Tag("all")
 class RedisShardsTests {
 
 	private static RedisClusterGroup redis;
@@ -128,7 +128,6 @@ class RedisShardsTests {
 	 * However few servers there are: who does not notice uses other keys than the rest.
 	 */
 	@Test
-	@Tag("long")
 	void everyStartNoticesAProxyThatLooksAtTheFirstKeyOnly() {
 		try (RedisServerProcess first = RedisServerProcess.start();
 				RedisServerProcess second = RedisServerProcess.start();
@@ -164,6 +163,7 @@ class RedisShardsTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void locksAreSharedWithClientsThatKnowTheCluster() {
 		try (StoreFixture one = StoreFixture.of(client("lettuce", service(UnaryOperator.identity())));
 				StoreFixture two = StoreFixture.of(redis.connections("lettuce"))) {
@@ -173,6 +173,7 @@ class RedisShardsTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void instancesThatDoNotKnowOfTheShardsAreToldOf() {
 		try (RedisServerProcess server = RedisServerProcess.start();
 				ServiceProxy service = new ServiceProxy(List.of(server, server), UnaryOperator.identity());
@@ -194,7 +195,6 @@ class RedisShardsTests {
 	 * As after {@code ACL SETUSER} on some nodes only, which do not tell each other.
 	 */
 	@Test
-	@Tag("long")
 	void locksWorkIfOneNodeOfAClusterDoesNotLetScriptsAskForTheTime() {
 		redis.nodes().forEach((node) -> node.command("ACL", "SETUSER", "some", "on", ">secret", "+@all", "~*", "&*"));
 		redis.nodes().get(0).command("ACL", "SETUSER", "some", "-time");

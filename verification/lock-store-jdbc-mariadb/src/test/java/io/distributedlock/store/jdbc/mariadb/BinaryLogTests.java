@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * A server that writes a log for replicas.
  */
-@Tag("gate")
+@Tag("all")
 class BinaryLogTests {
 
 	private static final MariaDbServer server = MariaDbServer.start("--log-bin", "--server-id=1");

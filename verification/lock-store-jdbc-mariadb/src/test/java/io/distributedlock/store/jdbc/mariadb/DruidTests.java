@@ -27,7 +27,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The store on a Druid pool with {@code filters=stat,wall}.
  */
-@Tag("gate")
+@Tag("all")
 class DruidTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -58,6 +58,7 @@ class FenceTableRecipeTests {
 	}
 
 	@Test
+	@Tag("long")
 	void updatingBeforeInsertingDeadlocksAsTheDocumentationWarns() throws Exception {
 		try (HikariDataSource pool = createTable("mysql")) {
 			assertThat(runInStep(pool, statements("UPDATE fence"), 0)).contains(DEADLOCK);

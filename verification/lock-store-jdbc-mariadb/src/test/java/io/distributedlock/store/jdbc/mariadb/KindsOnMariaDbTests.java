@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Every kind of lock, of three JVMs over one MariaDB.
  */
 @Isolated("many threads")
-@Tag("gate")
+@Tag("all")
 class KindsOnMariaDbTests extends KindsContractTests {
 
 	private static HikariDataSource pool;

@@ -29,7 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A user who may read and write the three tables, and nothing else.
  */
 @ResourceLock("whether users may write")
-@Tag("gate")
+@Tag("all")
 class RightsTests {
 
 	private static final Duration TTL = Duration.ofSeconds(10);

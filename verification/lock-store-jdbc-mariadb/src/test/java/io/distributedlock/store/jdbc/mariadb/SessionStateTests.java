@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
  * The store changes only the session state that ProxySQL and RDS Proxy recognize, and
  * still limits how long rows stay locked.
  */
-@Tag("gate")
+@Tag("all")
 class SessionStateTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -90,7 +90,6 @@ class SessionStateTests {
 	@CsvSource({ "mariadb, distributed_lock, false", "mariadb, distributed_lock, true",
 			"mariadb, distributed_lock_waiter, false", "mysql, distributed_lock, false",
 			"mysql, distributed_lock, true", "mysql, distributed_lock_waiter, false" })
-	@Tag("long")
 	void serverStopsWaitingForABlockedWriteAfterTheCommandTimeout(String driver, String table, boolean fastPath)
 			throws SQLException {
 		try (HikariDataSource pool = MariaDbServer.shared().pool(driver);
