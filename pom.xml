@@ -570,7 +570,7 @@
 				</pluginManagement>
 			</build>
 		</profile>
-		<!-- All tests except those with @Tag("long"), or with only @Tag("all"). -->
+		<!-- All tests except those with @Tag("long") or @Tag("timing"), or with only @Tag("all"). -->
 		<profile>
 			<id>gate</id>
 			<modules>
@@ -581,7 +581,6 @@
 				<excluded.test-sources>none</excluded.test-sources>
 				<maven.source.skip>false</maven.source.skip>
 				<test.tags>(gate | !all) &amp; !long</test.tags>
-				<timing-tests.phase>test</timing-tests.phase>
 			</properties>
 		</profile>
 		<!-- The tests of all levels, and the Javadoc. -->
@@ -589,6 +588,7 @@
 			<id>all</id>
 			<modules>
 				<module>verification</module>
+				<module>verification/lock-benchmarks</module>
 				<module>verification/lock-spring-boot-3-application-tests</module>
 			</modules>
 			<properties>

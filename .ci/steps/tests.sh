@@ -18,7 +18,7 @@ case ${1:-} in
     run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !long & !(${quick.tags})'
     ;;
   all)
-    run_tests all "${MVN[@]}" verify -Pall '-Dtest.tags=(all & !gate) | long'
+    run_tests all "${MVN[@]}" verify -Pall '-Dtest.tags=(all & !gate) | long | timing'
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
   *) fail "usage: tests.sh [gate | all]" ;;

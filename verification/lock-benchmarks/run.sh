@@ -41,7 +41,7 @@ fi
 if [[ ${BENCH_SKIP_BUILD:-} != 1 ]]; then
   # Maven does not remove the previous version of a dependency.
   rm -rf "$module/target/lib"
-  (cd "$root" && mvn -B -q -Pgate -pl verification/lock-benchmarks -am -DskipTests -Dmaven.javadoc.skip=true package)
+  (cd "$root" && mvn -B -q -Pall -pl verification/lock-benchmarks -am -DskipTests -Dmaven.javadoc.skip=true package)
 fi
 java=("${JAVA_HOME:+$JAVA_HOME/bin/}java" -Dfile.encoding=UTF-8 -cp "$module/target/classes:$module/target/lib/*")
 case $1 in

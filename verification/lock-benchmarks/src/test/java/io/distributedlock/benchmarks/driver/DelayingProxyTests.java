@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("gate")
+@Tag("all")
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class DelayingProxyTests {
 

@@ -17,7 +17,7 @@ import org.w3c.dom.Document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("gate")
+@Tag("all")
 class FleetReportTests {
 
 	private final FleetResults results = new FleetResults(

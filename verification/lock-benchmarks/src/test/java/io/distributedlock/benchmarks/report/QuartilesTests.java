@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("gate")
+@Tag("all")
 class QuartilesTests {
 
 	@Test

@@ -20,7 +20,7 @@ import org.w3c.dom.Document;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-@Tag("gate")
+@Tag("all")
 class ReportTests {
 
 	private static final List<Measurement> ROWS = List.of(row(Library.OURS, Client.LETTUCE, 120),

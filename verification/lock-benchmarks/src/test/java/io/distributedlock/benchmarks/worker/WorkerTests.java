@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-@Tag("gate")
+@Tag("all")
 class WorkerTests {
 
 	private static final Load NEW_KEYS = new Load(Kind.NEW_KEYS, 4, 0);
