@@ -14,9 +14,13 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        # A push or pull request runs the gate. The nightly and the manual run include all steps, in two jobs.
+        level: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["all", "release"]' || '[""]') }}
     env:
-      # A push or pull request runs the gate. The nightly and the manual run include all steps.
-      LEVEL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || '' }}
+      LEVEL: ${{ matrix.level }}
     steps:
       - uses: actions/checkout@v5
         with:

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,6 +84,7 @@ class RollingUpgradeTests {
 	}
 
 	@Test
+	@Tag("all")
 	void instancesShareLocksInEtcd() throws Exception {
 		assumeTrue(EtcdServer.isInstalled(), EtcdServer.INSTALL);
 		try (EtcdServer server = EtcdServer.start()) {
@@ -91,6 +93,7 @@ class RollingUpgradeTests {
 	}
 
 	@Test
+	@Tag("all")
 	void instancesShareLocksInZooKeeper() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
 			shareLocks(Store.ZOOKEEPER, server.connectString());
@@ -98,6 +101,7 @@ class RollingUpgradeTests {
 	}
 
 	@Test
+	@Tag("all")
 	void instancesShareLocksInZooKeeperThatOutlastTheirSession() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
 			// The oldest release does not grant any such lock.

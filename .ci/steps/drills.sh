@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# Runs every drill that stress.sh and real-servers.sh do not run. Some drills measure time, so only one runs at a time.
+source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
+source .ci/lib/tests.sh
+
+git ls-files '*Drill.java' | grep -vE '(Failover|/RollingRestart|/MySqlCrash)Drill' >"$work/drills"
+mapfile -t drills < <(sed 's|.*/||; s|\.java$||' "$work/drills")
+modules=$(sed 's|/src/test/.*||' "$work/drills" | sort -u | paste -sd ,)
+run_tests drills mvn -B -Pgate package -pl "$modules" -am "-Dtest=$(IFS=,; echo "${drills[*]}")" \
+  -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1
+require_classes drills "${drills[@]}"
