@@ -10,7 +10,6 @@
 	<logger name="org.mariadb" level="ERROR"/>
 	<logger name="io.distributedlock.store.jdbc.ClockShiftTests" level="INFO"/>
 	<logger name="io.distributedlock.store.jdbc.EngineOnPostgresTests" level="INFO"/>
-	<logger name="io.distributedlock.store.jdbc.MissingStandbyDrill" level="INFO"/>
 	<logger name="io.distributedlock.store.jdbc.PgBouncerTests" level="INFO"/>
 	<logger name="io.distributedlock.test.DeadlockContractTests" level="INFO"/>
 	<root level="WARN">

@@ -51,18 +51,10 @@ final class PrometheusServer implements AutoCloseable {
 			.start();
 	}
 
-	/** Returns the series that a query has now. */
-	List<JsonNode> now(String query) {
-		return series("query?", query);
-	}
-
 	/** Returns the series of a query over the last minute. */
 	List<JsonNode> lastMinute(String query) {
 		long now = Instant.now().getEpochSecond();
-		return series("query_range?step=1&start=%d&end=%d&".formatted(now - 60, now), query);
-	}
-
-	private List<JsonNode> series(String route, String query) {
+		String route = "query_range?step=1&start=%d&end=%d&".formatted(now - 60, now);
 		return this.api.get("/api/v1/" + route + "query=" + URLEncoder.encode(query, StandardCharsets.UTF_8))
 			.as(200)
 			.at("/data/result")

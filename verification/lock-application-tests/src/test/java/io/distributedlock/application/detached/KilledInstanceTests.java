@@ -43,7 +43,7 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * A child JVM and a Spring application use one detached lock in random rounds, while
- * annotated callers wait for it. Some rounds kill the child after its acquisition.
+ * annotated callers wait for it. The last round kills the child after its acquisition.
  */
 @Tag("all")
 @Timeout(1800)
@@ -70,14 +70,6 @@ class KilledInstanceTests {
 	/** No annotated call may start before this time. */
 	private long heldUntil;
 
-	int kills() {
-		return 1;
-	}
-
-	int roundsPerKill() {
-		return 5;
-	}
-
 	@AfterEach
 	void stop() throws InterruptedException {
 		this.threads.shutdownNow();
@@ -94,19 +86,12 @@ class KilledInstanceTests {
 	void holdersNeverOverlapAndFencingTokensRise(String store) throws Exception {
 		start(store);
 		String address = "jdbc".equals(store) ? Servers.POSTGRES.url() : String.valueOf(Servers.REDIS.port());
-		int expiries = 0;
-		for (int kill = 0; kill < kills(); kill++) {
-			this.child = new ChildInstance(address);
-			this.instances.add(this.child);
-			for (int round = 1; round < roundsPerKill(); round++) {
-				boolean expires = round == 2 || this.random.nextInt(10) == 0;
-				expiries += expires ? 1 : 0;
-				round(expires, false);
-			}
-			round(false, true);
+		this.child = new ChildInstance(address);
+		this.instances.add(this.child);
+		for (int round = 1; round < 5; round++) {
+			round(round == 2 || this.random.nextInt(10) == 0, false);
 		}
-		System.out.printf("%s: %d rounds, %d expiries, %d kills%n", store, kills() * roundsPerKill(), expiries,
-				kills());
+		round(false, true);
 		assertThat(this.context.getBean(LockInspector.class).statistics()).allMatch((name) -> name.lost() == 0);
 	}
 
