@@ -440,8 +440,9 @@ public abstract class KindsContractTests {
 				acquire(jvm(2), read.withTtl(ttl.plusMillis(400))),
 				acquire(jvm(0), request("desk").withFair(true).withTtl(ttl)),
 				acquire(jvm(0), request("seat").withPermits(2).withTtl(ttl)));
-		// The ttls are one second longer than longHold() assumes.
-		Awaitility.await().pollDelay(longHold().plusSeconds(1)).atMost(longHold().plus(PATIENCE)).until(() -> true);
+		// Only renewed leases outlast this sleep. The ttls are one second longer than
+		// longHold() assumes.
+		Thread.sleep(longHold().plusSeconds(1).toMillis());
 		assertThat(leases).allMatch(Lease::isHeld);
 		assertRefusedEverywhere(write);
 		StoredLock seen = jvm(2).find(write.key(), null).orElseThrow();

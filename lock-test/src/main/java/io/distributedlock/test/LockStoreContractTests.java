@@ -14,7 +14,6 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
 import io.distributedlock.test.contract.SlowTest;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 
 import io.distributedlock.LockKey;
@@ -123,7 +122,8 @@ public abstract class LockStoreContractTests implements OutcomeContractTests, Co
 
 	@Override
 	public void pass(Duration time) {
-		Awaitility.await().pollDelay(time).atMost(time.plusSeconds(30)).until(() -> true);
+		// The clock of a real server cannot be moved.
+		Commands.sleep(time);
 	}
 
 	@Override

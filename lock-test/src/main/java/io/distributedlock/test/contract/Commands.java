@@ -43,6 +43,20 @@ public final class Commands {
 	}
 
 	/**
+	 * Lets real time pass, for a test that has no condition to wait for.
+	 * @param time how long to sleep
+	 */
+	public static void sleep(Duration time) {
+		try {
+			TimeUnit.NANOSECONDS.sleep(time.toNanos());
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new AssertionError("Interrupted while sleeping", ex);
+		}
+	}
+
+	/**
 	 * Waits for a reply that must come.
 	 * @param stage what the store returned
 	 * @param <T> type of the reply

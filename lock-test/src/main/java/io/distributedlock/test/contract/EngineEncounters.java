@@ -115,7 +115,8 @@ public final class EngineEncounters implements AutoCloseable {
 	 * @param canShare whether the store lets readers in beside readers
 	 */
 	public void insist(boolean canShare) {
-		Awaitility.await().pollDelay(HOLD).atMost(PATIENCE).until(() -> true);
+		// A store that wrongly admits a waiter needs time to do so.
+		Commands.sleep(HOLD);
 		for (Encounter pair : this.all) {
 			if (canShare && pair.isShared()) {
 				assertThat(pair.waiting).as("%s: both can hold the lock concurrently", pair).succeedsWithin(PATIENCE);
