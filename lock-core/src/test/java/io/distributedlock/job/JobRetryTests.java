@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 /** Tests for {@link JobRetry}. */
 class JobRetryTests {
@@ -46,7 +45,8 @@ class JobRetryTests {
 			assertThatExceptionOfType(LockStoreException.class)
 				.isThrownBy(() -> JobRetry.acquire(List.of(job), () -> false, () -> {
 					attempts.incrementAndGet();
-					await().pollDelay(kept.dividedBy(4)).until(() -> true);
+					// Models an attempt that waits for a connection.
+					sleep(kept.dividedBy(4));
 					throw new LockStoreException(job.key(), "Failed", BUSY_POOL);
 				}));
 			assertThat(attempts).hasValue(1);
@@ -81,6 +81,16 @@ class JobRetryTests {
 			}
 			return "lease";
 		});
+	}
+
+	private static void sleep(Duration time) {
+		try {
+			Thread.sleep(time.toMillis());
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new AssertionError(ex);
+		}
 	}
 
 }

@@ -17,6 +17,7 @@ import io.distributedlock.boot.autoconfigure.jdbc.JdbcLockStoreAutoConfiguration
 import io.distributedlock.boot.autoconfigure.zookeeper.ZooKeeperLockStoreAutoConfiguration;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
+import io.distributedlock.test.contract.Commands;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +31,6 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
-import static org.awaitility.Awaitility.await;
 
 /**
  * When an application shuts down cleanly, neither the library nor a store's client logs a
@@ -114,7 +114,7 @@ class CleanShutdownTests {
 				Applications.useLocks(first, second);
 				warnings.start();
 			}));
-			await().pollDelay(AFTERWARDS).until(() -> true);
+			Commands.sleep(AFTERWARDS);
 			return warnings.messages;
 		}
 		finally {

@@ -25,7 +25,6 @@ import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.server.EtcdServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Where shares are in etcd, and what becomes of them when something else is done to it.
@@ -65,7 +64,7 @@ class SharesInEtcdTests {
 	}
 
 	@Test
-	void theRecordOutlivesTheJvmThatWroteItLast() {
+	void theRecordOutlivesTheJvmThatWroteItLast() throws InterruptedException {
 		LockKey key = LockKey.of("moves", 1);
 		Duration ttl = Duration.ofSeconds(2);
 		try (StoreFixture living = StoreFixture.of(etcd)) {
@@ -80,7 +79,8 @@ class SharesInEtcdTests {
 			long end = System.nanoTime() + Duration.ofSeconds(7).toNanos();
 			while (System.nanoTime() < end) {
 				assertThat(renew(living, key, reader, ttl)).isEqualTo(RenewReply.RENEWED);
-				await().pollDelay(Duration.ofMillis(300)).until(() -> true);
+				// The interval between renewals.
+				Thread.sleep(300);
 			}
 			try (StoreFixture writer = StoreFixture.of(etcd)) {
 				assertThat(writer.acquire(key, AttemptId.random())).isInstanceOf(Refused.class);

@@ -175,7 +175,7 @@ class TransactionTests {
 	}
 
 	@Test
-	void aRowThatSomebodyHoldsLockedMakesAnAcquireFailInTimeAndWithoutEffect() throws SQLException {
+	void aRowThatSomebodyHoldsLockedMakesAnAcquireFailInTimeAndWithoutEffect() throws Exception {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			AttemptId before = AttemptId.random();
 			fixture.acquire(this.key, before);
@@ -194,14 +194,14 @@ class TransactionTests {
 			rude.rollback();
 			rude.close();
 			// Gives it time to do harm.
-			await().pollDelay(Duration.ofMillis(300)).until(() -> true);
+			Thread.sleep(300);
 			assertThat(fixture.renew(this.key, late)).isEqualTo(RenewReply.NOT_OWNER);
 			assertThat(fixture.acquire(this.key, AttemptId.random())).isInstanceOf(Granted.class);
 		}
 	}
 
 	@Test
-	void anAbandonWaitsForAnInsertThatNobodySeesYet() throws SQLException {
+	void anAbandonWaitsForAnInsertThatNobodySeesYet() throws Exception {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10); StoreFixture fixture = StoreFixture.of(pool)) {
 			AttemptId attempt = AttemptId.random();
 			// As an acquire whose commit is on its way.
@@ -214,7 +214,8 @@ class TransactionTests {
 							+ hour + ", 0");
 			CompletionStage<Void> abandon = fixture.store
 				.abandon(new AbandonCommand(this.key, attempt, StoreFixture.TIMEOUT));
-			await().pollDelay(Duration.ofMillis(300)).until(() -> true);
+			// An abandon that does not wait for the insert would complete in this time.
+			Thread.sleep(300);
 			assertThat(abandon.toCompletableFuture()).isNotDone();
 			slow.commit();
 			slow.close();

@@ -25,9 +25,9 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.zookeeper.session.Session;
+import io.distributedlock.test.contract.Commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Several JVMs, as far as ZooKeeper can tell, that are closed together.
@@ -116,7 +116,8 @@ final class Cluster {
 				if (tries == 10 || !isStalled(ex.getCause())) {
 					throw ex;
 				}
-				await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+				// Gives the stalled server time to recover.
+				Commands.sleep(Duration.ofMillis(500));
 			}
 		}
 	}

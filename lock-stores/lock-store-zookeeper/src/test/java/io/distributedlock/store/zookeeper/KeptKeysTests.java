@@ -105,12 +105,12 @@ class KeptKeysTests {
 
 	@Test
 	@Tag("gate")
-	void attemptsThatAreRepeatedAfterAStallKeepTheirKeys() {
+	void attemptsThatAreRepeatedAfterAStallKeepTheirKeys() throws InterruptedException {
 		KeptKind.EXCLUSIVE.keep(this.keeper, this.key, DAY).join();
 		server.freeze();
 		try {
 			// Longer than the two ticks by which the session outlasts the ttl.
-			await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
+			Thread.sleep(2500);
 		}
 		finally {
 			server.thaw();

@@ -127,18 +127,19 @@ class LongTtlTests {
 		this.cluster.expire(before);
 		await().pollInterval(Duration.ofMillis(1)).until(() -> !before.isConnected());
 		assertThat(Cluster.renew(store, this.key, this.attempt, LONG)).isEqualTo(RenewReply.RENEWED);
-		await().pollDelay(TTL.plusSeconds(1)).until(() -> true);
+		// The lock would have expired by now with its first ttl.
+		Thread.sleep(TTL.plusSeconds(1).toMillis());
 		assertThat(acquireOther(other)).isInstanceOf(Refused.class);
 	}
 
 	@Test
-	void theLockOfADeadJvmIsKeptForItsTtlAndThenFreeAlsoForAJvmThatHasNeverSeenIt() {
+	void theLockOfADeadJvmIsKeptForItsTtlAndThenFreeAlsoForAJvmThatHasNeverSeenIt() throws InterruptedException {
 		ZooKeeperLockStore dead = store("jvm-1");
 		long began = System.nanoTime();
 		assertThat(Cluster.acquire(dead, this.key, this.attempt, TTL)).isInstanceOf(Granted.class);
 		dead.close();
 		// By now its session has ended for long.
-		await().pollDelay(TTL.minusSeconds(1)).until(() -> true);
+		Thread.sleep(TTL.minusSeconds(1).toMillis());
 		ZooKeeperLockStore other = store("jvm-2");
 		assertThat(acquireOther(other)).isInstanceOf(Refused.class);
 		await().pollInterval(Duration.ofMillis(50)).until(() -> acquireOther(other) instanceof Granted);

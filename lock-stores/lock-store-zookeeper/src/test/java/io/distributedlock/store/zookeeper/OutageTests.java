@@ -294,7 +294,7 @@ class OutageTests {
 			this.wire.disconnect();
 			this.second.disconnect();
 			// It is tried again after a second, and there is no connection then.
-			await().pollDelay(Duration.ofMillis(1100)).until(() -> true);
+			Thread.sleep(1100);
 			this.wire.restore();
 			this.second.restore();
 		}
@@ -499,7 +499,7 @@ class OutageTests {
 		release(store, this.key, this.attempt, cooling);
 		this.wire.disconnect();
 		// It is to be ended after the time, and that command has a second.
-		await().pollDelay(cooling.plusMillis(1200)).until(() -> true);
+		Thread.sleep(cooling.plusMillis(1200).toMillis());
 		this.wire.restore();
 		ZooKeeper zk = other.session(TTL).zk();
 		await().atMost(Duration.ofSeconds(9))

@@ -184,7 +184,7 @@ class RedisClusterMoveTests {
 	}
 
 	@Test
-	void locksThatAreHeldMoveWithTheirSlot() {
+	void locksThatAreHeldMoveWithTheirSlot() throws InterruptedException {
 		LockEngine one = engine("lettuce", false);
 		LockEngine two = engine("lettuce", false);
 		LockKey key = keyOf(0, "held");
@@ -193,7 +193,7 @@ class RedisClusterMoveTests {
 		for (int i = 0; i < 3; i++) {
 			redis.moveSlot(slot(key), primaries.get(i), primaries.get((i + 1) % 3));
 			// Longer than the ttl, so that it has been renewed on the new node.
-			await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
+			Thread.sleep(2500);
 			assertThat(lease.isHeld()).isTrue();
 			assertThatExceptionOfType(LockNotAcquiredException.class)
 				.isThrownBy(() -> two.acquire(request(key, Duration.ZERO)));

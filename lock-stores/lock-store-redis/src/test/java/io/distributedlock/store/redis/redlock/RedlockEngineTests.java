@@ -210,14 +210,15 @@ class RedlockEngineTests {
 
 	@Test
 	@Tag("timing")
-	void aLeaseIsRenewedWithTwoServersFrozenAndLostWithThreeThatForgot() {
+	void aLeaseIsRenewedWithTwoServersFrozenAndLostWithThreeThatForgot() throws InterruptedException {
 		LockEngine engine = engine();
 		LockKey key = LockKey.of("long");
 		Duration ttl = Duration.ofSeconds(3);
 		Lease lease = engine.acquire(LockRequest.of("long").withTtl(ttl));
 		this.redlock.server(0).freeze();
 		this.redlock.server(1).freeze();
-		await().pollDelay(ttl.multipliedBy(2)).until(() -> true);
+		// Only a renewed lease outlasts this sleep.
+		Thread.sleep(ttl.multipliedBy(2).toMillis());
 		assertThat(lease.isHeld()).isTrue();
 		this.redlock.server(0).thaw();
 		this.redlock.server(1).thaw();

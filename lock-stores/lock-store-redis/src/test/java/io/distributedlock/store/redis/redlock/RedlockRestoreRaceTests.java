@@ -150,7 +150,7 @@ class RedlockRestoreRaceTests {
 	 */
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2 })
-	void lockThatHasEndedIsNeverRenewed(long seed) {
+	void lockThatHasEndedIsNeverRenewed(long seed) throws InterruptedException {
 		Random random = new Random(Seeds.fixed(seed));
 		RedlockLockStore other = connect();
 		List<RenewCommand> locks = new ArrayList<>();
@@ -170,9 +170,8 @@ class RedlockRestoreRaceTests {
 			}
 			List<RenewReply> replies = StoreFixture.get(this.store.renew(locks));
 			assertThat(ended).noneMatch((index) -> replies.get(index) instanceof RenewReply.Renewed);
-			await().pollDelay(Duration.ofMillis(random.nextInt(1, 150)))
-				.pollInterval(Duration.ofMillis(1))
-				.until(() -> true);
+			// The next round meets the restorations at a random stage.
+			Thread.sleep(random.nextInt(1, 150));
 		}
 		assertThat(ended).isNotEmpty().hasSizeLessThan(locks.size());
 	}
