@@ -95,6 +95,10 @@ class ShedLockSettingsCheckTests {
 					() -> assertThat(output).containsPattern("INFO.*Lock-loss report.*Increase lockAtMostFor"));
 			lock.unlock();
 		});
+		assertThat(output.getAll().lines()).filteredOn((line) -> line.contains("WARN") && line.contains("shedlock:job"))
+			.singleElement()
+			.asString()
+			.contains("was lost before the task finished");
 	}
 
 	@Test
