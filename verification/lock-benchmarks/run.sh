@@ -6,7 +6,7 @@
 #   run.sh smoke               runs a selection briefly; like "all", it fails on a violation, an error or no work
 #   run.sh report [FILE...]    prints the results of runs again
 #   run.sh docs [FILE...]      writes the results of runs into docs/reference/benchmarks.md and results.md
-#   run.sh fleet [OPTION...]   measures up to 100 instances on one key, and compares the results with the goals
+#   run.sh fleet [OPTION...]   measures up to 100 instances on one key
 #   run.sh fleet-docs [FILE...]
 #                              writes the results of "fleet" into docs/reference/benchmarks.md and fleet-results.md
 #   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH

@@ -15,9 +15,8 @@ import io.distributedlock.benchmarks.report.Results.Comparison;
 
 /**
  * Writes the results of runs into the documentation. It replaces the text between
- * {@code <!-- generated: NAME -->} and {@code <!-- end of NAME -->}. The release only
- * appears in the goals of the result tables, because the page compares libraries and not
- * versions.
+ * {@code <!-- generated: NAME -->} and {@code <!-- end of NAME -->}. It omits the
+ * release, because the documentation compares libraries and not versions.
  */
 public final class DocsPage {
 
@@ -155,13 +154,9 @@ public final class DocsPage {
 			return subject + " (" + this.runs.get(0).environment().network() + ")";
 		}
 
-		String goals() {
-			return Goals.table(comparisons(), this.runs.get(0).environment().roundTripMillis(), false);
-		}
-
 		String tables() {
-			StringBuilder text = new StringBuilder("\n## %s\n\n%s\n%s%s".formatted(title("Summary"),
-					Report.environment(this.runs), goals(), Report.summary(withoutRelease(), false)));
+			StringBuilder text = new StringBuilder("\n## %s\n\n%s\n%s".formatted(title("Summary"),
+					Report.environment(this.runs), Report.summary(withoutRelease(), false)));
 			for (Comparison comparison : withoutRelease()) {
 				text.append("\n### %s\n\n%s".formatted(title(comparison.title()), Report.table(comparison, false)));
 			}

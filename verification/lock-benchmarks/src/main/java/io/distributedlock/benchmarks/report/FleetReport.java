@@ -35,7 +35,7 @@ public final class FleetReport {
 	}
 
 	/**
-	 * Returns the results, the goals and the environment.
+	 * Returns the results and the environment.
 	 * @param padded whether to align the columns
 	 */
 	public static String tables(FleetResults results, boolean padded) {
@@ -50,7 +50,7 @@ public final class FleetReport {
 				.forEach(lines::add);
 		}
 		Environment environment = results.environment();
-		return Report.markdown(lines, 2, padded) + "\n" + Report.markdown(FleetGoals.of(results.rows()), 2, padded)
+		return Report.markdown(lines, 2, padded)
 				+ """
 
 						- Run: %s, commit `%s`, %s, measurements of %d s, warm-up of %d s

@@ -28,13 +28,17 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 			new Overview("new-keys",
 					List.of("new-1", "new-4", "new-16", "new-64", "postgres-4", "mysql-4", "mariadb-4", "mariadb-16",
 							"etcd-16", "zookeeper-16"),
-					Goals::hasComparableClient),
+					Overview::hasComparableClient),
 			new Overview("jobs",
 					List.of("rejected-4", "postgres-rejected-4", "mysql-rejected-4", "min-hold-4",
 							"postgres-min-hold-4", "mysql-min-hold-4"),
-					Goals::hasComparableClient),
+					Overview::hasComparableClient),
 			new Overview("contended-keys", List.of("hot-32", "hot-3x8-work", "fair-3x8", "zipf-64", "transfers"),
 					(ours, peer) -> true));
+
+	private static boolean hasComparableClient(Contender ours, Contender other) {
+		return other.client() == ours.client() || other.client() == Client.DEFAULT;
+	}
 
 	String table(List<Comparison> comparisons) {
 		List<List<String>> rows = new ArrayList<>();

@@ -40,10 +40,7 @@ public final class Report {
 	 * Returns the console output at the end of a run.
 	 */
 	public static String conclusion(Results results) {
-
-		return "\n" + summary(results.comparisons(), true) + "\n"
-				+ Goals.table(results.comparisons(), results.environment().roundTripMillis(), true)
-				+ environment(List.of(results));
+		return "\n" + summary(results.comparisons(), true) + "\n" + environment(List.of(results));
 	}
 
 	static String environment(List<Results> runs) {

@@ -25,16 +25,7 @@ class FleetReportTests {
 			List.of(row("ours", 800, 600, 0), row("ours-fair", 400, 200, 0), row("mixed", 700, 900, 1)));
 
 	@Test
-	void goalsCompareOnlyWhatWasMeasured() {
-		assertThat(FleetReport.tables(this.results, false))
-			.contains("longest wait at most 1.5 times that of 80x4 ours-fair | 3.00 | no |",
-					"throughput at least 1.3 times that of 80x4 ours-fair | 2.00 | yes |",
-					"| 80x4 mixed | no overlaps | 1 | no |", "for each instance | 0 | no |")
-			.doesNotContain("redisson", "20x4");
-	}
-
-	@Test
-	void overlapFailsTheRunButAMissedGoalDoesNot() {
+	void overlapFailsTheRun() {
 		assertThat(this.results.failures()).containsExactly("80x4 mixed: 1 overlaps, 0 errors");
 	}
 

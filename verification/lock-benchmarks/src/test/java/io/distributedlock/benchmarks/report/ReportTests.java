@@ -101,15 +101,13 @@ class ReportTests {
 		Results replaced = results(false, List.of(row(Library.LOCK4J, Client.JEDIS, 1)));
 		DocsPage.write(List.of(results(3, false, ROWS), results(0, false, ROWS), replaced, results(false, ROWS)), page,
 				tables());
-		String goal = "| ShedLock (Lettuce) | 240 | 200 | 600 | 1.20 (1.20 to 1.20) | 0.97 | yes |";
 		assertThat(tables()).content()
-			.containsSubsequence("## Summary (1 ms round trip)", "measured: 1,020 µs", goal, "## Summary (loopback)",
-					"| Release (Lettuce) | 240 | 120 | 600 | 2.00 (2.00 to 2.00) | 0.90 | yes |",
-					"## Summary (3 ms round trip)")
+			.containsSubsequence("## Summary (1 ms round trip)", "measured: 1,020 µs", "1.20 (1.20 to 1.20)",
+					"## Summary (loopback)", "## Summary (3 ms round trip)")
 			.doesNotContain("Lock4j");
 		assertThat(page).content()
 			.contains("| Lettuce | ShedLock (Lettuce) | 240 | 1.20 (1.20 to 1.20) |")
-			.doesNotContain("goal", "loopback", "3 ms");
+			.doesNotContain("loopback", "3 ms");
 		assertThat(this.directory.resolve("benchmarks")).isEmptyDirectory();
 	}
 
