@@ -6,6 +6,7 @@ source .ci/lib/tests.sh
 git ls-files '*Drill.java' | grep -vE '(Failover|/RollingRestart|/MySqlCrash)Drill' >"$work/drills"
 mapfile -t drills < <(sed 's|.*/||; s|\.java$||' "$work/drills")
 modules=$(sed 's|/src/test/.*||' "$work/drills" | sort -u | paste -sd ,)
+# With its default of 20 starts, RedisStartupDrill would use about half of the time that a step may take.
 run_tests drills mvn -B -Pgate package -pl "$modules" -am "-Dtest=$(IFS=,; echo "${drills[*]}")" \
-  -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1
+  -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1 -Dlock.test.starts=10
 require_classes drills "${drills[@]}"
