@@ -116,21 +116,25 @@ public final class ReturnTypes {
 	 * consumes them.
 	 */
 	public static Optional<Class<?>> lazyResult(Method method, Class<?> targetClass) {
-		return lazyResult(isSuspending(method) ? ResolvableType.forClass(of(method, targetClass))
+		return findInResult(LAZY, method, targetClass);
+	}
+
+	public static Optional<Class<?>> findInResult(Set<String> names, Method method, Class<?> targetClass) {
+		return find(names, isSuspending(method) ? ResolvableType.forClass(of(method, targetClass))
 				: ResolvableType.forMethodReturnType(method, targetClass), MAX_DEPTH);
 	}
 
-	private static Optional<Class<?>> lazyResult(ResolvableType type, int depth) {
+	private static Optional<Class<?>> find(Set<String> names, ResolvableType type, int depth) {
 		Class<?> raw = type.toClass();
-		if (LAZY.stream().anyMatch((name) -> isSubtype(raw, name))) {
+		if (names.stream().anyMatch((name) -> isSubtype(raw, name))) {
 			return Optional.of(raw);
 		}
 		return (depth > 0)
-				? carried(type).stream().flatMap((value) -> lazyResult(value, depth - 1).stream()).findFirst()
+				? carried(type).stream().flatMap((value) -> find(names, value, depth - 1).stream()).findFirst()
 				: Optional.empty();
 	}
 
-	private static boolean isSubtype(@Nullable Class<?> type, String name) {
+	public static boolean isSubtype(@Nullable Class<?> type, String name) {
 		return type != null && (type.getName().equals(name) || isSubtype(type.getSuperclass(), name)
 				|| Arrays.stream(type.getInterfaces()).anyMatch((implemented) -> isSubtype(implemented, name)));
 	}
