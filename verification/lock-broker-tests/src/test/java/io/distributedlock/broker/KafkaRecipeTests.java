@@ -1,0 +1,231 @@
+package io.distributedlock.broker;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.testsupport.TestTimes;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Runs the locked Kafka listener with an outage, contention, a lost lock and other
+ * failures.
+ */
+@Tag("all")
+class KafkaRecipeTests {
+
+	static final String LISTENER = "KafkaShipments";
+
+	/** With these properties, only the back-off delays a retry. */
+	private static final String[] NO_WAIT = { "distributed-lock.locks.shipment.wait-time=0s",
+			"spring.kafka.consumer.fetch-max-wait=10ms", TestTimes.TIMEOUT_PROPERTY, "distributed-lock.ttl=60s" };
+
+	private static KafkaBroker broker;
+
+	private final List<String> calls = new CopyOnWriteArrayList<>();
+
+	private volatile Consumer<String> body = (orderId) -> {
+	};
+
+	@TempDir
+	private Path directory;
+
+	private Recipe recipe;
+
+	private ConfigurableApplicationContext application;
+
+	@BeforeAll
+	static void startBroker(@TempDir Path data) throws IOException {
+		broker = new KafkaBroker(data);
+		broker.createTopic("shipments");
+		broker.createTopic("shipments-dlt");
+	}
+
+	@AfterAll
+	static void stopBroker() {
+		broker.close();
+	}
+
+	@AfterEach
+	void stopApplication() throws IOException {
+		logging().resetTurboFilterList();
+		this.recipe.close();
+	}
+
+	@Test
+	void outageOfOneMinuteLosesNoRecord() throws IOException {
+		// The outage is longer than the limit between two polls.
+		start(UnaryOperator.identity(), "spring.kafka.consumer.properties.max.poll.interval.ms=30000");
+		this.recipe.redis().kill();
+		send("1", "2", "3");
+		assertNoCallDuring(Duration.ofMinutes(1));
+		this.recipe.redis().restart();
+		await(() -> this.calls.contains("3"));
+		assertThat(this.calls).containsExactly("1", "2", "3");
+	}
+
+	@Test
+	void contentionIsRetriedAndALaterFailureOfTheMethodKeepsTheDefaultHandling() throws IOException {
+		start(UnaryOperator.identity(), NO_WAIT);
+		// A single handler would keep the back-off for a superclass of the last
+		// exception.
+		this.body = (orderId) -> {
+			if (orderId.equals("invalid")) {
+				throw new RuntimeException("Invalid order");
+			}
+		};
+		Lease lease = acquire("invalid");
+		send("invalid", "next");
+		assertNoCallDuring(Duration.ofSeconds(3));
+		lease.release();
+		await(() -> this.calls.contains("next"));
+		assertThat(Collections.frequency(this.calls, "invalid")).isEqualTo(10);
+	}
+
+	@Test
+	void lostLockIsRetriedAfterTheBackOff() throws IOException {
+		start(UnaryOperator.identity(), NO_WAIT);
+		assertRetryAfterBackOff(() -> {
+			Lease lease = LockContext.current().orElseThrow();
+			this.application.getBean(LockInspector.class).forceRelease(lease.key(), null, lease.fencingToken());
+		});
+	}
+
+	@Test
+	void wrappedLockExceptionIsRetriedAfterTheBackOff() throws IOException {
+		start(UnaryOperator.identity(), NO_WAIT);
+		LockTemplate locks = this.application.getBean(LockTemplate.class);
+		LockRequest busy = LockRequest.of("shipment", "busy");
+		Lease lease = locks.acquireAsync(busy).join();
+		Throwable contention = locks.acquireAsync(busy).handle((none, failure) -> failure).join();
+		lease.release();
+		assertRetryAfterBackOff(() -> {
+			throw new CompletionException(contention);
+		});
+	}
+
+	@Test
+	void recordIsPublishedToTheDeadLetterTopicAfterTheLastRetry() throws IOException {
+		// The delay of the recipe would take ten minutes.
+		start((code) -> code.replace("FixedBackOff(5000,", "FixedBackOff(1,"), NO_WAIT);
+		Lease lease = acquire("blocked");
+		send("blocked", "next");
+		await(() -> this.calls.contains("next"));
+		lease.release();
+		ConsumerFactory<?, ?> consumers = this.application.getBean(ConsumerFactory.class);
+		List<Object> deadLetters = new ArrayList<>();
+		try (var consumer = consumers.createConsumer("operator", "")) {
+			consumer.subscribe(List.of("shipments-dlt"));
+			await(() -> {
+				consumer.poll(Duration.ofMillis(100)).forEach((record) -> deadLetters.add(record.value()));
+				return !deadLetters.isEmpty();
+			});
+		}
+		assertThat(deadLetters).containsExactly("blocked");
+		assertThat(this.calls).containsExactly("next");
+	}
+
+	private void assertRetryAfterBackOff(Runnable firstCall) {
+		List<Long> times = new CopyOnWriteArrayList<>();
+		this.body = (orderId) -> {
+			times.add(System.nanoTime());
+			if (times.size() == 1) {
+				firstCall.run();
+			}
+		};
+		send("1", "next");
+		await(() -> this.calls.contains("next"));
+		assertThat(this.calls).containsExactly("1", "1", "next");
+		assertThat(Duration.ofNanos(times.get(1) - times.get(0))).isGreaterThan(Duration.ofSeconds(4));
+	}
+
+	private void start(UnaryOperator<String> edit, String... properties) throws IOException {
+		this.recipe = new Recipe(LISTENER, this.directory, edit);
+		List<String> all = new ArrayList<>(List.of(properties));
+		all.add(broker.property());
+		this.application = this.recipe.start(Map.of(), all.toArray(String[]::new));
+		logging().addTurboFilter(new MethodBody());
+		// The test begins when the consumer has joined its group and released its lock.
+		send("ready");
+		await(() -> this.calls.contains("ready"));
+		acquire("ready").release();
+		this.calls.clear();
+	}
+
+	@SuppressWarnings("unchecked")
+	private void send(String... orderIds) {
+		KafkaTemplate<String, String> kafka = this.application.getBean(KafkaTemplate.class);
+		for (String orderId : orderIds) {
+			kafka.send("shipments", orderId).join();
+		}
+	}
+
+	private Lease acquire(String orderId) {
+		return this.application.getBean(LockTemplate.class)
+			.acquire(LockRequest.of("shipment", orderId).withWaitTime(TestTimes.TIMEOUT));
+	}
+
+	private void assertNoCallDuring(Duration period) {
+		Awaitility.await().during(period).atMost(period.plus(TestTimes.TIMEOUT)).until(this.calls::isEmpty);
+	}
+
+	private static void await(Callable<Boolean> condition) {
+		Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(90)).until(condition);
+	}
+
+	private static LoggerContext logging() {
+		return (LoggerContext) LoggerFactory.getILoggerFactory();
+	}
+
+	/**
+	 * Runs inside the listener's log statement, so the recipe needs no change.
+	 */
+	private final class MethodBody extends TurboFilter {
+
+		@Override
+		public FilterReply decide(Marker marker, Logger logger, Level level, String format, Object[] arguments,
+				Throwable failure) {
+			if (logger.getName().endsWith(LISTENER) && arguments != null) {
+				String orderId = (String) arguments[0];
+				KafkaRecipeTests.this.calls.add(orderId);
+				KafkaRecipeTests.this.body.accept(orderId);
+			}
+			return FilterReply.NEUTRAL;
+		}
+
+	}
+
+}

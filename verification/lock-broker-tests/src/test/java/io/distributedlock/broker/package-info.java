@@ -1,0 +1,4 @@
+/**
+ * Runs the code of the listener recipes on real brokers.
+ */
+package io.distributedlock.broker;
