@@ -44,6 +44,8 @@ public final class LockOwner {
 	/** The thread whose end stops the renewal of this owner's leases. */
 	private volatile @Nullable WeakReference<Thread> lifetime;
 
+	private volatile boolean leftThread;
+
 	/** Whether the thread is serving a request. Only that thread writes it. */
 	volatile boolean inRequest;
 
@@ -128,6 +130,7 @@ public final class LockOwner {
 			.collect(Collectors.partitioningBy((lease) -> lease.owner() != this || outer.contains(lease)));
 		LockOwner next = new LockOwner(this.description, Thread.currentThread(), scope, byOuter.get(true));
 		next.scoped = this.scoped;
+		this.leftThread = true;
 		this.thread = null;
 		// No code can unlock these locks any more, and they have no maxHold.
 		byOuter.get(false).forEach(LockOwner::warnOfMissingUnlock);
@@ -262,6 +265,15 @@ public final class LockOwner {
 	boolean isThread(Thread candidate) {
 		WeakReference<Thread> own = this.thread;
 		return own != null && own.get() == candidate;
+	}
+
+	/**
+	 * Returns whether this owner has the leases that a request left open. For the
+	 * library, not for applications.
+	 * @return true if this was the owner of a thread
+	 */
+	public boolean hasLeftThread() {
+		return this.leftThread;
 	}
 
 	/**

@@ -118,7 +118,8 @@ final class LastWork {
 		if (this.ending.contains(hold.owner()) || hold.owner().isGone() || this.exiting.contains(hold.owner())) {
 			return false;
 		}
-		return hold.owner().thread() != null || hold.terms().work() || now < this.momentEnds;
+		return hold.owner().thread() != null || hold.owner().hasLeftThread() || hold.terms().work()
+				|| now < this.momentEnds;
 	}
 
 	private static Set<LockOwner> exiting(Collection<StoreGates> stores) {

@@ -3,6 +3,8 @@ package io.distributedlock.engine;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 
@@ -82,6 +84,19 @@ class PassedLeaseTests extends VirtualTimeFixture {
 		Lease lease = onThread(() -> inRequest(() -> this.engine.acquire(EXPORT.withTtl(SHORT_TTL)))).get();
 		this.clock.sleep(SHORT_TTL.multipliedBy(20));
 		assertThat(lease.release()).isTrue();
+	}
+
+	@Test
+	void shutdownWaitsForLeaseThatWasLeftOpen() throws Exception {
+		Lease lease = inRequest(() -> this.engine.acquire(EXPORT));
+		Future<Boolean> drained = onThread(() -> {
+			this.engine.drain(Duration.ofSeconds(30), LockContext.owner());
+			return this.engine.held().isEmpty();
+		});
+		this.clock.sleep(Duration.ofSeconds(10));
+		assertThat(drained).isNotDone();
+		lease.close();
+		assertThat(drained.get(1, TimeUnit.SECONDS)).isTrue();
 	}
 
 	@Test
