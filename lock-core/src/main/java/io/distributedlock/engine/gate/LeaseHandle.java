@@ -217,6 +217,10 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold permits Nes
 
 	private String expired() {
 		String ttl = Duration.ofNanos(this.hold.terms().ttl()).toMillis() + "ms";
+		if (this.hold.terms().renew() && !context().state().isRunning()) {
+			return "The lock was not released or renewed within its ttl of " + ttl
+					+ ", and the lock engine is stopped. Check the log for work that outlasted the shutdown.";
+		}
 		if (this.hold.terms().renew()) {
 			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl
 					+ ". With Spring Boot, a lock-loss report in the log gives the cause.";
