@@ -8,6 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.LockStatistics;
+import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -29,10 +30,19 @@ final class DrainingExecutors {
 
 	private final List<Object> singletons;
 
+	/** A leader's lock waits for the executors, so they must not wait for that lock. */
+	private final List<String> leaderLocks;
+
 	DrainingExecutors(ConfigurableListableBeanFactory beanFactory) {
 		this.singletons = Arrays.stream(beanFactory.getSingletonNames())
 			.map(beanFactory::getSingleton)
 			.filter(DrainingExecutors::isDraining)
+			.toList();
+		// A lookup by type is not allowed while the beans are destroyed.
+		this.leaderLocks = Arrays.stream(beanFactory.getSingletonNames())
+			.map(beanFactory::getSingleton)
+			.filter(LeaderElection.class::isInstance)
+			.map((election) -> ((LeaderElection) election).name())
 			.toList();
 	}
 
@@ -42,16 +52,25 @@ final class DrainingExecutors {
 	void await(LockInspector engine, Duration timeout) {
 		long start = System.nanoTime();
 		long lastUse = start;
-		List<LockStatistics> before = engine.statistics();
+		List<LockStatistics> before = statistics(engine);
 		while (this.singletons.stream().anyMatch(DrainingExecutors::isDraining) && isWithin(timeout, start)
 				&& isWithin(LONGEST_IDLE, lastUse) && !Thread.currentThread().isInterrupted()) {
 			LockSupport.parkNanos(POLL.toNanos());
-			List<LockStatistics> statistics = engine.statistics();
-			if (!statistics.equals(before) || !engine.held().isEmpty() || !engine.waiting().isEmpty()) {
+			List<LockStatistics> statistics = statistics(engine);
+			if (!statistics.equals(before) || engine.held().stream().anyMatch((lock) -> isWork(lock.key().name()))
+					|| engine.waiting().stream().anyMatch((lock) -> isWork(lock.key().name()))) {
 				lastUse = System.nanoTime();
 			}
 			before = statistics;
 		}
+	}
+
+	private List<LockStatistics> statistics(LockInspector engine) {
+		return engine.statistics().stream().filter((lock) -> isWork(lock.name())).toList();
+	}
+
+	private boolean isWork(String lockName) {
+		return !this.leaderLocks.contains(lockName);
 	}
 
 	private static boolean isWithin(Duration limit, long since) {
