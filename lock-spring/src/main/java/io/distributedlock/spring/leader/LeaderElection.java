@@ -42,7 +42,8 @@ import org.springframework.util.function.ThrowingSupplier;
  * only a third of the ttl remains because renewals fail.
  * <p>
  * When the application context stops, the lock is released only after the stop callback
- * has returned and Spring's listener containers, schedulers and executors are idle.
+ * has returned, Spring's listener containers have stopped, and the tasks that its
+ * schedulers and executors had begun have ended. See {@link #releaseAfterStopCallback()}.
  * <p>
  * The class is not final, so that it can be injected with {@code @Lazy}.
  */
@@ -103,6 +104,16 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 		if (!(locks instanceof Advised)) {
 			locks.check(this.request);
 		}
+	}
+
+	/**
+	 * Declares that all of the leader's work has ended when the stop callback returns. A
+	 * shutdown then releases the lock without waiting for listener containers or tasks.
+	 * @return this election
+	 */
+	public LeaderElection releaseAfterStopCallback() {
+		this.shutdown.ignoreWork();
+		return this;
 	}
 
 	@Override
@@ -205,7 +216,12 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 
 	@Override
 	public void stop(Runnable callback) {
+		boolean wasRunning = isRunning();
 		CompletableFuture<?> run = requestStop();
+		if (wasRunning) {
+			// Only a task that has begun by now can have seen that this instance leads.
+			this.shutdown.recordTasks();
+		}
 		// During a shutdown, the release waits for the end of the current phase.
 		(this.shutdown.hasBegun() ? this.term : run).whenComplete((result, failure) -> callback.run());
 	}
@@ -251,7 +267,8 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 						level = Level.WARN;
 					}
 					finally {
-						endTerm(lease);
+						this.term.complete(true);
+						this.shutdown.releaseAfterWork(lease);
 					}
 				}
 			}
@@ -275,13 +292,6 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 		catch (RuntimeException ex) {
 			// The acquisition reports an outage, and also works without inspection.
 			return ex instanceof LockStoreException;
-		}
-	}
-
-	private void endTerm(Lease lease) {
-		this.term.complete(true);
-		if (this.shutdown.awaitWork(lease)) {
-			lease.release();
 		}
 	}
 
@@ -339,7 +349,8 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 
 	private void stepDown(CompletableFuture<Boolean> started, Duration margin) {
 		CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-		stopped.orTimeout(margin.toNanos(), TimeUnit.NANOSECONDS).exceptionally((timeout) -> {
+		long silentWait = Math.min(margin.toNanos(), ContextShutdown.SILENT_WAIT.toNanos());
+		stopped.orTimeout(silentWait, TimeUnit.NANOSECONDS).exceptionally((timeout) -> {
 			logger.warn("The leader of '{}' is still stopping, and does not release the lock until its callbacks"
 					+ " return. Look for the threads 'lock-leader-*' in a thread dump.", this.displayName);
 			return false;

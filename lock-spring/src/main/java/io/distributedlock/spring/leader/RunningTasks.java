@@ -1,11 +1,17 @@
 package io.distributedlock.spring.leader;
 
+import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
+import org.springframework.context.Lifecycle;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
@@ -14,51 +20,110 @@ import org.springframework.scheduling.config.TaskExecutionOutcome;
 import org.springframework.util.ClassUtils;
 
 /**
- * Determines whether Spring's schedulers and executors are running a task.
- *
- * @param beans the singletons of an application context
+ * The tasks that Spring's schedulers and executors had begun at one moment. An entry is
+ * removed when its tasks are known to have ended and is never added again, so any thread
+ * can check the entries.
  */
-record RunningTasks(List<Object> beans) {
+final class RunningTasks {
 
 	/** Spring Framework 6.2 and later. */
 	private static final boolean HAS_OUTCOMES = ClassUtils.hasMethod(Task.class, "getLastExecutionOutcome");
 
+	private static final Duration RECHECK = Duration.ofMillis(10);
+
+	private final List<Run> runs = new CopyOnWriteArrayList<>();
+
+	private final List<Pool> pools = new CopyOnWriteArrayList<>();
+
 	static RunningTasks of(SingletonBeanRegistry beans) {
-		return new RunningTasks(
-				Stream.of(beans.getSingletonNames()).map(beans::getSingleton).filter(Objects::nonNull).toList());
+		RunningTasks tasks = new RunningTasks();
+		for (String name : beans.getSingletonNames()) {
+			Object bean = beans.getSingleton(name);
+			// Also covers schedulers that are not beans or have no pool.
+			if (HAS_OUTCOMES && bean instanceof ScheduledTaskHolder holder) {
+				holder.getScheduledTasks().forEach((scheduled) -> tasks.addRun(scheduled.getTask()));
+			}
+			if (bean instanceof Lifecycle lifecycle && threadsOf(bean) instanceof ThreadPoolExecutor threads) {
+				tasks.addPool(name, lifecycle, threads);
+			}
+		}
+		return tasks;
 	}
 
-	/** Also covers schedulers without a pool, such as the one for virtual threads. */
+	private static @Nullable Object threadsOf(Object bean) {
+		try {
+			if (bean instanceof ThreadPoolTaskExecutor executor) {
+				return executor.getThreadPoolExecutor();
+			}
+			return (bean instanceof ThreadPoolTaskScheduler scheduler) ? scheduler.getScheduledExecutor() : null;
+		}
+		catch (IllegalStateException ex) {
+			// The pool was never initialized.
+			return null;
+		}
+	}
+
+	// Spring replaces the outcome when a run ends, and when the next run begins.
+	private void addRun(Task task) {
+		Object outcome = task.getLastExecutionOutcome();
+		if (((TaskExecutionOutcome) outcome).status() == TaskExecutionOutcome.Status.STARTED) {
+			this.runs.add(new Run("the scheduled task " + task, () -> task.getLastExecutionOutcome() != outcome));
+		}
+	}
+
+	private void addPool(String name, Lifecycle bean, ThreadPoolExecutor threads) {
+		int queued = Pool.queued(bean, threads);
+		if (queued + threads.getActiveCount() > 0) {
+			// The count is read last, so a task that has just ended can only raise it.
+			this.pools.add(new Pool("the thread pool '" + name + "'", bean, threads,
+					(queued == 0) ? threads.getCompletedTaskCount() : Long.MAX_VALUE));
+		}
+	}
+
 	boolean inScheduledMethods() {
-		return HAS_OUTCOMES && this.beans.stream()
-			.filter(ScheduledTaskHolder.class::isInstance)
-			.flatMap((bean) -> ((ScheduledTaskHolder) bean).getScheduledTasks().stream())
-			.anyMatch(
-					(task) -> task.getTask().getLastExecutionOutcome().status() == TaskExecutionOutcome.Status.STARTED);
+		this.runs.removeIf((run) -> run.hasEnded().getAsBoolean());
+		return !this.runs.isEmpty();
 	}
 
 	/**
-	 * Returns whether a pool has a running or queued task.
+	 * Returns whether a pool may still have one of the tasks.
 	 * @param paused whether Spring has paused the pools and waited for them. A paused
 	 * pool is ignored, because it counts the threads that wait for a restart as active
 	 */
 	boolean inThreadPools(boolean paused) {
-		return this.beans.stream().anyMatch((bean) -> isBusy(bean, paused));
+		List<Pool> finished = this.pools.stream().filter((pool) -> pool.hasFinished(paused)).toList();
+		if (!finished.isEmpty()) {
+			// A single check can miss a task that moves from a queue to a thread.
+			LockSupport.parkNanos(RECHECK.toNanos());
+			this.pools.removeIf((pool) -> finished.contains(pool) && pool.hasFinished(paused));
+		}
+		return !this.pools.isEmpty();
 	}
 
-	private static boolean isBusy(Object bean, boolean paused) {
-		try {
-			if (bean instanceof ThreadPoolTaskExecutor executor) {
-				return executor.getActiveCount() + executor.getQueueSize() > 0 && (!paused || executor.isRunning());
-			}
-			return bean instanceof ThreadPoolTaskScheduler scheduler
-					&& scheduler.getScheduledExecutor() instanceof ThreadPoolExecutor pool && pool.getActiveCount() > 0
-					&& (!paused || scheduler.isRunning());
+	List<String> names() {
+		return Stream.concat(this.runs.stream().map(Run::name), this.pools.stream().map(Pool::name)).toList();
+	}
+
+	private record Run(String name, BooleanSupplier hasEnded) {
+	}
+
+	/**
+	 * A pool only counts its tasks. The earlier ones are known to have ended when the
+	 * pool is idle, or when its only thread has completed more than the given number.
+	 */
+	private record Pool(String name, Lifecycle bean, ThreadPoolExecutor threads, long completed) {
+
+		// The queue of a scheduler contains future runs.
+		static int queued(Lifecycle bean, ThreadPoolExecutor threads) {
+			return (bean instanceof ThreadPoolTaskExecutor) ? threads.getQueue().size() : 0;
 		}
-		catch (IllegalStateException ex) {
-			// The scheduler was never initialized.
-			return false;
+
+		boolean hasFinished(boolean paused) {
+			return queued(this.bean, this.threads) + this.threads.getActiveCount() == 0
+					|| (this.threads.getCompletedTaskCount() > this.completed && this.threads.getLargestPoolSize() == 1)
+					|| (paused && !this.bean.isRunning());
 		}
+
 	}
 
 }

@@ -264,7 +264,7 @@ class LeaderShutdownTests {
 	}
 
 	private CompletableFuture<Void> begin(Event event) {
-		return CompletableFuture.runAsync(() -> event.action.accept(this.context), NEW_THREAD);
+		return CompletableFuture.runAsync(() -> event.applyTo(this.context), NEW_THREAD);
 	}
 
 	private boolean isHeld() {
@@ -286,6 +286,10 @@ class LeaderShutdownTests {
 
 		Event(Consumer<ConfigurableApplicationContext> action) {
 			this.action = action;
+		}
+
+		void applyTo(ConfigurableApplicationContext context) {
+			this.action.accept(context);
 		}
 
 	}
