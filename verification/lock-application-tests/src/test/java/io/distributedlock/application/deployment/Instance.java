@@ -5,6 +5,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -70,6 +71,7 @@ final class Instance {
 	/** Starts an application with every kind of work. */
 	void start(ApplicationListener<?>... listeners) {
 		builder().sources(Leaders.PollingLoop.class, Leaders.ScheduledMethod.class, Jobs.class, LockedMethods.class)
+			.sources(UnrelatedWork.FrequentJob.class)
 			.web(WebApplicationType.SERVLET)
 			.listeners(listeners)
 			.run();
@@ -79,15 +81,23 @@ final class Instance {
 		builder().web(WebApplicationType.NONE).run();
 	}
 
+	/** Starts an application that has only the given beans. */
+	void startWith(List<Class<?>> beans) {
+		emptyBuilder().sources(beans.toArray(Class<?>[]::new)).web(WebApplicationType.NONE).run();
+	}
+
 	private SpringApplicationBuilder builder() {
-		this.worker.ledger().note(name() + " starts with " + this.options);
 		Class<?> container = this.options.restartable() ? Leaders.UnregisteredContainer.class
 				: Leaders.RegisteredContainer.class;
-		return new SpringApplicationBuilder(Application.class, container).registerShutdownHook(false)
-			.initializers((context) -> {
-				context.getBeanFactory().registerSingleton("worker", this.worker);
-				this.context.complete(context);
-			})
+		return emptyBuilder().sources(container);
+	}
+
+	private SpringApplicationBuilder emptyBuilder() {
+		this.worker.ledger().note(name() + " starts with " + this.options);
+		return new SpringApplicationBuilder(Application.class).registerShutdownHook(false).initializers((context) -> {
+			context.getBeanFactory().registerSingleton("worker", this.worker);
+			this.context.complete(context);
+		})
 			.properties(this.worker.infrastructure().storeProperties(this.proxy).toArray(String[]::new))
 			.properties("distributed-lock.instance-id=" + name(), "distributed-lock.ttl=" + TTL.toSeconds() + "s",
 					"distributed-lock.command-timeout=1500ms", "distributed-lock.shutdown.timeout=2m",

@@ -49,7 +49,7 @@ final class Leaders {
 			}, () -> {
 				this.polling = false;
 				this.loop.join();
-			});
+			}).releaseAfterStopCallback();
 		}
 
 	}
