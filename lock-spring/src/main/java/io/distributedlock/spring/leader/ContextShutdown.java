@@ -167,6 +167,7 @@ final class ContextShutdown {
 		ConfigurableApplicationContext current = this.context;
 		String name = lease.key().toDisplayString();
 		long start = System.nanoTime();
+		// The daemon thread continues a wait that has been logged.
 		boolean logged = Thread.currentThread().isDaemon();
 		boolean timedOut = false;
 		while (current != null && this.waitsForWork && hasBegun() && lease.isHeld() && !isIdle()) {
@@ -190,8 +191,7 @@ final class ContextShutdown {
 								: String.join(" and ", this.tasks.names()));
 			}
 			if (closed) {
-				// The wait must not keep the JVM alive. It continues nevertheless,
-				// because
+				// The wait must not keep the JVM alive. It cannot end here, because
 				// the engine of a parent context would renew the lease indefinitely.
 				Thread daemon = new Thread(() -> releaseAfterWork(lease), Thread.currentThread().getName());
 				daemon.setDaemon(true);
