@@ -152,12 +152,13 @@ class LeaderShutdownDelayTests {
 	@Test
 	void taskThatBeginsWhileADependentBeanStopsDelaysTheRelease() {
 		registerExecutor();
-		this.context.registerBean(SlowBean.class, () -> new SlowBean(SmartLifecycle.DEFAULT_PHASE, (stopped) -> {
+		this.context.registerBean("dependent", SlowBean.class, () -> new SlowBean(0, (stopped) -> {
 			this.executor.execute(this::work);
 			awaitRuns(1);
 			stopped.run();
-		}), (definition) -> definition.setDependsOn("leader"));
+		}));
 		start(election("leader"));
+		this.context.getBeanFactory().registerDependentBean("leader", "dependent");
 		begin(Event.STOP);
 		assertRemainsHeld("leader");
 	}
