@@ -301,18 +301,4 @@
 			</plugin>
 		</plugins>
 	</build>
-
-	<profiles>
-		<profile>
-			<!-- For LeaderAlertDrill. -->
-			<id>prometheus</id>
-			<dependencies>
-				<dependency>
-					<groupId>io.micrometer</groupId>
-					<artifactId>micrometer-registry-prometheus</artifactId>
-					<scope>test</scope>
-				</dependency>
-			</dependencies>
-		</profile>
-	</profiles>
 </project>

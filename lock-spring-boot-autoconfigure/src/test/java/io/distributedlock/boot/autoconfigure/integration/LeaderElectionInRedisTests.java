@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Spring Integration elects a leader of two instances by the lock registry, over a real
  * Redis.
  */
-@Tag("gate")
+@Tag("all")
 class LeaderElectionInRedisTests {
 
 	private static RedisServerProcess redis;
@@ -82,6 +82,7 @@ class LeaderElectionInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void leaderWhoseLockHasAMaxHoldOfItsOwnGivesItBackBeforeAnotherOneLeads() {
 		electOfTwo("limited", (observer) -> {
 			Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> observer.changes() >= 3);

@@ -98,6 +98,7 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener", libraries = "target/jms")
+	@Tag("long")
 	void registeredContainerThatSpringStartsIsReported(ExampleProject project, CapturedOutput output) {
 		ConfigurableApplicationContext context = project
 			.start(WebApplicationType.NONE, List.of(Election.class), "--spring.jms.listener.auto-startup=false",
@@ -111,6 +112,7 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Leader election", classes = "OutboxJob")
+	@Tag("long")
 	void scheduledMethodRunsOnTheLeader(ExampleProject project, CapturedOutput output) {
 		ExampleInstance first = project.start(WebApplicationType.NONE, TIMEOUT);
 		await().until(() -> heldLocks(first) == 1);

@@ -30,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * More web requests than connections, with Spring Boot's defaults, and locks in the same
  * database.
  */
-@Tag("gate")
+@Tag("long")
 class SmallPoolTests {
 
 	private static final int CONNECTIONS = 10;

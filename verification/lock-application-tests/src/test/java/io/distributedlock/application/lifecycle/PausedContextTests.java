@@ -35,7 +35,7 @@ import static org.awaitility.Awaitility.await;
  */
 @SpringBootTest(classes = PausedContextTests.Application.class, webEnvironment = SpringBootTest.WebEnvironment.NONE)
 @TestClassOrder(ClassOrderer.ClassName.class)
-@Tag("gate")
+@Tag("long")
 class PausedContextTests {
 
 	/** Far below the shutdown timeout, for which a context would wait for the lease. */

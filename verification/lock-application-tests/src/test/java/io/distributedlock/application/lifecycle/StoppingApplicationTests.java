@@ -37,7 +37,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A whole application with its locks in PostgreSQL is stopped or closed.
  */
-@Tag("gate")
+@Tag("long")
 @Timeout(120)
 class StoppingApplicationTests {
 
