@@ -102,7 +102,7 @@ final class ContextShutdown {
 			if (this.stage == Stage.CONTAINERS_STOPPED && !this.closing) {
 				this.stage = hasTimedOut(context) ? Stage.TIMED_OUT : Stage.EXECUTORS_PAUSED;
 			}
-			return (this.waitsForWork && mustNotDelay(context)) ? DONE : release.get();
+			return mustNotDelay(context) ? DONE : release.get();
 		}));
 	}
 

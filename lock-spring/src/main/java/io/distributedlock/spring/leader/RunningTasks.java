@@ -73,6 +73,11 @@ final class RunningTasks {
 
 	private void addPool(String name, Lifecycle bean, ThreadPoolExecutor threads) {
 		int queued = Pool.queued(bean, threads);
+		if (bean instanceof ThreadPoolTaskExecutor && queued + threads.getActiveCount() == 0
+				&& threads.getPoolSize() > 0) {
+			// A task can be between the queue and its thread.
+			LockSupport.parkNanos(RECHECK.toNanos());
+		}
 		if (queued + threads.getActiveCount() > 0) {
 			// The count is read last, so a task that has just ended can only raise it.
 			this.pools.add(new Pool("the thread pool '" + name + "'", bean, threads,

@@ -236,6 +236,24 @@ class LeaderShutdownDelayTests {
 	}
 
 	@Test
+	void stopCallbackThatOutlastsItsPhaseIsNotAwaitedAgain() {
+		TestPropertyValues
+			.of("spring.lifecycle.timeout-per-shutdown-phase=5s", "distributed-lock.ttl=5m",
+					"distributed-lock.shutdown.timeout=100ms")
+			.applyTo(this.context);
+		CompletableFuture<Long> reachedLastPhase = new CompletableFuture<>();
+		this.context.registerBean(SlowBean.class, () -> new SlowBean(Integer.MAX_VALUE / 2 - 100, (stopped) -> {
+			reachedLastPhase.complete(System.nanoTime());
+			stopped.run();
+		}));
+		startWithoutProperties(() -> new LeaderElection(this.context.getBean(LockTemplate.class), "leader", (token) -> {
+		}, this.endOfTest::join).releaseAfterStopCallback());
+		long start = System.nanoTime();
+		begin(Event.STOP);
+		assertThat(Duration.ofNanos(reachedLastPhase.join() - start)).isLessThan(Duration.ofSeconds(10));
+	}
+
+	@Test
 	void longWaitForAScheduledTaskIsLogged() {
 		this.scheduler.initialize();
 		schedule(this.scheduler);
@@ -335,6 +353,10 @@ class LeaderShutdownDelayTests {
 			.of("spring.lifecycle.timeout-per-shutdown-phase=5m", "distributed-lock.ttl=5m",
 					"distributed-lock.shutdown.timeout=4m")
 			.applyTo(this.context);
+		startWithoutProperties(election);
+	}
+
+	private void startWithoutProperties(Supplier<LeaderElection> election) {
 		this.context.register(DistributedLockAutoConfiguration.class, LifecycleAutoConfiguration.class);
 		this.context.registerBean(LockStore.class, () -> this.server.connect("leader"));
 		this.context.registerBean("leader", LeaderElection.class, election);
