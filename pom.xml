@@ -61,6 +61,7 @@
 		<!-- As Spring Boot has it; only for tests. -->
 		<kotlin.version>2.4.21</kotlin.version>
 		<archunit.version>1.5.0</archunit.version>
+		<atomikos.version>6.0.0</atomikos.version>
 		<curator.version>5.9.0</curator.version>
 		<codemonstur-embedded-redis.version>1.4.4</codemonstur-embedded-redis.version>
 		<signal-embedded-redis.version>0.9.1</signal-embedded-redis.version>
