@@ -22,6 +22,9 @@ import org.springframework.util.ClassUtils;
  */
 public final class EarlierReads implements Consumer<Lease> {
 
+	private static final boolean HIBERNATE = isPresent("org.springframework.orm.jpa.EntityManagerHolder")
+			&& isPresent("org.hibernate.Session");
+
 	private final List<RememberedReads> kinds;
 
 	private EarlierReads(List<RememberedReads> kinds) {
@@ -35,7 +38,7 @@ public final class EarlierReads implements Consumer<Lease> {
 	public static EarlierReads detect() {
 		List<RememberedReads> kinds = new ArrayList<>();
 		if (isPresent("org.springframework.transaction.support.TransactionSynchronizationManager")) {
-			if (isPresent("org.springframework.orm.jpa.EntityManagerHolder") && isPresent("org.hibernate.Session")) {
+			if (HIBERNATE) {
 				kinds.add(new HibernateReads());
 			}
 			if (isPresent("org.mybatis.spring.SqlSessionHolder")) {
@@ -43,6 +46,16 @@ public final class EarlierReads implements Consumer<Lease> {
 			}
 		}
 		return new EarlierReads(List.copyOf(kinds));
+	}
+
+	/**
+	 * Repeats the reload if the application has selected another database for the
+	 * transaction that is about to begin.
+	 */
+	public static void beforeTransaction(boolean readOnly) {
+		if (HIBERNATE) {
+			RoutedSession.beforeTransaction(readOnly);
+		}
 	}
 
 	private static boolean isPresent(String type) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 import io.distributedlock.LockKey;
 import org.hibernate.Hibernate;
@@ -15,6 +16,7 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.CollectionKey;
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
@@ -71,11 +73,10 @@ final class HibernateReads implements RememberedReads {
 	private void reload(Object resource, LockKey key) {
 		SessionImplementor session = HibernateSessions.find(resource);
 		if (session != null && !isFlushing()) {
-			boolean transaction = session.isTransactionInProgress();
-			if (!transaction) {
+			if (!session.isTransactionInProgress()) {
 				HibernateSessions.endReading(session);
 			}
-			tellOfMany(new Refresh(session, key, transaction).run(), key);
+			RoutedSession.reload(session, (selection) -> tellOfMany(new Refresh(session, key, selection).run(), key));
 		}
 	}
 
@@ -121,11 +122,14 @@ final class HibernateReads implements RememberedReads {
 
 		private final StoredForm form;
 
-		Refresh(SessionImplementor session, LockKey key, boolean transaction) {
+		private final Predicate<EntityKey> selection;
+
+		Refresh(SessionImplementor session, LockKey key, Predicate<EntityKey> selection) {
 			this.session = session;
 			this.context = session.getPersistenceContext();
 			this.key = key;
-			this.transaction = transaction;
+			this.transaction = session.isTransactionInProgress();
+			this.selection = selection;
 			this.form = new StoredForm(session);
 		}
 
@@ -150,12 +154,13 @@ final class HibernateReads implements RememberedReads {
 
 		/** A row that this transaction has locked or written cannot have changed. */
 		private boolean mayBeOld(Object entity, EntityEntry entry) {
-			return isStored(entry) && Hibernate.isInitialized(entity)
+			return isSelected(entry) && Hibernate.isInitialized(entity)
 					&& !(this.transaction && entry.getLockMode().greaterThan(LockMode.OPTIMISTIC_FORCE_INCREMENT));
 		}
 
-		private static boolean isStored(@Nullable EntityEntry entry) {
-			return entry != null && entry.isExistsInDatabase() && !entry.getStatus().isDeletedOrGone();
+		private boolean isSelected(@Nullable EntityEntry entry) {
+			return entry != null && entry.isExistsInDatabase() && !entry.getStatus().isDeletedOrGone()
+					&& this.selection.test(entry.getEntityKey());
 		}
 
 		private void refresh(Object entity, EntityEntry entry) {
@@ -245,8 +250,8 @@ final class HibernateReads implements RememberedReads {
 		private void refresh(PersistentCollection<?> known, CollectionEntry entry) {
 			CollectionPersister persister = entry.getLoadedPersister();
 			Object owner = known.getOwner();
-			if (persister == null || owner == null || !known.wasInitialized() || !isStored(this.context.getEntry(owner))
-					|| isChanged(known, entry)) {
+			if (persister == null || owner == null || !known.wasInitialized()
+					|| !isSelected(this.context.getEntry(owner)) || isChanged(known, entry)) {
 				return;
 			}
 			Object id = entry.getLoadedKey();
@@ -288,7 +293,7 @@ final class HibernateReads implements RememberedReads {
 							+ " by another transaction after this thread loaded"
 							+ " it and before this thread acquired the lock '" + this.key.toDisplayString()
 							+ "'. This thread has also modified the entity, and saving it would overwrite"
-							+ " the other change. The locked code was not run. Load and modify the protected"
+							+ " the other change. Load and modify the protected"
 							+ " entities inside the locked method. The whole request can be retried.",
 					null);
 		}

@@ -2,14 +2,17 @@ package io.distributedlock.spring.persistence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.function.Predicate;
 
 import org.hibernate.ConnectionAcquisitionMode;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.jdbc.ReturningWork;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The sessions of Hibernate that Spring has bound to a thread, and their connections.
@@ -38,27 +41,53 @@ public final class HibernateSessions {
 	}
 
 	/**
-	 * Returns the connection that a session has already acquired for its transaction.
+	 * Tests the connection that a session has already acquired for its transaction.
 	 * @param resource what Spring has bound to the thread, of whatever kind
-	 * @return the connection, or null if there is none
+	 * @return false also if there is no such connection
 	 */
-	public static @Nullable Connection connectionInTransaction(Object resource) {
+	public static boolean testConnectionInTransaction(Object resource, Predicate<Connection> test) {
 		SessionImplementor session = find(resource);
 		if (session == null || !session.isTransactionInProgress()) {
-			return null;
+			return false;
 		}
 		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
-		return connection.isPhysicallyConnected() ? connection.getPhysicalConnection() : null;
+		if (connection.isPhysicallyConnected()) {
+			return test.test(connection.getPhysicalConnection());
+		}
+		// With JTA, the pool keeps the connection between the statements of a
+		// transaction.
+		return isJta(session) && inspect(session, test::test);
+	}
+
+	/**
+	 * Reads the state of a session's connection. Atomikos enlists a connection only for a
+	 * statement. Without one, MySQL's driver would report no transaction, and Atomikos
+	 * would continue the transaction on another connection.
+	 */
+	static <T> T inspect(SessionImplementor session, ReturningWork<T> inspection) {
+		return session.doReturningWork((connection) -> {
+			if (isJta(session) && TransactionSynchronizationManager.isActualTransactionActive()) {
+				connection.createStatement().close();
+			}
+			return inspection.execute(connection);
+		});
+	}
+
+	static boolean isJta(SessionImplementor session) {
+		return session.getTransactionCoordinator().getTransactionCoordinatorBuilder().isJta();
+	}
+
+	static boolean hasPhysicalConnection(SessionImplementor session) {
+		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
+		return connection.isPhysicallyConnected() && IdleConnections.isFetched(connection.getPhysicalConnection());
 	}
 
 	/**
 	 * Gives the connection of a session back to its pool. Not within a transaction, not
 	 * while the application works with it or reads a result, and not if the application
 	 * has brought it.
-	 * @param resource what Spring has bound to the thread, of whatever kind
 	 */
-	static void giveConnectionBack(Object resource) {
-		SessionImplementor session = find(resource);
+	static void giveConnectionBack(@Nullable SessionImplementor session) {
 		if (session == null || session.isTransactionInProgress()) {
 			return;
 		}

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.persistence;
 
+import java.sql.Connection;
 import java.util.List;
 
 import org.slf4j.Logger;
@@ -40,6 +41,16 @@ public final class IdleConnections implements Runnable {
 		return ClassUtils.isPresent(type, IdleConnections.class.getClassLoader());
 	}
 
+	/**
+	 * Returns whether the connection is not a placeholder of
+	 * {@code LazyConnectionDataSourceProxy}. Unwrapping one would fetch its connection,
+	 * and a routing data source would choose the database too early. Only
+	 * {@code toString()} reveals that state.
+	 */
+	public static boolean isFetched(Connection connection) {
+		return !connection.toString().contains("Lazy Connection proxy");
+	}
+
 	@Override
 	public void run() {
 		// While a transaction completes, its connection is not as the pool wants it yet.
@@ -48,7 +59,7 @@ public final class IdleConnections implements Runnable {
 		}
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
 			try {
-				HibernateSessions.giveConnectionBack(resource);
+				HibernateSessions.giveConnectionBack(HibernateSessions.find(resource));
 			}
 			catch (RuntimeException ex) {
 				logger.debug("A connection could not be released before a lock"

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 import io.distributedlock.spring.persistence.HibernateSessions;
+import io.distributedlock.spring.persistence.IdleConnections;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,37 +55,36 @@ final class TransactionSnapshot {
 	static boolean isTaken(String lockName) {
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
 			try {
-				Connection connection = connectionOf(resource);
-				if (connection != null && isFetched(connection) && hasBegun(connection, lockName)
-						&& isSnapshot(connection.getTransactionIsolation())) {
+				if (testConnection(resource, (connection) -> isTaken(connection, lockName))) {
 					return true;
 				}
 			}
-			catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
-				warnOnce(lockName, "reading its state from the JDBC driver failed with " + ex.getClass().getName(), ex);
+			catch (RuntimeException ex) {
+				warnOfFailure(lockName, ex);
 			}
 		}
 		return false;
 	}
 
-	// Hibernate's ConnectionHandle would acquire a connection that the session lacks.
-	private static @Nullable Connection connectionOf(Object resource) {
-		if (resource instanceof ConnectionHolder holder) {
-			ConnectionHandle handle = holder.getConnectionHandle();
-			return (handle instanceof SimpleConnectionHandle || handle != null && !HIBERNATE) ? holder.getConnection()
-					: null;
+	private static boolean isTaken(Connection connection, String lockName) {
+		try {
+			return IdleConnections.isFetched(connection) && hasBegun(connection, lockName)
+					&& isSnapshot(connection.getTransactionIsolation());
 		}
-		return HIBERNATE ? HibernateSessions.connectionInTransaction(resource) : null;
+		catch (SQLException | ReflectiveOperationException ex) {
+			warnOfFailure(lockName, ex);
+			return false;
+		}
 	}
 
-	/**
-	 * Returns whether the connection is not a placeholder of
-	 * {@code LazyConnectionDataSourceProxy}. Unwrapping one would fetch its connection,
-	 * and a routing data source would choose the database too early. Only
-	 * {@code toString()} reveals that state.
-	 */
-	private static boolean isFetched(Connection connection) {
-		return !connection.toString().contains("Lazy Connection proxy");
+	// Hibernate's ConnectionHandle would acquire a connection that the session lacks.
+	private static boolean testConnection(Object resource, Predicate<Connection> test) {
+		if (resource instanceof ConnectionHolder holder) {
+			ConnectionHandle handle = holder.getConnectionHandle();
+			return (handle instanceof SimpleConnectionHandle || handle != null && !HIBERNATE)
+					&& test.test(holder.getConnection());
+		}
+		return HIBERNATE && HibernateSessions.testConnectionInTransaction(resource, test);
 	}
 
 	private static boolean hasBegun(Connection connection, String lockName)
@@ -100,6 +100,10 @@ final class TransactionSnapshot {
 					null);
 		}
 		return false;
+	}
+
+	private static void warnOfFailure(String lockName, Exception ex) {
+		warnOnce(lockName, "reading its state from the JDBC driver failed with " + ex.getClass().getName(), ex);
 	}
 
 	private static void warnOnce(String lockName, String cause, @Nullable Exception failure) {

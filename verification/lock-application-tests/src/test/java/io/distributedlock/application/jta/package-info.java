@@ -1,0 +1,4 @@
+/**
+ * Applications with a JTA transaction manager.
+ */
+package io.distributedlock.application.jta;

@@ -1,0 +1,94 @@
+package io.distributedlock.application.routing;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.orm.ObjectOptimisticLockingFailureException;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * A routing data source behind {@code LazyConnectionDataSourceProxy}, which selects the
+ * database at the first statement of a transaction.
+ */
+class LazyRoutingDataSourceTests extends RoutingRules {
+
+	@BeforeAll
+	void start() {
+		start(true);
+	}
+
+	@Test
+	void queryReturnsFreshEntitiesIfTheKeyIsSetInsideTheTransaction() {
+		this.service.routedInsideTheTransaction(() -> this.wallets.findAll().get(0).balance += 10);
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void nativeQueryReturnsFreshEntitiesIfTheKeyIsSetInsideTheTransaction() {
+		this.service.routedInsideTheTransaction(
+				() -> ((Wallet) this.entities.createNativeQuery("SELECT * FROM wallet", Wallet.class)
+					.getSingleResult()).balance += 10);
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void keyMayBeSetInsideAReadOnlyTransaction() {
+		assertThat(this.service.locked(() -> transaction(true, () -> Database.SELECTED.select(() -> read(1).balance))))
+			.isEqualTo(100);
+	}
+
+	@Test
+	void keyMayBeSetInsideTheCallersTransaction() {
+		transaction(false, () -> this.service.routedInsideTheLock(this::deposit));
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void changeBeforeTheDatabaseIsKnownIsRejectedIfItRestsOnAnOlderRow() {
+		assertThatExceptionOfType(ObjectOptimisticLockingFailureException.class)
+			.isThrownBy(() -> this.service.locked(() -> transaction(false, () -> {
+				Database.current.set(Database.SELECTED);
+				this.earlier.balance += 10;
+				return null;
+			})));
+		assertBalances(0, 100);
+	}
+
+	@Test
+	void readOnlyTransactionUsesTheReplicaAndTheNextOneUsesThePrimary() {
+		this.application.routeReadOnlyTransactionsToTheReplica();
+		this.service.locked(() -> {
+			assertThat(transaction(true,
+					() -> this.entities.createNativeQuery("SELECT current_schema()").getSingleResult()))
+				.isEqualTo(Database.DEFAULT.schema());
+			return transaction(false, this::deposit);
+		});
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void replicaDoesNotReplaceWhatWasReloadedFromThePrimary() {
+		this.application.routeReadOnlyTransactionsToTheReplica();
+		this.service.locked(this::depositWithRepository);
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void entityThatIsFirstReadFromTheReplicaUnderTheLockIsStale() {
+		this.application.routeReadOnlyTransactionsToTheReplica();
+		this.entities.clear();
+		this.service.locked(this::depositWithRepository);
+		assertBalances(0, 10);
+	}
+
+	@Test
+	void readWriteTransactionKeepsRepositoryCallsOnThePrimary() {
+		this.application.routeReadOnlyTransactionsToTheReplica();
+		this.entities.clear();
+		this.service.lockedTransaction(this::depositWithRepository);
+		assertBalances(0, 110);
+	}
+
+}

@@ -1,0 +1,4 @@
+/**
+ * Applications whose data source selects one of several databases.
+ */
+package io.distributedlock.application.routing;
