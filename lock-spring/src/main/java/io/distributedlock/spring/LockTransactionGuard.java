@@ -9,6 +9,7 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LossReason;
 import io.distributedlock.spring.held.OptionalLock;
+import io.distributedlock.spring.persistence.EarlierReads;
 import io.distributedlock.spring.transaction.ThreadTransactions;
 import io.distributedlock.spring.transaction.TransactionManagerAdvice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -39,6 +40,13 @@ public final class LockTransactionGuard implements TransactionExecutionListener 
 	 */
 	public LockTransactionGuard(Supplier<Duration> commitMargin) {
 		this.commitMargin = commitMargin;
+	}
+
+	@Override
+	public void beforeBegin(TransactionExecution transaction) {
+		if (isOfThread(transaction)) {
+			EarlierReads.beforeTransaction(transaction.isReadOnly());
+		}
 	}
 
 	@Override
