@@ -96,7 +96,8 @@ final class SpringTransactionRule implements TransactionRule {
 					" at REPEATABLE READ that has already executed a statement. Its snapshot can be older"
 							+ " than the lock, so the call could overwrite the changes of the previous holder. "
 							+ MOVE_OUT + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
-							+ " on the method that begins the transaction. If the lock protects"
+							+ " on the method that begins the transaction (with JTA, make it the default level"
+							+ " of the connections instead). If the lock protects"
 							+ " no data in this database, annotate the method that acquires the"
 							+ " lock with @Transactional(propagation = Propagation.NOT_SUPPORTED).");
 		}
@@ -105,7 +106,8 @@ final class SpringTransactionRule implements TransactionRule {
 					"{} acquires the lock '{}' inside a transaction that is already"
 							+ " active. The lock is held until that transaction completes. While"
 							+ " the caller waits for the lock, it keeps its database connection."
-							+ " At REPEATABLE READ, it can read data that is older than the lock. " + MOVE_OUT,
+							+ " At REPEATABLE READ, and in every MongoDB transaction, it can read data that is"
+							+ " older than the lock. " + MOVE_OUT,
 					call.location());
 		}
 	}
