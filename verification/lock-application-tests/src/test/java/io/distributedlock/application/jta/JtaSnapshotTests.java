@@ -63,12 +63,9 @@ class JtaSnapshotTests {
 
 	@Test
 	@Tag("all")
-	void callRunsIfTheTransactionHasExecutedNoStatement() {
+	void callRunsIfTheTransactionHasNotUsedTheEntityManager() {
 		start("repeatable read");
-		this.service.inTransaction(() -> {
-			this.service.referToCounter();
-			this.service.increment();
-		});
+		this.service.inTransaction(this.service::increment);
 		assertThat(stored()).isEqualTo("1");
 	}
 
@@ -123,10 +120,6 @@ class JtaSnapshotTests {
 
 		public Counter counter() {
 			return this.entities.find(Counter.class, 1);
-		}
-
-		public void referToCounter() {
-			this.entities.getReference(Counter.class, 2);
 		}
 
 		@Transactional
