@@ -166,7 +166,8 @@ final class RoutedSession implements SessionEventListener {
 		}
 		catch (OptimisticLockingFailureException ex) {
 			// At a commit, Spring reports only the exceptions of JPA as conflicts.
-			throw new OptimisticLockException(ex.getMessage(), ex);
+			// Hibernate 6 would replace this exception with its cause, so it has none.
+			throw new OptimisticLockException(ex.getMessage());
 		}
 	}
 
