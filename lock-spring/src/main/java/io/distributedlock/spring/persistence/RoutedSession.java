@@ -2,6 +2,7 @@ package io.distributedlock.spring.persistence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
@@ -68,6 +69,9 @@ final class RoutedSession implements SessionEventListener {
 	/** True after the check of a transaction, and during a check outside of one. */
 	private boolean checked;
 
+	/** Whether a read-only transaction has selected the session's connection. */
+	private boolean mayHoldReplica;
+
 	private RoutedSession(SessionImplementor session, @Nullable DataSource dataSource) {
 		this.session = session;
 		this.router = isRouter(dataSource) ? dataSource : null;
@@ -129,9 +133,15 @@ final class RoutedSession implements SessionEventListener {
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
 			SessionImplementor session = open.isEmpty() ? null : HibernateSessions.find(resource);
 			if (session != null && open.containsKey(session) && !session.isTransactionInProgress()) {
-				open.get(session).check(readOnly);
+				open.get(session).beforeBegin(readOnly);
 			}
 		}
+	}
+
+	private void beforeBegin(boolean readOnly) {
+		check(readOnly);
+		this.mayHoldReplica |= readOnly && this.router != null
+				&& !HibernateSessions.hasPhysicalConnection(this.session);
 	}
 
 	private static void beforeLoad(LoadEvent event, LoadEventListener.LoadType type) {
@@ -193,6 +203,12 @@ final class RoutedSession implements SessionEventListener {
 			return;
 		}
 		boolean transaction = this.session.isTransactionInProgress();
+		if (!transaction && this.mayHoldReplica) {
+			// By default, a session keeps its connection. The one from before the lock
+			// was returned, and a replica that took its place must not receive writes.
+			this.mayHoldReplica = false;
+			HibernateSessions.giveConnectionBack(this.session);
+		}
 		boolean borrows = !transaction && !HibernateSessions.hasPhysicalConnection(this.session);
 		this.checked = true;
 		try {
@@ -211,6 +227,9 @@ final class RoutedSession implements SessionEventListener {
 			this.checked = transaction;
 			if (borrows && HibernateSessions.hasPhysicalConnection(this.session)) {
 				HibernateSessions.giveConnectionBack(this.session);
+			}
+			else if (!transaction && !borrows) {
+				HibernateSessions.endReading(this.session);
 			}
 		}
 	}
@@ -248,7 +267,16 @@ final class RoutedSession implements SessionEventListener {
 	}
 
 	private static List<?> identify(Connection connection) throws SQLException {
-		return Arrays.asList(connection.getMetaData().getURL(), connection.getCatalog(), connection.getSchema());
+		return Arrays.asList(connection.getMetaData().getURL(), connection.getCatalog(), schema(connection));
+	}
+
+	private static @Nullable String schema(Connection connection) throws SQLException {
+		try {
+			return connection.getSchema();
+		}
+		catch (SQLFeatureNotSupportedException | AbstractMethodError ex) {
+			return null;
+		}
 	}
 
 	private void reloadFrom(List<?> database) {
