@@ -60,8 +60,10 @@
 		<spring-boot.version>4.2.0</spring-boot.version>
 		<!-- As Spring Boot has it; only for tests. -->
 		<kotlin.version>2.4.21</kotlin.version>
+		<agroal.version>2.8</agroal.version>
 		<archunit.version>1.5.0</archunit.version>
 		<atomikos.version>6.0.0</atomikos.version>
+		<c3p0.version>0.11.2</c3p0.version>
 		<curator.version>5.9.0</curator.version>
 		<codemonstur-embedded-redis.version>1.4.4</codemonstur-embedded-redis.version>
 		<signal-embedded-redis.version>0.9.1</signal-embedded-redis.version>
