@@ -220,12 +220,7 @@ public final class Session implements AutoCloseable {
 
 	/** Cuts the connection, from another thread. */
 	public void abort() {
-		try {
-			this.connection.abort(Runnable::run);
-		}
-		catch (SQLException | RuntimeException ex) {
-			logger.debug("A connection could not be aborted", ex);
-		}
+		this.sessions.abort(this.connection);
 	}
 
 	/**

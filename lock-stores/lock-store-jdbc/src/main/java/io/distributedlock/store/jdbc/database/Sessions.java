@@ -7,6 +7,7 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
@@ -45,6 +46,8 @@ public final class Sessions {
 
 	private volatile MultiHostUrl hosts = MultiHostUrl.NONE;
 
+	private volatile DriverConnection driver = new DriverConnection(null);
+
 	private volatile BooleanSupplier poolIsBusy = () -> false;
 
 	private volatile boolean networkTimeouts = true;
@@ -68,6 +71,7 @@ public final class Sessions {
 	public void learn(Connection connection) throws SQLException {
 		String url = String.valueOf(connection.getMetaData().getURL());
 		this.hosts = MultiHostUrl.of(url);
+		this.driver = DriverConnection.of(connection);
 		if (this.hosts.switchesAfterStatements(connection)) {
 			// The driver would switch the connection before the timeout is restored.
 			this.networkTimeouts = false;
@@ -140,19 +144,36 @@ public final class Sessions {
 				// This pool would hand out the closed connection until it validates it.
 				tomcat.getClass().getMethod("setDiscarded", boolean.class).invoke(tomcat, true);
 			}
-			connection.abort(Runnable::run);
+			// By default, Agroal would never notice. Its handle cannot be unwrapped.
+			Object handle = Objects.requireNonNullElse(Wrappers.get(connection, "getTargetConnection"), connection);
+			if (handle.getClass().getName().startsWith("io.agroal.")) {
+				Wrappers.get(handle, "getHandler", "setFlushOnly");
+			}
+			this.driver.abort(connection);
 		}
 		catch (SQLException | ReflectiveOperationException | RuntimeException ex) {
 			logger.debug("A connection could not be aborted", ex);
 		}
 		try {
-			// HikariCP evicts a connection only if a call fails with a connection error.
+			// Most pools evict a connection only if a call on their handle fails.
 			connection.prepareStatement("SELECT 1").close();
 			return false;
 		}
 		catch (SQLException | RuntimeException ex) {
 			logger.trace("The aborted connection is closed", ex);
 			return true;
+		}
+	}
+
+	/**
+	 * Ends a call that blocks another thread, which then discards the connection.
+	 */
+	public void abort(Connection connection) {
+		try {
+			this.driver.abort(connection);
+		}
+		catch (SQLException | RuntimeException ex) {
+			logger.debug("A connection could not be aborted", ex);
 		}
 	}
 

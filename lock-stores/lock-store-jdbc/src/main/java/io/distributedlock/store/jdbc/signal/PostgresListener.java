@@ -345,15 +345,6 @@ public final class PostgresListener implements AutoCloseable {
 		}
 	}
 
-	private static void abort(Connection connection) {
-		try {
-			connection.abort(Runnable::run);
-		}
-		catch (SQLException | RuntimeException ex) {
-			logger.debug("The LISTEN connection could not be aborted", ex);
-		}
-	}
-
 	private boolean isWanted() {
 		return !this.closed && !this.suspended;
 	}
@@ -393,7 +384,7 @@ public final class PostgresListener implements AutoCloseable {
 			LockSupport.parkNanos(this, 1_000_000);
 		}
 		if (this.current == connection) {
-			abort(connection);
+			this.sessions.abort(connection);
 		}
 	}
 

@@ -89,7 +89,8 @@ class DriverMatrixTests {
 
 	static Stream<Arguments> cells() {
 		List<Arguments> cells = new ArrayList<>();
-		for (Pool pool : List.of(Pool.HIKARI, Pool.HIKARI_WITHOUT_AUTO_COMMIT, Pool.DRUID, Pool.TOMCAT)) {
+		for (Pool pool : List.of(Pool.HIKARI, Pool.HIKARI_WITHOUT_AUTO_COMMIT, Pool.DRUID, Pool.TOMCAT, Pool.DBCP2,
+				Pool.C3P0, Pool.AGROAL)) {
 			FOR_ALL_POOLS.forEach((url) -> cells.add(Arguments.of(pool, url)));
 		}
 		FOR_HIKARI.forEach((url) -> cells.add(Arguments.of(Pool.HIKARI, url)));

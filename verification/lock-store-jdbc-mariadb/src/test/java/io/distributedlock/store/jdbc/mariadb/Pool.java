@@ -6,12 +6,17 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 
 import javax.sql.DataSource;
 
 import com.alibaba.druid.pool.DruidDataSource;
+import com.mchange.v2.c3p0.ComboPooledDataSource;
 import com.zaxxer.hikari.HikariDataSource;
+import io.agroal.api.AgroalDataSource;
+import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplier;
+import org.apache.commons.dbcp2.BasicDataSource;
 import org.apache.shardingsphere.driver.api.yaml.YamlShardingSphereDataSourceFactory;
 
 /**
@@ -19,7 +24,7 @@ import org.apache.shardingsphere.driver.api.yaml.YamlShardingSphereDataSourceFac
  */
 enum Pool {
 
-	HIKARI, HIKARI_WITHOUT_AUTO_COMMIT, DRUID, TOMCAT, SHARDING_SPHERE;
+	HIKARI, HIKARI_WITHOUT_AUTO_COMMIT, DRUID, TOMCAT, DBCP2, C3P0, AGROAL, SHARDING_SPHERE;
 
 	static final int SIZE = 3;
 
@@ -29,6 +34,9 @@ enum Pool {
 			case HIKARI_WITHOUT_AUTO_COMMIT -> hikari(url, initSql, false);
 			case DRUID -> druid(url, initSql);
 			case TOMCAT -> tomcat(url, initSql);
+			case DBCP2 -> dbcp2(url, initSql);
+			case C3P0 -> c3p0(url);
+			case AGROAL -> agroal(url, initSql);
 			case SHARDING_SPHERE -> shardingSphere(List.of(url), initSql, "");
 		};
 	}
@@ -68,6 +76,32 @@ enum Pool {
 		pool.setTestOnBorrow(true);
 		pool.setValidationQuery("SELECT 1");
 		return pool;
+	}
+
+	private static DataSource dbcp2(String url, String initSql) {
+		BasicDataSource pool = new BasicDataSource();
+		pool.setUrl(url);
+		pool.setMaxTotal(SIZE);
+		pool.setMaxWait(Duration.ofSeconds(30));
+		pool.setConnectionInitSqls(List.of(initSql));
+		return pool;
+	}
+
+	/** This pool has no setting for an initial statement. */
+	private static DataSource c3p0(String url) {
+		ComboPooledDataSource pool = new ComboPooledDataSource();
+		pool.setJdbcUrl(url);
+		pool.setMaxPoolSize(SIZE);
+		pool.setCheckoutTimeout(30_000);
+		return pool;
+	}
+
+	/** With its defaults, this pool never checks a connection. */
+	private static DataSource agroal(String url, String initSql) throws SQLException {
+		return AgroalDataSource
+			.from(new AgroalDataSourceConfigurationSupplier().connectionPoolConfiguration((pool) -> pool.maxSize(SIZE)
+				.acquisitionTimeout(Duration.ofSeconds(30))
+				.connectionFactoryConfiguration((factory) -> factory.jdbcUrl(url).initialSql(initSql))));
 	}
 
 	/** The data sources are named ds0, ds1 and so on. */
