@@ -46,7 +46,7 @@ final class RecordingDatabase implements AutoCloseable {
 	private static final Pattern BACKGROUND = Pattern.compile("-(poll|messages|listen|idle)");
 
 	private static final Pattern UNKNOWN_TO_H2 = Pattern.compile("FORCE INDEX \\(PRIMARY\\)|WITH \\([A-Z, ]+\\)"
-			+ "|FOR UPDATE.*|ON DUPLICATE KEY.*|ON CONFLICT DO NOTHING");
+			+ "|FOR UPDATE.*|ON DUPLICATE KEY.*|ON CONFLICT DO NOTHING|(?<=^DELETE )\\S+ (?=FROM)");
 
 	/** What remains of a command's timeout of one minute depends on the machine. */
 	private static final Pattern REMAINING_SECONDS = Pattern.compile("(?<=lock_wait_timeout = )[456]\\d\\b");

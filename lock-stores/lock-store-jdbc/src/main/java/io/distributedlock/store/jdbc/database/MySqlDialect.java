@@ -79,6 +79,17 @@ class MySqlDialect implements SqlDialect {
 	}
 
 	@Override
+	public String deleteByKey(String table) {
+		// Only the syntax for several tables accepts an index hint.
+		return "DELETE " + table + " FROM " + table + " " + lockHint(true);
+	}
+
+	@Override
+	public boolean scansInKeyOrder() {
+		return true;
+	}
+
+	@Override
 	public InsertMode insertMode() {
 		// A batch may return no update counts.
 		return InsertMode.MULTI_ROW;

@@ -136,6 +136,24 @@ public interface SqlDialect {
 	}
 
 	/**
+	 * Returns the start of a statement that deletes several rows by key, and does not
+	 * wait for other rows.
+	 * @param table the name of the table
+	 * @return the statement without its condition
+	 */
+	default String deleteByKey(String table) {
+		return "DELETE FROM " + table + " " + lockHint(true);
+	}
+
+	/**
+	 * Returns whether a search can continue at a key without sorting or random reads.
+	 * @return whether rows are stored in the order of their keys
+	 */
+	default boolean scansInKeyOrder() {
+		return false;
+	}
+
+	/**
 	 * Returns the table hint for a query that must find locked rows without waiting.
 	 * @return the hint, possibly empty
 	 */

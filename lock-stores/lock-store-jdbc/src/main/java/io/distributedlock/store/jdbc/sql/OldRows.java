@@ -5,101 +5,130 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
+import io.distributedlock.store.jdbc.database.SqlDialect;
 import io.distributedlock.store.jdbc.database.TableNames;
 
 /**
  * Finds and removes rows that nobody uses any more. What is old is found without locking
  * it and removed by key: a statement that looks for what it removes would lock all that
  * it sees.
+ *
+ * @param dialect the database
+ * @param table the table of the rows
+ * @param keyColumns the primary key, which starts with {@code lock_key}
+ * @param timeColumns the columns that all contain a past time in an old row
+ * @param unreferenced a further condition of the search, possibly empty
  */
-final class OldRows {
-
-	private final TableNames names;
-
-	private final boolean limitInSql;
-
-	OldRows(LockTables tables) {
-		this.names = tables.names();
-		// For setMaxRows, MySQL's driver would overwrite the session's sql_select_limit.
-		this.limitInSql = !tables.dialect().sql().allRows().isEmpty();
-	}
+record OldRows(SqlDialect dialect, String table, List<String> keyColumns, List<String> timeColumns,
+		String unreferenced) {
 
 	/**
 	 * Finds locks that have been free, and tokens that have been passed by the clock,
 	 * since some time, and that have neither a queue nor shares: as long as the row is
 	 * free, nobody gets into it.
 	 */
-	List<String> oldRows(Connection connection, long before, int limit) throws SQLException {
-		String sql = "SELECT l.lock_key FROM " + this.names.locks()
-				+ " l WHERE l.expires_at < ? AND l.last_token < ? AND NOT EXISTS (SELECT 1 FROM " + this.names.waiters()
-				+ " w WHERE w.lock_key = l.lock_key) AND NOT EXISTS (SELECT 1 FROM " + this.names.claims()
-				+ " c WHERE c.lock_key = l.lock_key)";
-		List<String> keys = new ArrayList<>();
-		try (PreparedStatement statement = connection
-			.prepareStatement(this.limitInSql ? sql + " LIMIT " + limit : sql)) {
-			statement.setMaxRows(this.limitInSql ? 0 : limit);
-			statement.setLong(1, before);
-			statement.setLong(2, before);
+	static OldRows locks(LockTables tables) {
+		TableNames names = tables.names();
+		return new OldRows(tables.dialect().sql(), names.locks(), List.of("lock_key"),
+				List.of("expires_at", "last_token"),
+				" AND NOT EXISTS (SELECT 1 FROM " + names.waiters() + " w WHERE w.lock_key = l.lock_key)"
+						+ " AND NOT EXISTS (SELECT 1 FROM " + names.claims() + " c WHERE c.lock_key = l.lock_key)");
+	}
+
+	static OldRows waiters(LockTables tables) {
+		return new OldRows(tables.dialect().sql(), tables.names().waiters(), List.of("lock_key", "instance"),
+				List.of("expires_at"), "");
+	}
+
+	static OldRows claims(LockTables tables) {
+		return new OldRows(tables.dialect().sql(), tables.names().claims(), List.of("lock_key", "attempt"),
+				List.of("expires_at"), "");
+	}
+
+	/**
+	 * Deletes the row of a startup check. The statement does not change between versions,
+	 * because a SQL firewall that rejects it would prevent the startup.
+	 */
+	static void deleteTestRow(LockTables tables, Connection connection, String key) throws SQLException {
+		try (PreparedStatement statement = Sql
+			.of("DELETE FROM " + tables.names().locks() + " WHERE lock_key = " + tables.names().key()
+					+ " AND expires_at < ? AND last_token < ?", key, Long.MAX_VALUE, Long.MAX_VALUE)
+			.prepare(connection)) {
+			statement.executeUpdate();
+		}
+	}
+
+	/**
+	 * Returns the primary keys of old rows.
+	 * @param from the first lock key, if the database scans in the order of the keys
+	 */
+	List<List<String>> find(Connection connection, String from, long before, int limit) throws SQLException {
+		Sql sql = Sql.of(select() + " l WHERE ").append(isOld(before)).append(this.unreferenced);
+		if (this.dialect.scansInKeyOrder()) {
+			sql = sql.append(" AND lock_key >= ? ORDER BY lock_key", from);
+		}
+		// For setMaxRows, MySQL's driver would overwrite the session's sql_select_limit.
+		return this.dialect.allRows().isEmpty() ? keys(connection, sql, limit)
+				: keys(connection, sql.append(" LIMIT " + limit), 0);
+	}
+
+	/**
+	 * Deletes the rows that are still old, in the caller's transaction. The query skips
+	 * locked rows, and the delete visits only rows that the query has locked. Neither
+	 * waits for a row, so the transaction cannot be part of a deadlock (rule D38).
+	 */
+	int delete(Connection connection, List<List<String>> keys, long before) throws SQLException {
+		Sql lock = Sql.of(select() + " " + this.dialect.lockHint(true))
+			.append(where(keys, before))
+			.append(this.dialect.allRows() + " " + this.dialect.lockClause(true));
+		List<List<String>> locked = keys(connection, lock, 0);
+		if (locked.isEmpty()) {
+			return 0;
+		}
+		try (PreparedStatement statement = Sql.of(this.dialect.deleteByKey(this.table))
+			.append(where(locked, before))
+			.prepare(connection)) {
+			return statement.executeUpdate();
+		}
+	}
+
+	private String select() {
+		return "SELECT " + String.join(", ", this.keyColumns) + " FROM " + this.table;
+	}
+
+	private Sql isOld(long before) {
+		return new Sql(String.join(" < ? AND ", this.timeColumns) + " < ?",
+				Collections.nCopies(this.timeColumns.size(), before));
+	}
+
+	private Sql where(List<List<String>> keys, long before) {
+		int rows = TableNames.padded(keys.size());
+		List<String> values = new ArrayList<>();
+		for (int i = 0; i < rows; i++) {
+			values.addAll(keys.get(i % keys.size()));
+		}
+		String key = this.dialect.key();
+		String matches = (this.keyColumns.size() == 1)
+				? "lock_key IN (" + String.join(", ", Collections.nCopies(rows, key)) + ")" : String.join(" OR ",
+						Collections.nCopies(rows, "lock_key = " + key + " AND " + this.keyColumns.get(1) + " = ?"));
+		return Sql.of(" WHERE (" + matches + ") AND ", values.toArray()).append(isOld(before));
+	}
+
+	private List<List<String>> keys(Connection connection, Sql sql, int maxRows) throws SQLException {
+		List<List<String>> keys = new ArrayList<>();
+		try (PreparedStatement statement = sql.prepare(connection)) {
+			statement.setMaxRows(maxRows);
 			try (ResultSet result = statement.executeQuery()) {
 				while (result.next()) {
-					keys.add(result.getString(1));
+					keys.add((this.keyColumns.size() == 1) ? List.of(result.getString(1))
+							: List.of(result.getString(1), result.getString(2)));
 				}
 			}
 		}
 		return keys;
-	}
-
-	/**
-	 * Removes rows that are still old.
-	 * @param keys sorted
-	 */
-	int deleteOldRows(Connection connection, List<String> keys, long before) throws SQLException {
-		int deleted = 0;
-		int[] counts = LockTables.batch(connection,
-				"DELETE FROM " + this.names.locks() + " WHERE lock_key = " + this.names.key()
-						+ " AND expires_at < ? AND last_token < ?",
-				keys.stream().map((key) -> new Object[] { key, before, before }).toList());
-		for (int count : counts) {
-			deleted += Math.max(0, count);
-		}
-		return deleted;
-	}
-
-	/**
-	 * Removes entries of those that have not asked for a long time.
-	 * @return how many were found
-	 */
-	int deleteOldWaiters(Connection connection, long before, int limit) throws SQLException {
-		return deleteOld(connection, this.names.waiters(), "instance", before, limit);
-	}
-
-	/**
-	 * Removes shares that ended a long time ago, and places like those of waiters.
-	 * @return how many were found
-	 */
-	int deleteOldClaims(Connection connection, long before, int limit) throws SQLException {
-		return deleteOld(connection, this.names.claims(), "attempt", before, limit);
-	}
-
-	private int deleteOld(Connection connection, String table, String name, long before, int limit)
-			throws SQLException {
-		String sql = "SELECT lock_key, " + name + " FROM " + table + " WHERE expires_at < ?";
-		List<Object[]> old = new ArrayList<>();
-		try (PreparedStatement statement = connection
-			.prepareStatement(this.limitInSql ? sql + " LIMIT " + limit : sql)) {
-			statement.setMaxRows(this.limitInSql ? 0 : limit);
-			statement.setLong(1, before);
-			try (ResultSet result = statement.executeQuery()) {
-				while (result.next()) {
-					old.add(new Object[] { result.getString(1), result.getString(2), before });
-				}
-			}
-		}
-		LockTables.batch(connection, "DELETE FROM " + table + " WHERE lock_key = " + this.names.key() + " AND " + name
-				+ " = ? AND expires_at < ?", old);
-		return old.size();
 	}
 
 }

@@ -87,7 +87,7 @@ public final class SkipLockedCheck {
 					: OwnThread.callWithin(this.timeout, "distributed-lock-skip-locked", () -> isSkipped(keys));
 			// The commit also proves that this transaction was still open during the
 			// test.
-			new OldRows(this.tables).deleteOldRows(session.connection(), keys, Long.MAX_VALUE);
+			OldRows.deleteTestRow(this.tables, session.connection(), keys.get(0));
 			session.commit();
 			return locks;
 		}

@@ -115,7 +115,7 @@ public final class StartupChecks {
 		this.tables.claims().readQueues(session.connection(), again, keys);
 		this.tables.claims().readClaims(session.connection(), again, keys);
 		write(session, row, now + 1, caller);
-		new OldRows(this.tables).deleteOldRows(session.connection(), keys, Long.MAX_VALUE);
+		OldRows.deleteTestRow(this.tables, session.connection(), id);
 		this.tables.claims().deleteWaiter(session.connection(), id, this.options.instanceId());
 		this.tables.claims().deleteClaim(session.connection(), id, caller);
 	}

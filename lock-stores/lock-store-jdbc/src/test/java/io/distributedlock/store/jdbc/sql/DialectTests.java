@@ -96,12 +96,14 @@ class DialectTests {
 				.containsExactly(new Reservation("b", "attempt-2000"));
 			assertThat(ahead).containsExactly(0);
 			assertThat(tables.readWord(connection, "jvm-1")).isEmpty();
-			OldRows old = new OldRows(tables);
-			assertThat(old.deleteOldWaiters(connection, 0, 10)).isZero();
-			assertThat(old.oldRows(connection, Long.MAX_VALUE, 10)).containsExactly("b");
-			assertThat(old.deleteOldRows(connection, List.of("b"), Long.MAX_VALUE)).isOne();
-			assertThat(old.deleteOldClaims(connection, Long.MAX_VALUE, 10)).isEqualTo(3);
-			assertThat(old.oldRows(connection, Long.MAX_VALUE, 10)).containsExactly("c");
+			assertThat(OldRows.waiters(tables).find(connection, "", 0, 10)).isEmpty();
+			OldRows old = OldRows.locks(tables);
+			assertThat(old.find(connection, "", Long.MAX_VALUE, 10)).containsExactly(List.of("b"));
+			assertThat(old.delete(connection, List.of(List.of("b")), Long.MAX_VALUE)).isOne();
+			OldRows claims = OldRows.claims(tables);
+			assertThat(claims.delete(connection, claims.find(connection, "", Long.MAX_VALUE, 10), Long.MAX_VALUE))
+				.isEqualTo(3);
+			assertThat(old.find(connection, "", Long.MAX_VALUE, 10)).containsExactly(List.of("c"));
 		}
 		if (dialect == Dialect.SQLSERVER) {
 			assertThat(statements).as("its driver sends texts as NVARCHAR, for which the index of a VARCHAR may not do")
