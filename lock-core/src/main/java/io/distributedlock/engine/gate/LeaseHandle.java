@@ -377,6 +377,11 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold permits Nes
 		return this.releaseAwaited;
 	}
 
+	/** Returns whether the store has failed to confirm the release. */
+	public boolean isReleaseUnconfirmed() {
+		return this.hold.silence != null;
+	}
+
 	public boolean endRelease(KeyGate.Closing closing) {
 		if (closing == KeyGate.Closing.AGAIN) {
 			return false;
