@@ -21,6 +21,8 @@ import io.distributedlock.engine.store.StoreBatch;
  */
 public final class LeaseGroup implements MultiLease {
 
+	private static final int SLICE = 1000;
+
 	private final List<Lease> leases;
 
 	private final AtomicBoolean open = new AtomicBoolean(true);
@@ -68,8 +70,7 @@ public final class LeaseGroup implements MultiLease {
 	}
 
 	/**
-	 * Gives leases back, the last one first, and waits for the answers to all of them
-	 * together.
+	 * Gives leases back, the last one first, and waits for the replies to each slice.
 	 * @return true if all were held until now
 	 */
 	public static boolean releaseAll(Collection<? extends Lease> leases) {
@@ -77,10 +78,11 @@ public final class LeaseGroup implements MultiLease {
 		List<Lease> others = new ArrayList<>();
 		split(leases, handles, others);
 		Collections.reverse(handles);
-		List<KeyGate.Closing> closings = begin(handles);
 		boolean held = true;
-		for (int i = 0; i < closings.size(); i++) {
-			held &= handles.get(i).endRelease(closings.get(i));
+		for (int from = 0; from < handles.size();) {
+			for (KeyGate.Closing closing : begin(slice(handles, from))) {
+				held &= handles.get(from++).endRelease(closing);
+			}
 		}
 		for (Lease other : others) {
 			held &= other.release();
@@ -93,14 +95,36 @@ public final class LeaseGroup implements MultiLease {
 		List<Lease> others = new ArrayList<>();
 		split(leases, handles, others);
 		Collections.reverse(handles);
-		List<KeyGate.Closing> closings = begin(handles);
-		List<CompletableFuture<Boolean>> outcomes = new ArrayList<>(leases.size());
-		for (int i = 0; i < closings.size(); i++) {
-			outcomes.add(handles.get(i).endReleaseAsync(closings.get(i)));
+		CompletableFuture<Boolean> held = releaseAsync(handles, 0);
+		for (Lease other : others) {
+			held = held.thenCombine(other.releaseAsync(), Boolean::logicalAnd);
 		}
-		others.forEach((other) -> outcomes.add(other.releaseAsync().toCompletableFuture()));
+		return held;
+	}
+
+	private static CompletableFuture<Boolean> releaseAsync(List<LeaseHandle> handles, int from) {
+		List<KeyGate.Closing> closings = begin(slice(handles, from));
+		List<CompletableFuture<Boolean>> outcomes = new ArrayList<>(closings.size());
+		for (int i = 0; i < closings.size(); i++) {
+			outcomes.add(handles.get(from + i).endReleaseAsync(closings.get(i)));
+		}
+		int next = from + closings.size();
 		return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
-			.thenApply((done) -> outcomes.stream().allMatch(CompletableFuture::join));
+			.thenCompose((done) -> (next < handles.size()) ? releaseAsync(handles, next)
+					: CompletableFuture.completedFuture(true))
+			.thenApply((rest) -> rest && outcomes.stream().allMatch(CompletableFuture::join));
+	}
+
+	/**
+	 * Returns the leases to release next. Each slice has the full command timeout, and
+	 * later slices are still renewed. After a failure, all remaining leases go together,
+	 * so that an outage delays the caller by at most two timeouts.
+	 */
+	private static List<LeaseHandle> slice(List<LeaseHandle> handles, int from) {
+		boolean failed = handles.subList(Math.max(0, from - SLICE), from)
+			.stream()
+			.anyMatch(LeaseHandle::isReleaseUnconfirmed);
+		return handles.subList(from, failed ? handles.size() : Math.min(from + SLICE, handles.size()));
 	}
 
 	private static void split(Collection<? extends Lease> leases, List<LeaseHandle> handles, List<Lease> others) {
