@@ -1,5 +1,7 @@
 package io.distributedlock.store.jdbc.database;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -56,7 +58,13 @@ enum MultiHostUrl {
 	 * Returns the driver's connection if only its {@code close()} prevents a reconnect.
 	 */
 	@Nullable Connection reconnecting(Connection connection) {
-		return (this != NONE) ? (Connection) Wrappers.unwrap(connection, this.connectionType) : null;
+		Object driver = (this != NONE) ? Wrappers.unwrap(connection, this.connectionType) : null;
+		// Some pools unwrap too far. Only MySQL's outer proxy remembers a close().
+		if (driver != null && Wrappers.get(driver, "getThisAsProxy") instanceof InvocationHandler handler) {
+			Class<?> type = driver.getClass();
+			return (Connection) Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), handler);
+		}
+		return (Connection) driver;
 	}
 
 	/**

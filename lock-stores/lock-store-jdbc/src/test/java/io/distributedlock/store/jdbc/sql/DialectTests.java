@@ -122,6 +122,8 @@ class DialectTests {
 		return Proxies.connections(source, (connection, method, arguments) -> {
 			if (method.getName().equals("prepareStatement")) {
 				statements.add((String) arguments[0]);
+				// H2 accepts table hints only in queries.
+				arguments[0] = ((String) arguments[0]).replaceAll("^(DELETE FROM \\w+) WITH \\(.*?\\)", "$1");
 			}
 			return method.invoke(connection, arguments);
 		});
