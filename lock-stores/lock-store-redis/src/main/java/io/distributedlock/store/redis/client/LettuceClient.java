@@ -470,6 +470,7 @@ public final class LettuceClient implements AutoCloseable {
 		this.closed = true;
 		CompletableFuture.allOf(this.starting.toArray(CompletableFuture<?>[]::new))
 			.thenCompose((done) -> this.clusterConnections.close())
+			.thenRun(this.resolver::close)
 			.thenCompose((done) -> this.guards.cancelSetups())
 			.thenCompose((done) -> this.client.shutdownAsync(0, 1, TimeUnit.SECONDS))
 			.thenCompose((done) -> (this.signalClient != null) ? this.signalClient.shutdownAsync(0, 1, TimeUnit.SECONDS)

@@ -14,10 +14,14 @@ import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.resolver.AddressResolver;
+import io.netty.resolver.AddressResolverGroup;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.util.Assert;
 
 /**
  * Resolves a host name with the resolver and the cache that Lettuce uses for new
@@ -30,6 +34,10 @@ final class LettuceResolver implements NettyCustomizer {
 
 	private final NettyCustomizer delegate;
 
+	private final Set<AddressResolver<?>> used = new HashSet<>();
+
+	private boolean closed;
+
 	private volatile @Nullable EventLoop loop;
 
 	LettuceResolver(@Nullable ClientResources application) {
@@ -40,6 +48,10 @@ final class LettuceResolver implements NettyCustomizer {
 	@Override
 	public void afterBootstrapInitialized(Bootstrap bootstrap) {
 		this.delegate.afterBootstrapInitialized(bootstrap);
+		AddressResolverGroup<?> group = bootstrap.config().resolver();
+		if (group != null) {
+			bootstrap.resolver(new RecordingGroup<>(group));
+		}
 	}
 
 	@Override
@@ -59,7 +71,7 @@ final class LettuceResolver implements NettyCustomizer {
 		}
 		SocketAddress name = resources.socketAddressResolver()
 			.resolve(RedisURI.create(server.getHostName(), server.getPort()));
-		Future<? extends List<?>> lookup = resources.addressResolverGroup().getResolver(executor).resolveAll(name);
+		Future<? extends List<?>> lookup = use(resources.addressResolverGroup(), executor).resolveAll(name);
 		try {
 			if (lookup.await(TIMEOUT.toMillis()) && lookup.isSuccess()) {
 				for (Object result : lookup.getNow()) {
@@ -73,6 +85,44 @@ final class LettuceResolver implements NettyCustomizer {
 			Thread.currentThread().interrupt();
 		}
 		return addresses;
+	}
+
+	private synchronized <T extends SocketAddress> AddressResolver<T> use(AddressResolverGroup<T> group,
+			EventExecutor executor) {
+		Assert.state(!this.closed, "The Redis client is closed.");
+		AddressResolver<T> resolver = group.getResolver(executor);
+		this.used.add(resolver);
+		return resolver;
+	}
+
+	/**
+	 * Closes the resolvers of this client's event loops, which must still run. Netty does
+	 * that only after a loop has ended, when the UDP socket can no longer be closed. A
+	 * later connection attempt gets no resolver, and Netty then closes its socket too.
+	 */
+	synchronized void close() {
+		this.closed = true;
+		this.used.forEach(AddressResolver::close);
+	}
+
+	private final class RecordingGroup<T extends SocketAddress> extends AddressResolverGroup<T> {
+
+		private final AddressResolverGroup<T> group;
+
+		RecordingGroup(AddressResolverGroup<T> group) {
+			this.group = group;
+		}
+
+		@Override
+		public AddressResolver<T> getResolver(EventExecutor executor) {
+			return newResolver(executor);
+		}
+
+		@Override
+		protected AddressResolver<T> newResolver(EventExecutor executor) {
+			return use(this.group, executor);
+		}
+
 	}
 
 }
