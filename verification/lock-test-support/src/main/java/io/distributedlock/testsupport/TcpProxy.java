@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TcpProxy implements AutoCloseable {
 
-	private final ServerSocket listener;
+	private final int port;
+
+	private volatile ServerSocket listener;
 
 	private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
@@ -61,6 +63,8 @@ public final class TcpProxy implements AutoCloseable {
 	private final Map<String, CompletableFuture<byte[]>> interceptions = new ConcurrentHashMap<>();
 
 	private volatile boolean disconnected;
+
+	private volatile boolean refusing;
 
 	private volatile int connectionToDrop;
 
@@ -89,22 +93,28 @@ public final class TcpProxy implements AutoCloseable {
 	 */
 	public TcpProxy(int port, int targetPort) {
 		this.targetPort = targetPort;
+		this.listener = listen(port);
+		this.port = this.listener.getLocalPort();
+	}
+
+	private ServerSocket listen(int port) {
 		try {
-			this.listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+			ServerSocket socket = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+			start(() -> {
+				while (true) {
+					Connection connection = new Connection(socket.accept());
+					start(connection::serve);
+				}
+			});
+			return socket;
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
-		start(() -> {
-			while (true) {
-				Connection connection = new Connection(this.listener.accept());
-				start(connection::serve);
-			}
-		});
 	}
 
 	public int port() {
-		return this.listener.getLocalPort();
+		return this.port;
 	}
 
 	public String address() {
@@ -129,6 +139,10 @@ public final class TcpProxy implements AutoCloseable {
 
 	public boolean hasOpenConnections() {
 		return !this.connections.isEmpty();
+	}
+
+	public int openConnections() {
+		return this.connections.size();
 	}
 
 	/**
@@ -265,6 +279,16 @@ public final class TcpProxy implements AutoCloseable {
 	}
 
 	/**
+	 * Closes all connections and the port, so that the operating system refuses new
+	 * connections until {@link #restore()}. The port should come from {@link FreePorts}.
+	 */
+	public void refuseConnections() {
+		this.refusing = true;
+		close(this.listener);
+		disconnect();
+	}
+
+	/**
 	 * Accepts connections and forwards replies again. If replies were discarded, the open
 	 * connections are closed, because their streams are incomplete.
 	 */
@@ -275,6 +299,10 @@ public final class TcpProxy implements AutoCloseable {
 		this.discardTrigger = null;
 		this.discardingReplies = false;
 		this.disconnected = false;
+		if (this.refusing) {
+			this.refusing = false;
+			this.listener = listen(this.port);
+		}
 	}
 
 	@Override
