@@ -182,6 +182,13 @@
 		</dependency>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
+			<artifactId>lock-embedded-postgres</artifactId>
+			<version>${project.version}</version>
+			<type>pom</type>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>io.distributedlock</groupId>
 			<artifactId>lock-spring</artifactId>
 			<version>${project.version}</version>
 			<type>test-jar</type>
@@ -212,6 +219,11 @@
 		<dependency>
 			<groupId>io.micrometer</groupId>
 			<artifactId>micrometer-tracing-test</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.postgresql</groupId>
+			<artifactId>postgresql</artifactId>
 			<scope>test</scope>
 		</dependency>
 		<!-- Only for the server binary in it. -->
