@@ -15,7 +15,7 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
  */
 enum Client {
 
-	LETTUCE_EPOLL, LETTUCE_NIO, JEDIS, HIKARI, JETCD_EPOLL, JETCD_NIO, ZOOKEEPER, ZOOKEEPER_EPOLL, ZOOKEEPER_NIO;
+	LETTUCE_EPOLL, LETTUCE_NIO, JEDIS, HIKARI, JETCD_EPOLL, JETCD_NIO, ZOOKEEPER, ZOOKEEPER_EPOLL;
 
 	boolean usesEpoll() {
 		return name().endsWith("_EPOLL");
@@ -37,8 +37,7 @@ enum Client {
 					"spring.data.redis.connect-timeout=250ms", "distributed-lock.redis.start-when-unavailable=true");
 			case HIKARI -> List.of(configuration(DataSourceAutoConfiguration.class),
 					"spring.datasource.hikari.maximum-pool-size=5", "spring.datasource.hikari.connection-timeout=250");
-			case ZOOKEEPER_EPOLL, ZOOKEEPER_NIO ->
-				List.of("zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty");
+			case ZOOKEEPER_EPOLL -> List.of("zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty");
 			case JETCD_EPOLL, JETCD_NIO, ZOOKEEPER -> List.of();
 		};
 	}

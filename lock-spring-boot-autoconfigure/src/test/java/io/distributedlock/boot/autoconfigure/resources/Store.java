@@ -31,7 +31,8 @@ enum Store {
 		}
 	},
 
-	ZOOKEEPER(Client.ZOOKEEPER, Client.ZOOKEEPER_EPOLL, Client.ZOOKEEPER_NIO) {
+	/** Only the client for TLS uses Netty, and it requires the epoll jar. */
+	ZOOKEEPER(Client.ZOOKEEPER, Client.ZOOKEEPER_EPOLL) {
 		@Override
 		void start(Servers servers) {
 			ZooKeeperServerProcess server = ZooKeeperServerProcess.start();
