@@ -26,7 +26,8 @@ record DriverConnection(@Nullable String type) {
 	}
 
 	void abort(Connection handle) throws SQLException {
-		// A connection that can no longer be unwrapped is already closed.
+		// A connection that can no longer be unwrapped is already closed. The reverse
+		// is not true, so other threads abort only through an AbortGuard.
 		if (((this.type != null) ? Wrappers.unwrap(handle, this.type) : handle) instanceof Connection connection) {
 			connection.abort(Runnable::run);
 		}

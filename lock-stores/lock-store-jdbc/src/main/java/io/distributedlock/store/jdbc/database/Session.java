@@ -24,6 +24,8 @@ public final class Session implements AutoCloseable {
 
 	private final Connection connection;
 
+	private final AbortGuard guard;
+
 	private final boolean autoCommit;
 
 	private final int isolation;
@@ -49,6 +51,7 @@ public final class Session implements AutoCloseable {
 			long deadline) {
 		this.sessions = sessions;
 		this.connection = connection;
+		this.guard = new AbortGuard(() -> sessions.abort(connection));
 		this.autoCommit = autoCommit;
 		this.isolation = isolation;
 		this.networkTimeout = networkTimeout;
@@ -220,7 +223,7 @@ public final class Session implements AutoCloseable {
 
 	/** Cuts the connection, from another thread. */
 	public void abort() {
-		this.sessions.abort(this.connection);
+		this.guard.abort();
 	}
 
 	/**
@@ -244,6 +247,7 @@ public final class Session implements AutoCloseable {
 				restore();
 			}
 		}
+		this.guard.beforeReturn();
 		try {
 			this.connection.close();
 		}

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.store.jdbc.database.AbortGuard;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
@@ -80,7 +81,7 @@ public final class PostgresListener implements AutoCloseable {
 
 	private volatile boolean suspended;
 
-	private volatile @Nullable Connection current;
+	private volatile @Nullable AbortGuard current;
 
 	private volatile @Nullable String trouble;
 
@@ -170,7 +171,8 @@ public final class PostgresListener implements AutoCloseable {
 		boolean known = this.useful;
 		this.useful = false;
 		Connection connection = this.source.getConnection();
-		this.current = connection;
+		AbortGuard guard = new AbortGuard(() -> this.sessions.abort(connection));
+		this.current = guard;
 		try {
 			boolean autoCommit = Session.settle(connection);
 			if (!known && !hasAnother()) {
@@ -202,6 +204,7 @@ public final class PostgresListener implements AutoCloseable {
 		}
 		finally {
 			try {
+				guard.beforeReturn();
 				connection.close();
 			}
 			finally {
@@ -374,7 +377,7 @@ public final class PostgresListener implements AutoCloseable {
 	 * piece; only if that does not help is it cut.
 	 */
 	private void returnConnection() {
-		Connection connection = this.current;
+		AbortGuard connection = this.current;
 		if (connection == null) {
 			return;
 		}
@@ -384,7 +387,7 @@ public final class PostgresListener implements AutoCloseable {
 			LockSupport.parkNanos(this, 1_000_000);
 		}
 		if (this.current == connection) {
-			this.sessions.abort(connection);
+			connection.abort();
 		}
 	}
 
