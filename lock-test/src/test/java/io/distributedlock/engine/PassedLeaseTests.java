@@ -6,6 +6,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
@@ -18,6 +19,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
+import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -191,6 +193,15 @@ class PassedLeaseTests extends VirtualTimeFixture {
 		Lease lease = this.engine.acquire(EXPORT.asWork());
 		lease.owner().callReturned(lease);
 		assertThat(onThread(lease::release).get()).isTrue();
+		assertThat(warnings()).isEmpty();
+	}
+
+	@Test
+	void asynchronousReleaseOfSeveralSlicesIsNotReported() throws Exception {
+		MultiLease leases = this.engine
+			.acquireAll(IntStream.range(0, 1500).mapToObj((id) -> LockRequest.of("file", id)).toList());
+		this.faults.otherwise((kind) -> Fault.delay(Duration.ofMillis(1)));
+		assertThat(onThread(leases.releaseAsync().toCompletableFuture()::get).get(1, TimeUnit.MINUTES)).isTrue();
 		assertThat(warnings()).isEmpty();
 	}
 

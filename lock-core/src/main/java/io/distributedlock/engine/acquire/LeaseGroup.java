@@ -95,6 +95,8 @@ public final class LeaseGroup implements MultiLease {
 		List<Lease> others = new ArrayList<>();
 		split(leases, handles, others);
 		Collections.reverse(handles);
+		// Threads of the engine release the later slices.
+		handles.stream().skip(SLICE).forEach((handle) -> handle.owner().callReturned(handle));
 		CompletableFuture<Boolean> held = releaseAsync(handles, 0);
 		for (Lease other : others) {
 			held = held.thenCombine(other.releaseAsync(), Boolean::logicalAnd);
