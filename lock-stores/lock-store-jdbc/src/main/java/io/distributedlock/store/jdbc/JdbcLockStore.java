@@ -22,7 +22,9 @@ import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.SqlDialect.FastPath;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.operation.Dispatcher;
+import io.distributedlock.store.jdbc.operation.FastStatements;
 import io.distributedlock.store.jdbc.operation.LockTransaction;
+import io.distributedlock.store.jdbc.operation.Route;
 import io.distributedlock.store.jdbc.operation.SnapshotDecisions;
 import io.distributedlock.store.jdbc.signal.Messages;
 import io.distributedlock.store.jdbc.signal.Poller;
@@ -33,6 +35,7 @@ import io.distributedlock.store.jdbc.sql.LockReader;
 import io.distributedlock.store.jdbc.sql.LockStatements;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.MessageTable;
+import io.distributedlock.store.jdbc.sql.MySqlConditionalWrites;
 import io.distributedlock.store.jdbc.sql.MySqlLockStatements;
 import io.distributedlock.store.jdbc.sql.PostgresLockStatements;
 import io.distributedlock.store.jdbc.sql.SkipLockedCheck;
@@ -92,19 +95,8 @@ public final class JdbcLockStore extends JdbcCommands
 				new SkipLockedCheck(this.sessions, tables, this.options.commandTimeout()));
 		LockTransaction transaction = new LockTransaction(tables, reader, this.clock, this.options, this.signals,
 				database.fastPath() == FastPath.POSTGRESQL);
-		LockStatements fast = switch (database.fastPath()) {
-			case NONE -> null;
-			case POSTGRESQL -> new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId());
-			case MYSQL -> new MySqlLockStatements(database.tables(), this.clock, this.options.instanceId(), false,
-					database.routed());
-			case MARIADB -> new MySqlLockStatements(database.tables(), this.clock, this.options.instanceId(), true,
-					database.routed());
-		};
 		Duration idle = builder.intervals.idle();
-		// ShardingSphere could send a query without a row lock to a replica.
-		SnapshotDecisions snapshots = (fast != null && !database.routed())
-				? new SnapshotDecisions(tables, fast, this.options, this.signals) : null;
-		this.dispatcher = new Dispatcher(this.sessions, transaction, fast, snapshots, idle, builder.parallelism,
+		this.dispatcher = new Dispatcher(this.sessions, routes(database, tables, transaction), idle, builder.parallelism,
 				this.name);
 		this.idle = new IdleConnections(this.sessions, idle, this.name);
 		PostgresListener listener = listener(builder, database.tables());
@@ -120,6 +112,25 @@ public final class JdbcLockStore extends JdbcCommands
 		this.dispatcher.start();
 		this.idle.start();
 		this.cleanUp.start();
+	}
+
+	private List<Route> routes(Database database, LockTables tables, LockTransaction transaction) {
+		LockStatements fast = switch (database.fastPath()) {
+			case NONE -> null;
+			case POSTGRESQL -> new PostgresLockStatements(database.tables(), this.clock, this.options.instanceId());
+			case MYSQL, MARIADB -> new MySqlLockStatements(database.tables(), this.clock, this.options.instanceId(),
+					database.fastPath() == FastPath.MARIADB, database.routed());
+		};
+		if (fast == null) {
+			return List.of(transaction);
+		}
+		if (database.routed()) {
+			// ShardingSphere could send a query without a row lock to a replica.
+			return List.of(new FastStatements(fast), transaction);
+		}
+		MySqlConditionalWrites writes = (fast instanceof MySqlLockStatements mySql) ? mySql.conditionalWrites() : null;
+		return List.of(new FastStatements(fast), new SnapshotDecisions(tables, fast, writes, this.options, this.signals),
+				transaction);
 	}
 
 	private @Nullable PostgresListener listener(Builder builder, TableNames tables) {

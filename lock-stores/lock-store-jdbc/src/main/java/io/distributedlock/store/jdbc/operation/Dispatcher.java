@@ -3,10 +3,8 @@ package io.distributedlock.store.jdbc.operation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -26,9 +24,6 @@ import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.operation.WaitingOperations.Batch;
-import io.distributedlock.store.jdbc.sql.LockStatements;
-import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
-import io.distributedlock.store.jdbc.sql.LockStatements.Request;
 
 /**
  * Runs operations on threads of its own, each with a connection of its own for as long as
@@ -50,11 +45,7 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final Sessions sessions;
 
-	private final LockTransaction transaction;
-
-	private final @Nullable LockStatements fast;
-
-	private final @Nullable SnapshotDecisions snapshots;
+	private final List<Route> routes;
 
 	private final Duration idle;
 
@@ -72,22 +63,18 @@ public final class Dispatcher implements AutoCloseable {
 
 	/**
 	 * Makes the dispatcher of a store.
-	 * @param fast null if the driver cannot do that
-	 * @param snapshots null if every decision needs a locked row
+	 * @param routes the routes in the order in which they are tried
 	 * @param idle after this time without an operation a thread gives way to a new one
 	 * @param parallelism how many connections are used at once
 	 * @param store name of the store
 	 */
-	public Dispatcher(Sessions sessions, LockTransaction transaction, @Nullable LockStatements fast,
-			@Nullable SnapshotDecisions snapshots, Duration idle, int parallelism, String store) {
+	public Dispatcher(Sessions sessions, List<Route> routes, Duration idle, int parallelism, String store) {
 		this.sessions = sessions;
-		this.transaction = transaction;
-		this.fast = fast;
-		this.snapshots = snapshots;
+		this.routes = List.copyOf(routes);
 		this.idle = idle;
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
-		this.waiting = new WaitingOperations(this.parallelism, (fast != null && fast.isDurable(Kind.RELEASE)) ? 2 : 1);
+		this.waiting = new WaitingOperations(this.parallelism, routes.get(0).concurrentReleases());
 		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger.getName(), sessions::timedOut,
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent));
 	}
@@ -120,28 +107,8 @@ public final class Dispatcher implements AutoCloseable {
 	 * never queues behind what waits for locked rows.
 	 */
 	private boolean hasLane(Lane lane) {
-		return usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.KEEP
-				|| lane == Lane.SHARES;
-	}
-
-	private boolean usesSeparateLanes() {
-		return this.fast != null && this.fast.usesSeparateLanes();
-	}
-
-	/**
-	 * Returns the statement of the fast path that can execute a whole batch, if any.
-	 */
-	private @Nullable Kind quickKind(Batch batch) {
-		if (usesSeparateLanes()) {
-			return batch.lane().kind();
-		}
-		Kind kind = batch.operations().get(0).lane().kind();
-		Set<String> keys = new HashSet<>();
-		return (this.fast != null && kind != null && this.fast.supports(kind)
-				&& batch.operations()
-					.stream()
-					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && keys.add(each.id()))) ? kind
-							: null;
+		return this.routes.get(0).usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE
+				|| lane == Lane.KEEP || lane == Lane.SHARES;
 	}
 
 	/**
@@ -195,38 +162,35 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	/**
-	 * Runs a batch until each of its operations has an answer or has failed, or has to be
-	 * looked at.
-	 * @return those that have to be looked at
+	 * Runs a batch until each operation has a reply, has failed or needs another batch.
+	 * @return the operations that need another batch
 	 */
 	private List<Operation<?>> run(Batch batch) throws InterruptedException {
 		List<Operation<?>> operations = batch.operations();
-		Kind quick = quickKind(batch);
-		SnapshotDecisions snapshots = this.snapshots;
+		Iterator<Route> remaining = this.routes.iterator();
+		Route route = null;
 		int tries = 0;
 		while (true) {
 			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
 			if (operations.isEmpty()) {
 				return List.of();
 			}
+			while (route == null) {
+				Route next = remaining.next();
+				route = next.accepts(batch.lane(), operations) ? next : null;
+			}
 			List<Runnable> answers = new ArrayList<>();
-			boolean unlocked = quick == null && snapshots != null && snapshots.accepts(operations);
-			Failure failure = attempt(batch.lane(), quick, unlocked ? snapshots : null, operations, answers);
-			snapshots = (quick != null) ? snapshots : null;
-			if (failure == null && unlocked) {
-				answer(answers);
-				continue;
-			}
-			if (failure == null && quick != null && answers.isEmpty() && !usesSeparateLanes()) {
-				quick = null;
-				continue;
-			}
+			Failure failure = attempt(route, batch.lane(), operations, answers);
 			if (failure == null) {
-				// Before the batch ends, so that what these callers ask for next is part
-				// of the next one.
+				// The next commands of these callers can then be part of the next batch.
 				answer(answers);
-				return operations.stream().filter((operation) -> !operation.isDone()).toList();
+				if (!route.continuesOnNextRoute()) {
+					return operations.stream().filter((operation) -> !operation.isDone()).toList();
+				}
+				route = null;
+				continue;
 			}
+			route = route.isRetried() ? route : null;
 			boolean alone = operations.size() == 1;
 			if (failure.kind().isTransient() && (alone || tries < TRIES_TOGETHER)) {
 				pause(tries++);
@@ -243,20 +207,16 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private @Nullable Failure attempt(Lane lane, @Nullable Kind quick, @Nullable SnapshotDecisions snapshots,
-			List<Operation<?>> operations, List<Runnable> answers) {
+	private @Nullable Failure attempt(Route route, Lane lane, List<Operation<?>> operations, List<Runnable> answers) {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
 			.reduce((a, b) -> (a - b > 0) ? a : b)
 			.orElse(0);
-		LockStatements fast = (quick != null) ? this.fast : null;
-		boolean durable = (fast != null && quick != null) ? fast.isDurable(quick)
-				: !operations.stream().allMatch(Operation::isReadOnly);
-		boolean autoCommit = fast != null || snapshots != null;
+		boolean autoCommit = route.usesAutoCommit();
 		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
-			session = durable ? this.sessions.open(autoCommit, deadline)
+			session = route.isDurable(operations) ? this.sessions.open(autoCommit, deadline)
 					: this.sessions.openWithoutCommitCheck(autoCommit, deadline);
 			this.open.add(session);
 			List<Operation<?>> awaited = operations.stream()
@@ -267,14 +227,12 @@ public final class Dispatcher implements AutoCloseable {
 					session.rollback();
 				}
 			}
-			else if (fast != null && quick != null) {
-				answers.addAll(runQuickly(fast, session, quick, awaited, deadline));
-			}
 			else {
-				boolean wait = lane == Lane.LOOK && awaited.stream().map(Operation::id).distinct().count() == 1;
-				answers.addAll((snapshots != null) ? snapshots.run(session, awaited, wait, deadline)
-						: this.transaction.run(session, awaited, wait, deadline));
-				markIfUncertain(session, awaited);
+				boolean wait = lane == Lane.LOOK && awaited.stream().allMatch((each) -> each.id().equals(awaited.get(0).id()));
+				answers.addAll(route.run(session, awaited, wait, deadline));
+				if (session.phase() == Phase.COMMITTING) {
+					awaited.forEach(Operation::markPossiblyExecuted);
+				}
 			}
 			return null;
 		}
@@ -297,32 +255,6 @@ public final class Dispatcher implements AutoCloseable {
 				this.open.remove(session);
 				session.close();
 			}
-		}
-	}
-
-	/**
-	 * Tries operations of different locks in one statement.
-	 * @return what to tell those for whom that was enough
-	 */
-	private static List<Runnable> runQuickly(LockStatements fast, Session session, Kind kind,
-			List<Operation<?>> operations, long deadline) throws SQLException {
-		Map<String, QuickOperation<?>> byKey = new HashMap<>();
-		List<Request> requests = new ArrayList<>(operations.size());
-		for (Operation<?> each : operations) {
-			QuickOperation<?> operation = (QuickOperation<?>) each;
-			byKey.put(operation.id(), operation);
-			requests.add(operation.request());
-		}
-		List<Runnable> answers = new ArrayList<>(operations.size());
-		fast.run(session, kind, requests, deadline)
-			.forEach((done) -> answers.add(() -> byKey.get(done.key()).answeredQuickly(done)));
-		markIfUncertain(session, operations);
-		return answers;
-	}
-
-	private static void markIfUncertain(Session session, List<Operation<?>> operations) {
-		if (session.phase() == Phase.COMMITTING) {
-			operations.forEach(Operation::markPossiblyExecuted);
 		}
 	}
 

@@ -15,6 +15,7 @@ import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
+import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
 import io.distributedlock.store.jdbc.row.Signal;
@@ -48,7 +49,7 @@ import io.distributedlock.store.jdbc.sql.Sql;
  * If the JVM stops in the middle, the locks of the rows last until the database notices.
  * PostgreSQL, MySQL and MariaDB are told to end the transaction by themselves.
  */
-public final class LockTransaction {
+public final class LockTransaction implements Route {
 
 	/** More statements than these are sent as batches. */
 	private static final int MOST_JOINED = 8;
@@ -76,15 +77,26 @@ public final class LockTransaction {
 		this.reader = reader;
 	}
 
+	@Override
+	public boolean accepts(Lane lane, List<Operation<?>> operations) {
+		return true;
+	}
+
+	@Override
+	public boolean usesAutoCommit() {
+		return false;
+	}
+
 	/**
-	 * Runs operations.
-	 * @param session a connection without auto-commit
-	 * @param operations sorted by key
-	 * @param wait whether rows may be waited for; if not, operations whose rows are
-	 * locked get no answer and are marked, to be tried alone
-	 * @return what to tell the callers: to be run when the connection is given back
+	 * An operation whose row was skipped because it is locked is retried alone.
 	 */
-	List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
+	@Override
+	public boolean continuesOnNextRoute() {
+		return false;
+	}
+
+	@Override
+	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
 		Connection connection = session.connection();
 		List<String> keys = operations.stream().map(Operation::id).distinct().toList();

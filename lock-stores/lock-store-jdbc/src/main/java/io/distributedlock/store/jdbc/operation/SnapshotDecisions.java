@@ -6,43 +6,43 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-import io.distributedlock.spi.AcquireReply;
-import io.distributedlock.spi.ExtendReply;
-import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.operation.Operation.Expectation;
-import io.distributedlock.store.jdbc.row.Claim;
+import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
 import io.distributedlock.store.jdbc.signal.Signals;
 import io.distributedlock.store.jdbc.sql.LockReader.Reading;
 import io.distributedlock.store.jdbc.sql.LockStatements;
 import io.distributedlock.store.jdbc.sql.LockTables;
+import io.distributedlock.store.jdbc.sql.MySqlConditionalWrites;
 import io.distributedlock.store.jdbc.sql.Snapshots;
 import io.distributedlock.store.jdbc.sql.Snapshots.Scope;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides operations on a snapshot, with the same rules as a {@link LockTransaction} but
- * without locking a row (rule D35). A decision is used only if it rejects the caller, if
- * it is a release that a conditional statement has written, or if it confirms that an
- * abandoned attempt has nothing left. Any other decision is discarded, so a snapshot
- * never grants or renews a lock, and never reports its loss.
+ * The route that decides operations on a snapshot, with the same rules as a
+ * {@link LockTransaction} but without locking a row (rule D35). A reply is used only if
+ * it is one of the {@link Decision decisions}, and its write has succeeded.
  */
-public final class SnapshotDecisions {
+public final class SnapshotDecisions implements Route {
 
 	private final Snapshots snapshots;
 
 	private final LockStatements fast;
 
+	private final @Nullable MySqlConditionalWrites writes;
+
 	private final StoreOptions options;
 
 	private final Signals signals;
 
-	public SnapshotDecisions(LockTables tables, LockStatements fast, StoreOptions options, Signals signals) {
+	public SnapshotDecisions(LockTables tables, LockStatements fast, @Nullable MySqlConditionalWrites writes,
+			StoreOptions options, Signals signals) {
 		this.snapshots = new Snapshots(tables, fast, options.instanceId());
 		this.fast = fast;
+		this.writes = writes;
 		this.options = options;
 		this.signals = signals;
 	}
@@ -51,7 +51,8 @@ public final class SnapshotDecisions {
 	 * Returns whether a snapshot is likely to make the full transaction unnecessary.
 	 * Several operations that write share a transaction instead.
 	 */
-	boolean accepts(List<Operation<?>> operations) {
+	@Override
+	public boolean accepts(Lane lane, List<Operation<?>> operations) {
 		if (!this.fast.supports(LockStatements.Kind.ACQUIRE)) {
 			return false;
 		}
@@ -60,24 +61,36 @@ public final class SnapshotDecisions {
 		}
 		return switch (operations.get(0).expectation()) {
 			case REJECTION, YIELD, REFRESH -> true;
-			case QUEUE_CHANGE, LEAVE -> this.fast.writesConditionally();
+			case QUEUE_CHANGE, LEAVE -> this.writes != null;
 			case TRANSACTION -> false;
 		};
 	}
 
-	/**
-	 * Runs operations that {@link #accepts} has accepted.
-	 * @param session a connection with auto-commit
-	 * @param wait whether a write may wait for the row
-	 * @return the replies of the operations that need no full transaction
-	 */
-	List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
+	@Override
+	public boolean usesAutoCommit() {
+		return true;
+	}
+
+	@Override
+	public boolean continuesOnNextRoute() {
+		return true;
+	}
+
+	@Override
+	public boolean isRetried() {
+		return false;
+	}
+
+	@Override
+	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
-		if (operations.get(0) instanceof Operations.Abandon abandon
-				&& !this.fast.leave(session, abandon.id(), abandon.attempt(), deadline)) {
+		if (operations.get(0) instanceof Operations.Abandon abandon && (this.writes == null
+				|| !this.writes.leave(session, abandon.id(), this.options.instanceId(), abandon.attempt(), deadline))) {
 			return List.of();
 		}
-		Scope scope = switch (operations.get(0).expectation()) {
+		// The expectation can change, but the scope and the decision must agree.
+		Expectation expected = operations.get(0).expectation();
+		Scope scope = switch (expected) {
 			// With separate lanes, the fast path has already examined the row.
 			case REJECTION -> this.fast.usesSeparateLanes() ? Scope.HEAD : Scope.ROW;
 			case YIELD, REFRESH, LEAVE -> Scope.HEAD;
@@ -92,49 +105,37 @@ public final class SnapshotDecisions {
 			// A discarded decision may have changed the row, so each row is used once.
 			if (reading != null && row != null && decided.add(operation.id())) {
 				row.begin(reading.now(), Rules.of(this.options, this.signals.areWanted()));
-				decide(session, operation, row, wait, answers);
+				decide(session, operation, expected, row, wait, answers);
 			}
 		}
 		return answers;
 	}
 
-	private <R> void decide(Session session, Operation<R> operation, LockRow row, boolean wait, List<Runnable> answers)
-			throws SQLException {
+	private <R> void decide(Session session, Operation<R> operation, Expectation expected, LockRow row, boolean wait,
+			List<Runnable> answers) throws SQLException {
 		R reply = operation.run(row);
 		row.end();
-		if (commit(session, operation, row, reply, wait)) {
+		Decision decision = Decision.of(expected, reply, row);
+		if (decision != null && write(session, decision, row, wait, operation.deadline())) {
 			answers.add(() -> operation.answered(reply));
 		}
 	}
 
-	private boolean commit(Session session, Operation<?> operation, LockRow row, @Nullable Object reply, boolean wait)
+	private boolean write(Session session, Decision decision, LockRow row, boolean wait, long deadline)
 			throws SQLException {
-		if (reply instanceof ReleaseReply.Released || reply instanceof ReleaseReply.Queued) {
-			return this.fast.release(session, row, wait, operation.deadline());
+		if (decision instanceof Decision.Refresh refresh) {
+			return this.snapshots.refresh(session, row.key(), refresh.entry(), deadline);
 		}
-		if (operation.expectation() == Expectation.LEAVE) {
-			return !row.needsWrite();
+		if (decision instanceof Decision.Join join && this.writes != null) {
+			return this.writes.join(session, row, join.entry(), deadline);
 		}
-		if (!isRejection(reply)) {
-			return false;
+		if (decision instanceof Decision.Handover handover && this.writes != null) {
+			return this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
 		}
-		// Without the queue, the row would seem to need a correction of "waited".
-		if (!row.needsWrite() || operation.expectation() == Expectation.REJECTION) {
-			return true;
+		if (decision instanceof Decision.EndOfShare end && this.writes != null) {
+			return this.writes.endShare(session, row, end.share(), wait, deadline);
 		}
-		Claim entry = row.claims().onlyWritten();
-		if (entry == null) {
-			return false;
-		}
-		if (!row.isChanged() && row.claims().isRefresh(entry)) {
-			return this.snapshots.refresh(session, row.key(), entry, operation.deadline());
-		}
-		return this.fast.join(session, row, entry, operation.deadline());
-	}
-
-	private static boolean isRejection(@Nullable Object reply) {
-		return reply instanceof AcquireReply.Refused || reply instanceof ExtendReply.Yield
-				|| (reply instanceof List<?> replies && replies.stream().allMatch(SnapshotDecisions::isRejection));
+		return decision instanceof Decision.NoWrite;
 	}
 
 }

@@ -6,8 +6,6 @@ import java.util.List;
 
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.store.jdbc.database.Session;
-import io.distributedlock.store.jdbc.row.Claim;
-import io.distributedlock.store.jdbc.row.LockRow;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,41 +38,6 @@ public sealed interface LockStatements permits PostgresLockStatements, MySqlLock
 	 * @return whether it is known to have changed a row
 	 */
 	boolean update(Session session, Sql sql, long deadline) throws SQLException;
-
-	/**
-	 * Returns whether {@link #join}, {@link #leave} and {@link #release} can succeed
-	 * (rule D36).
-	 */
-	default boolean writesConditionally() {
-		return false;
-	}
-
-	/**
-	 * Adds an entry to the queue, as decided on a snapshot.
-	 * @return {@code false} if the full transaction has to follow
-	 */
-	default boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
-		return false;
-	}
-
-	/**
-	 * Waits for the row of a lock, and deletes this instance's queue entry for an
-	 * attempt. A later snapshot therefore shows the effect of the attempt's earlier
-	 * commands.
-	 * @return {@code false} if the full transaction has to follow
-	 */
-	default boolean leave(Session session, String key, String attempt, long deadline) throws SQLException {
-		return false;
-	}
-
-	/**
-	 * Writes a release that was decided on a snapshot.
-	 * @param wait whether the statement may wait for the row
-	 * @return {@code false} if nothing was changed
-	 */
-	default boolean release(Session session, LockRow row, boolean wait, long deadline) throws SQLException {
-		return false;
-	}
 
 	/**
 	 * Returns whether each kind has a lane that uses only the fast path. Otherwise, a

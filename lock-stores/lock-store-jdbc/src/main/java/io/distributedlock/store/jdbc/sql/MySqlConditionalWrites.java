@@ -1,87 +1,126 @@
 package io.distributedlock.store.jdbc.sql;
 
-import java.util.List;
+import java.sql.SQLException;
 
+import io.distributedlock.spi.support.ServerClock;
+import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.Claim;
-import io.distributedlock.store.jdbc.row.ClaimChanges;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.StoredRow;
+import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Builds the statements that write a decision from a snapshot on MySQL and MariaDB (rule
- * D36). Each statement locks the row of the lock first, and changes nothing unless the
- * decision is still correct. None of them grants a lock.
+ * Writes decisions from a snapshot on MySQL and MariaDB (rule D36). Each statement locks
+ * the row of the lock first, and changes nothing unless the decision is still correct.
+ * None of them grants a lock. A method returns {@code false} if the full transaction has
+ * to follow.
  */
-final class MySqlConditionalWrites {
+public final class MySqlConditionalWrites {
+
+	private static final Logger logger = LoggerFactory.getLogger(MySqlLockStatements.class);
 
 	private final TableNames names;
 
-	MySqlConditionalWrites(TableNames names) {
-		this.names = names;
-	}
+	private final ServerClock clock;
 
-	/**
-	 * Sets {@code waited} before the first entry is added. The flag may be set while the
-	 * queue is empty.
-	 */
-	Sql announceQueue(LockRow row) {
-		return Sql.of("UPDATE " + this.names.locks() + " SET waited = 1 WHERE lock_key = ? AND waited = 0"
-				+ " AND lock_state <> 'F' AND " + MySqlLockStatements.WRITABLE, row.key());
+	private final MySqlLockStatements statements;
+
+	MySqlConditionalWrites(TableNames names, ServerClock clock, MySqlLockStatements statements) {
+		this.names = names;
+		this.clock = clock;
+		this.statements = statements;
 	}
 
 	/**
 	 * Adds an entry to the queue. The holder may have changed since the snapshot.
 	 */
-	Sql join(LockRow row, Claim entry, long limit) {
+	public boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
+		if (!row.read().wasWaited()) {
+			// The flag may be set while the queue is empty, so it is set first.
+			this.statements.update(session,
+					Sql.of("UPDATE " + this.names.locks() + " SET waited = 1 WHERE lock_key = ? AND waited = 0"
+							+ " AND lock_state <> 'F' AND " + MySqlLockStatements.WRITABLE, row.key()),
+					deadline);
+		}
 		Sql condition = Sql.of("lock_state <> 'F' AND waited <> 0 AND (attempt IS NULL OR attempt <> ?)",
 				entry.attempt());
-		return Sql
+		Sql insert = Sql
 			.of("INSERT INTO " + this.names.waiters() + " (lock_key, instance, attempt, since, expires_at)"
 					+ " SELECT g.k, ?, ?, ?, ? FROM ", entry.instance(), entry.attempt(), entry.since(),
 					entry.expiresAt())
-			.append(lockRow(row, condition, true, beforeHalfOf(row, entry.expiresAt(), limit)))
+			.append(lockRow(row, condition, true, beforeHalfOf(row, entry.expiresAt(), deadline)))
 			.append(" WHERE " + MySqlLockStatements.BEFORE + "g.deadline"
 					+ " ON DUPLICATE KEY UPDATE attempt = ?, since = ?, expires_at = ?", entry.attempt(), entry.since(),
 					entry.expiresAt());
+		return session.phase() != Session.Phase.COMMITTING && this.statements.update(session, insert, deadline);
 	}
 
 	/**
-	 * Deletes a queue entry. The statement is correct at any time, so it has no deadline.
-	 * An alias for the waiter table would require a default database.
+	 * Waits for the row of a lock, and deletes the queue entry of an attempt. A later
+	 * snapshot therefore shows the effect of the attempt's earlier commands. The
+	 * statement is correct at any time, so it does not check the deadline.
 	 */
-	Sql leave(String key, String instance, String attempt) {
-		return Sql.of(
+	public boolean leave(Session session, String key, String instance, String attempt, long deadline)
+			throws SQLException {
+		// An alias for the waiter table would require a default database.
+		Sql delete = Sql.of(
 				"DELETE " + this.names.waiters() + " FROM (SELECT lock_key AS k FROM " + this.names.locks()
 						+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockStatements.WRITABLE
 						+ " LIMIT 1 FOR UPDATE) g STRAIGHT_JOIN " + this.names.waiters()
 						+ " FORCE INDEX (PRIMARY) ON lock_key = g.k WHERE instance = ? AND attempt = ?",
 				key, instance, attempt);
+		return this.statements.write(session, Kind.ACQUIRE, delete, deadline) >= 0;
 	}
 
 	/**
-	 * Returns the statement for a release that reserves the lock for a waiting instance,
-	 * or that ends the only share. An update cannot insert or delete rows. The row of the
-	 * removed entry therefore becomes the entry of the successor, or expires.
-	 * @return {@code null} if the decision is of another kind
+	 * Releases a lock, and reserves it for a waiting instance. An update cannot insert or
+	 * delete rows. The waiter's entry therefore becomes that of the successor, or expires
+	 * and is deleted by a second statement.
+	 * @param wait whether the statement may wait for the row
 	 */
-	@Nullable Sql release(LockRow row, boolean wait, long limit) {
-		ClaimChanges changes = row.claims();
-		if (changes.removed().size() != 1 || changes.added().size() > 1 || !changes.updated().isEmpty()) {
-			return null;
+	public boolean handOver(Session session, LockRow row, Claim waiter, @Nullable Claim successor, boolean wait,
+			long deadline) throws SQLException {
+		Sql source = lockRow(row, isUnchanged("H", row.read()), wait, beforeHalfOf(row, row.expiresAt(), deadline));
+		if (!release(session, row, source, this.names.waiters(), waiter, successor, deadline)) {
+			return false;
 		}
-		Claim removed = changes.removed().get(0);
-		StoredRow read = row.read();
-		boolean handover = row.state().equals("R") && !read.mayHaveClaims();
-		if (!handover && !(row.state().equals("F") && read.shared() && !read.wasWaited())) {
-			return null;
+		if (successor == null) {
+			try {
+				this.statements.update(session,
+						Sql.of("DELETE FROM " + this.names.waiters()
+								+ " WHERE lock_key = ? AND instance = ? AND expires_at = 0", row.key(),
+								waiter.instance()),
+						deadline);
+			}
+			catch (SQLException ex) {
+				session.broken();
+				logger.debug("An expired queue entry remains until the next full transaction", ex);
+			}
 		}
-		String table = handover ? this.names.waiters() : this.names.claims();
-		Sql source = lockRow(row,
-				Sql.of("lock_state = ? AND last_token = ? AND expires_at = ? AND waited = ?", handover ? "H" : "S",
-						read.lastToken(), read.expiresAt(), (long) read.waited()),
-				wait, handover ? beforeHalfOf(row, row.expiresAt(), limit) : limit);
+		return true;
+	}
+
+	/**
+	 * Releases the only share of a lock. The share's row expires.
+	 * @param wait whether the statement may wait for the row
+	 */
+	public boolean endShare(Session session, LockRow row, Claim share, boolean wait, long deadline)
+			throws SQLException {
+		Sql source = lockRow(row, isUnchanged("S", row.read()), wait, this.clock.at(deadline));
+		return release(session, row, source, this.names.claims(), share, null, deadline);
+	}
+
+	private static Sql isUnchanged(String state, StoredRow read) {
+		return Sql.of("lock_state = ? AND last_token = ? AND expires_at = ? AND waited = ?", state, read.lastToken(),
+				read.expiresAt(), (long) read.waited());
+	}
+
+	private boolean release(Session session, LockRow row, Sql source, String table, Claim removed,
+			@Nullable Claim added, long deadline) throws SQLException {
 		if (row.waited() == 0) {
 			// Another entry can be added without a change of the lock's row.
 			source = Sql.of("(SELECT MAX(g.k) AS k, MAX(g.deadline) AS deadline FROM ")
@@ -95,28 +134,19 @@ final class MySqlConditionalWrites {
 					+ " STRAIGHT_JOIN " + table + " e FORCE INDEX (PRIMARY) ON e.lock_key = g.k AND e.instance = ?"
 					+ " AND e.attempt = ? SET l.lock_state = ?, l.attempt = ?, l.instance = ?, l.first_token = 0,"
 					+ " l.expires_at = ?, l.waited = ?, ", removed.instance(), removed.attempt(), row.state(),
-					row.attempt(), row.instance(), row.expiresAt(), (long) row.waited());
-		List<Claim> added = changes.added();
-		return (added.isEmpty() ? update.append("e.expires_at = 0")
-				: update.append("e.instance = ?, e.attempt = ?, e.since = ?, e.expires_at = ?", added.get(0).instance(),
-						added.get(0).attempt(), added.get(0).since(), added.get(0).expiresAt()))
+					row.attempt(), row.instance(), row.expiresAt(), (long) row.waited())
+			.append((added != null) ? Sql.of("e.instance = ?, e.attempt = ?, e.since = ?, e.expires_at = ?",
+					added.instance(), added.attempt(), added.since(), added.expiresAt()) : Sql.of("e.expires_at = 0"))
 			.append(" WHERE " + MySqlLockStatements.BEFORE + "g.deadline");
-	}
-
-	/**
-	 * Deletes the queue entry that a release has expired.
-	 */
-	Sql deleteExpired(LockRow row, Claim entry) {
-		return Sql.of("DELETE FROM " + this.names.waiters() + " WHERE lock_key = ? AND instance = ? AND expires_at = 0",
-				row.key(), entry.instance());
+		return this.statements.write(session, Kind.RELEASE, update, deadline) > 0;
 	}
 
 	/**
 	 * A period that was computed from the snapshot must not be used up by the wait for
 	 * the row.
 	 */
-	private static long beforeHalfOf(LockRow row, long expiresAt, long limit) {
-		return Math.min(limit, row.now() + (expiresAt - row.now()) / 2);
+	private long beforeHalfOf(LockRow row, long expiresAt, long deadline) {
+		return Math.min(this.clock.at(deadline), row.now() + (expiresAt - row.now()) / 2);
 	}
 
 	/**

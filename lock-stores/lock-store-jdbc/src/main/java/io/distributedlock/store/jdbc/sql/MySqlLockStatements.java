@@ -17,8 +17,6 @@ import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.TableNames;
-import io.distributedlock.store.jdbc.row.Claim;
-import io.distributedlock.store.jdbc.row.LockRow;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,8 +74,6 @@ public final class MySqlLockStatements implements LockStatements {
 
 	private final TableNames names;
 
-	private final MySqlConditionalWrites writes;
-
 	private final ServerClock clock;
 
 	private final String instance;
@@ -91,7 +87,6 @@ public final class MySqlLockStatements implements LockStatements {
 	public MySqlLockStatements(TableNames names, ServerClock clock, String instance, boolean mariaDb, boolean routed) {
 		this.routed = routed;
 		this.names = names;
-		this.writes = new MySqlConditionalWrites(names);
 		this.clock = clock;
 		this.instance = instance;
 		this.mariaDb = mariaDb;
@@ -236,70 +231,30 @@ public final class MySqlLockStatements implements LockStatements {
 
 	@Override
 	public boolean update(Session session, Sql sql, long deadline) throws SQLException {
-		return write(session, Kind.ACQUIRE, sql, deadline);
+		return write(session, Kind.ACQUIRE, sql, deadline) > 0;
 	}
 
-	@Override
-	public boolean writesConditionally() {
-		return true;
+	/**
+	 * Returns the conditional writes on this database.
+	 */
+	public MySqlConditionalWrites conditionalWrites() {
+		return new MySqlConditionalWrites(this.names, this.clock, this);
 	}
 
-	@Override
-	public boolean join(Session session, LockRow row, Claim entry, long deadline) throws SQLException {
-		// In any other case, the decision has also changed the lock's row.
-		boolean unchanged = row.expiresAt() == row.read().expiresAt() && row.lastToken() == row.read().lastToken();
-		if (entry.kind() != Claim.Kind.ALONE || !unchanged) {
-			return false;
-		}
-		if (!row.read().wasWaited()) {
-			update(session, this.writes.announceQueue(row), deadline);
-		}
-		return session.phase() != Session.Phase.COMMITTING
-				&& update(session, this.writes.join(row, entry, this.clock.at(deadline)), deadline);
-	}
-
-	@Override
-	public boolean leave(Session session, String key, String attempt, long deadline) throws SQLException {
-		Sql leave = this.writes.leave(key, this.instance, attempt);
-		try {
-			execute(session, leave.text(), leave.values(), deadline);
-			session.done();
-			return true;
-		}
-		catch (SQLException ex) {
-			recover(session, Kind.ACQUIRE, ex);
-			return false;
-		}
-	}
-
-	@Override
-	public boolean release(Session session, LockRow row, boolean wait, long deadline) throws SQLException {
-		Sql release = this.writes.release(row, wait, this.clock.at(deadline));
-		if (release == null || !write(session, Kind.RELEASE, release, deadline)) {
-			return false;
-		}
-		Claim removed = row.claims().removed().get(0);
-		if (removed.kind() == Claim.Kind.ALONE && row.claims().added().isEmpty()) {
-			try {
-				update(session, this.writes.deleteExpired(row, removed), deadline);
-			}
-			catch (SQLException ex) {
-				session.broken();
-				logger.debug("An expired queue entry remains until the next full transaction", ex);
-			}
-		}
-		return true;
-	}
-
-	private boolean write(Session session, Kind kind, Sql sql, long deadline) throws SQLException {
+	/**
+	 * Executes an update.
+	 * @param kind determines whether an unknown outcome fails the command
+	 * @return the update count, or -1 if the full transaction has to follow an error
+	 */
+	int write(Session session, Kind kind, Sql sql, long deadline) throws SQLException {
 		try {
 			int count = execute(session, sql.text(), sql.values(), deadline).count();
 			session.done();
-			return count > 0;
+			return count;
 		}
 		catch (SQLException ex) {
 			recover(session, kind, ex);
-			return false;
+			return -1;
 		}
 	}
 

@@ -111,7 +111,7 @@ class FastPathTests {
 		sql("INSERT INTO distributed_lock_waiter (lock_key, instance, attempt, since, expires_at)"
 				+ " VALUES ('a', 'jvm', 'by-a', 1, 1), ('a', 'x', 'by-a', 2, 1), ('b', 'jvm', 'by-a', 3, 1)");
 		try (Session session = this.sessions.open(true, in(10))) {
-			assertThat(this.statements.leave(session, "a", "by-a", in(10))).isTrue();
+			assertThat(this.statements.conditionalWrites().leave(session, "a", "jvm", "by-a", in(10))).isTrue();
 		}
 		assertThat(sql("SELECT since FROM distributed_lock_waiter")).containsExactlyInAnyOrder("2", "3");
 	}
