@@ -219,9 +219,12 @@ public final class LockRow {
 		return this.now + (time.toNanos() + 999) / 1000;
 	}
 
-	/** Makes the current state last for at least the given time. */
+	/**
+	 * Makes the current state last for at least the given time. The expiry always moves,
+	 * because a driver may not count an update that changes nothing.
+	 */
 	void live(Duration time) {
-		this.expiresAt = Math.max(this.expiresAt, until(time));
+		this.expiresAt = Math.max(this.expiresAt + 1, until(time));
 		this.changed = true;
 	}
 

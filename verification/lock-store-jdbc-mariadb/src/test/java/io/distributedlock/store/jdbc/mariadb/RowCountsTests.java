@@ -8,6 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireCommand;
+import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
@@ -46,6 +48,22 @@ class RowCountsTests {
 				last = ((Granted) second.enqueue(key, waiter)).firstToken();
 				assertThat(second.release(key, waiter)).isEqualTo(new ReleaseReply.Released(false));
 			}
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "mariadb", "mysql" })
+	void commandThatNeedsNoLaterExpirySucceedsIfOnlyChangedRowsAreCounted(String driver) {
+		try (HikariDataSource pool = MariaDbServer.shared().pool(driver, "&useAffectedRows=true");
+				Commands commands = new Commands(JdbcLockStore.builder(pool).build(), Duration.ofSeconds(5))) {
+			LockKey key = LockKey.of("report");
+			AttemptId holder = AttemptId.random();
+			AcquireReply granted = Commands.get(
+					commands.store.acquire(new AcquireCommand(key, holder, Duration.ofDays(1), 1, false, Commands.TIMEOUT)));
+			assertThat(commands.renew(key, holder)).isEqualTo(RenewReply.RENEWED);
+			assertThat(commands.acquire(key, holder)).isEqualTo(granted);
+			assertThat(((Refused) commands.acquire(key, AttemptId.random())).freeIn())
+				.isGreaterThan(Duration.ofHours(23));
 		}
 	}
 
