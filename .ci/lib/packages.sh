@@ -2,7 +2,7 @@
 
 readonly TEST_PACKAGES=(git curl gcc libc6-dev etcd-server etcd-client pgbouncer)
 # The models need spin, and the sample's page needs chromium.
-readonly FULL_RUN_PACKAGES=(spin chromium chromium-driver prometheus)
+readonly FULL_RUN_PACKAGES=(spin chromium chromium-driver prometheus pgpool2)
 
 # Installs those of the packages that are missing. Prints a note and returns 1 if that is not possible.
 install_packages() {

@@ -25,9 +25,12 @@ final class ListenerServerCheck {
 	/** A busy pool must not delay notifications for longer. */
 	private static final Duration BORROW_TIMEOUT = Duration.ofMillis(100);
 
-	/** The start time identifies a server, also behind a proxy or a moving address. */
+	/**
+	 * The start time identifies a server, also behind a proxy or a moving address. The
+	 * volatile function makes Pgpool-II send the query to the primary.
+	 */
 	private static final String QUERY = "SELECT (EXTRACT(EPOCH FROM pg_postmaster_start_time()) * 1000000)::BIGINT,"
-			+ " current_setting('transaction_read_only')";
+			+ " current_setting('transaction_read_only'), clock_timestamp()";
 
 	private final Sessions sessions;
 
