@@ -43,8 +43,12 @@ class MySqlDialect implements SqlDialect {
 
 	@Override
 	public @Nullable String readOnlyServer(ResultSet result) throws SQLException {
-		return (isOn(result.getString(1)) || isOn(result.getString(2)))
-				? result.getString(3) + ":" + result.getString(4) : null;
+		return (isOn(result.getString(1)) || isOn(result.getString(2))) ? server(result) : null;
+	}
+
+	@Override
+	public String server(ResultSet result) throws SQLException {
+		return result.getString(3) + ":" + result.getString(4);
 	}
 
 	private static boolean isOn(String setting) {

@@ -57,6 +57,17 @@ public interface SqlDialect {
 	}
 
 	/**
+	 * Identifies the server in the result of {@link #clock()}, if a replica of this
+	 * database can be writable.
+	 * @param result positioned on the row
+	 * @return the name of the server, or {@code null} if the name is not significant
+	 * @throws SQLException if the row cannot be read
+	 */
+	default @Nullable String server(ResultSet result) throws SQLException {
+		return null;
+	}
+
+	/**
 	 * Returns whether background connections are checked with {@link #readOnlyServer}.
 	 * @return {@code false} to omit the query because it never detects anything
 	 */

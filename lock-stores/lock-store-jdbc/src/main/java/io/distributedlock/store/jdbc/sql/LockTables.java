@@ -44,6 +44,8 @@ public final class LockTables {
 
 	private final ClaimTables claims;
 
+	private final LockingServer lockingServer = new LockingServer();
+
 	public LockTables(Dialect dialect, TableNames names) {
 		this(dialect, names, false);
 	}
@@ -74,6 +76,10 @@ public final class LockTables {
 		return this.claims;
 	}
 
+	LockingServer lockingServer() {
+		return this.lockingServer;
+	}
+
 	public TableNames names() {
 		return this.names;
 	}
@@ -84,12 +90,19 @@ public final class LockTables {
 	 * the primary, whose word counts
 	 */
 	public long now(Connection connection) throws SQLException {
+		return now(connection, false);
+	}
+
+	long now(Connection connection, boolean afterLocking) throws SQLException {
 		try (PreparedStatement statement = connection.prepareStatement(this.clock);
 				ResultSet result = statement.executeQuery()) {
 			result.next();
 			String readOnly = this.dialect.sql().readOnlyServer(result);
 			if (readOnly != null) {
 				throw new ReadOnlyServerException(readOnly);
+			}
+			if (afterLocking) {
+				this.lockingServer.observe(this.dialect.sql().server(result), System.nanoTime());
 			}
 			return this.dialect.sql().readClock(result);
 		}

@@ -33,7 +33,7 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked) implements Loc
 		}
 		Set<String> locked = wait ? Set.of() : locked(connection, keys, rows);
 		long sent = System.nanoTime();
-		long now = this.tables.now(connection);
+		long now = this.tables.now(connection, true);
 		List<String> waited = rows.values().stream().filter((row) -> row.read().wasWaited()).map(LockRow::key).toList();
 		if (!waited.isEmpty()) {
 			this.tables.claims().readQueues(connection, rows, waited);

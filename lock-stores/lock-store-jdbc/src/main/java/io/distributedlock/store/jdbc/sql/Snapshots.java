@@ -31,16 +31,19 @@ public final class Snapshots {
 
 	private final String instance;
 
+	private final LockingServer lockingServer;
+
 	public Snapshots(LockTables tables, LockStatements fast, String instance) {
 		this.instance = instance;
 		this.dialect = tables.dialect();
 		this.names = tables.names();
 		this.fast = fast;
+		this.lockingServer = tables.lockingServer();
 	}
 
 	/**
 	 * Reads with one query, so that the result is consistent.
-	 * @return {@code null} if none of the locks has a row, or the server is read-only
+	 * @return {@code null} if none of the locks has a row, or the server may be a replica
 	 */
 	public @Nullable Reading read(Session session, List<String> keys, Scope scope, long deadline) throws SQLException {
 		Object[] padded = IntStream.range(0, TableNames.padded(keys.size()))
@@ -83,7 +86,8 @@ public final class Snapshots {
 				claims.add(Map.entry(key, new Claim(Claim.Kind.of(kind), Claim.State.of(state), instance, attempt,
 						permits, token, since, expiresAt)));
 			}
-			else if (this.dialect.sql().readOnlyServer(result) == null) {
+			else if (this.dialect.sql().readOnlyServer(result) == null
+					&& this.lockingServer.isCurrent(this.dialect.sql().server(result), System.nanoTime())) {
 				now = this.dialect.sql().readClock(result);
 				// The last token and "waited" share their columns with those of a claim.
 				rows.put(key, new LockRow(key, state, attempt, instance, token, since, expiresAt, permits));
