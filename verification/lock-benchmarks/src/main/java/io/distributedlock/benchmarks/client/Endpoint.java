@@ -64,7 +64,7 @@ record Endpoint(Group group, Client client, int port, String prefix, int jdbcCon
 
 	HikariDataSource database() {
 		HikariDataSource dataSource = new HikariDataSource();
-		dataSource.setJdbcUrl(this.group.jdbcUrl(this.port));
+		dataSource.setJdbcUrl(this.group.jdbcUrl(this.port) + System.getProperty("url-options", ""));
 		dataSource.setMaximumPoolSize(this.jdbcConnections);
 		return dataSource;
 	}

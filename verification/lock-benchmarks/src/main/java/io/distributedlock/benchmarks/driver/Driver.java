@@ -119,7 +119,7 @@ public final class Driver implements AutoCloseable {
 			if (check) {
 				entry.unmeasured.add(entry.team.turn(entry.jvms, scenario.load().check()));
 			}
-			measurements.add(entry.toMeasurement(this.options.turn()));
+			measurements.add(entry.toMeasurement(this.options.turn(), scenario.measuresTime() ? 90 : 99));
 		}
 		return new Comparison(scenario.id(), scenario.title(), this.server.version(), scenario.measuresTime(),
 				(warm - began) / 1e9, (System.nanoTime() - warm) / 1e9, measurements);
@@ -285,7 +285,7 @@ public final class Driver implements AutoCloseable {
 			this.jvms = jvms;
 		}
 
-		Measurement toMeasurement(Duration turn) {
+		Measurement toMeasurement(Duration turn, int percentile) {
 			Tally tally = this.measured;
 			double cycles = Math.max(1, tally.get(Count.CYCLES));
 			double nanos = turn.toNanos() * this.values.size();
@@ -293,7 +293,7 @@ public final class Driver implements AutoCloseable {
 					- tally.get(Count.SERVER_CPU_NANOS) - tally.get(Count.PROXY_CPU_NANOS);
 			return new Measurement(this.contender, this.values, tally.get(Count.CLIENT_CPU_NANOS) / cycles / 1e3,
 					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.PROXY_CPU_NANOS) / cycles / 1e3,
-					tally.get(Count.BYTES) / cycles, tally.micros(99), tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos,
+					tally.get(Count.BYTES) / cycles, tally.micros(percentile), tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos,
 					Math.max(0, foreign) / nanos, tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
 					tally.get(Count.VIOLATIONS) + this.unmeasured.get(Count.VIOLATIONS));
 		}

@@ -24,7 +24,7 @@ public final class DocsPage {
 			# Benchmark results
 
 			`run.sh docs` generates this file. It has the figures of the runs that [Benchmarks](../../docs/reference/benchmarks.md) describes. A ratio is the median
-			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p99 is the 99th percentile of
+			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p90 and the p99 are percentiles of
 			a cycle's duration, including the wait for the lock.
 
 			In a summary, a ratio above 1 means that this library is faster. Rows marked "(time)" compare median times, so a ratio below 1 is faster.

@@ -52,7 +52,7 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 	}
 
 	/**
-	 * Returns the table of the median and the 99th percentile at a fixed rate.
+	 * Returns the table of the median and the 90th percentile at a fixed rate.
 	 */
 	static String latency(List<Comparison> comparisons) {
 		List<List<String>> rows = new ArrayList<>();
@@ -72,17 +72,20 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 			.filter((row) -> row.contender().library() == library && row.contender().client() != Client.JEDIS)
 			.findFirst()
 			.map((row) -> "%s and %s ms".formatted(Report.number(Quartiles.of(row.rounds()).median() / 1000),
-					Report.number(row.p99Micros() / 1000)))
+					Report.number(row.tailMicros() / 1000)))
 			.orElse("-");
 	}
 
 	private void addRows(Comparison comparison, List<List<String>> rows) {
 		for (Measurement row : comparison.measurements()) {
 			Contender ours = row.contender();
-			if (ours.library() == Library.OURS && !ours.twin()) {
+			boolean background = ours.library() == Library.BACKGROUND && ours.client() == Client.LETTUCE
+					&& comparison.scenario().equals("new-4");
+			String title = comparison.title() + (background ? ", `background-release`" : "");
+			if ((ours.library() == Library.OURS || background) && !ours.twin()) {
 				Report
 					.fastest(comparison, row, (other) -> other.library().isPeer() && this.comparable.test(ours, other))
-					.ifPresent((peer) -> rows.add(List.of(comparison.title(), client(ours), peer.contender().title(),
+					.ifPresent((peer) -> rows.add(List.of(title, client(ours), peer.contender().title(),
 							Report.number(Quartiles.of(row.rounds()).median()), row.relativeTo(peer).toString())));
 			}
 		}

@@ -91,7 +91,7 @@ public final class Report {
 		List<List<String>> rows = new ArrayList<>();
 		List<String> header = new ArrayList<>(
 				List.of("contender", "ratio of " + comparison.reference().rounds().size() + " rounds",
-						comparison.time() ? "median µs" : "cycles/s", "p99 µs"));
+						comparison.time() ? "median µs" : "cycles/s", comparison.time() ? "p90 µs" : "p99 µs"));
 		// The processor time of a wake-up is mostly that of the benchmark's own polling.
 		header
 			.addAll(comparison.time() ? List.of() : List.of("client CPU µs", "server CPU µs", "proxy CPU µs", "bytes"));
@@ -100,7 +100,7 @@ public final class Report {
 		for (Measurement row : comparison.measurements()) {
 			List<String> cells = new ArrayList<>(List.of(name(row, console),
 					(row != comparison.reference()) ? row.relativeTo(comparison.reference()).toString() : "1",
-					number(Quartiles.of(row.rounds()).median()), number(row.p99Micros())));
+					number(Quartiles.of(row.rounds()).median()), number(row.tailMicros())));
 			cells.addAll(comparison.time() ? List.of() : List.of(number(row.clientCpuMicros()),
 					number(row.serverCpuMicros()), number(row.proxyCpuMicros()), number(row.bytes())));
 			cells.addAll(console ? List.of(number(row.compilerShare() * 100), number(row.foreignShare() * 100),

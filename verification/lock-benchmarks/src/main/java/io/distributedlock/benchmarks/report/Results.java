@@ -87,7 +87,8 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param serverCpuMicros the processor time of the server for each cycle
 	 * @param proxyCpuMicros the processor time of the delaying proxy for each cycle
 	 * @param bytes the bytes allocated for each cycle
-	 * @param p99Micros the 99th percentile of a cycle's duration
+	 * @param tailMicros the 99th percentile of a cycle's duration, or the 90th in a scenario
+	 * that measures a time, which has too few calls for the 99th
 	 * @param compilerShare the time of the JIT compiler, relative to the measured time
 	 * @param foreignShare the processor time that other processes or the hypervisor took,
 	 * relative to the measured time
@@ -95,7 +96,7 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param violations how often two threads were in one critical section
 	 */
 	public record Measurement(Contender contender, List<Double> rounds, double clientCpuMicros, double serverCpuMicros,
-			double proxyCpuMicros, double bytes, double p99Micros, double compilerShare, double foreignShare,
+			double proxyCpuMicros, double bytes, double tailMicros, double compilerShare, double foreignShare,
 			long errors, long violations) {
 
 		Quartiles relativeTo(Measurement other) {

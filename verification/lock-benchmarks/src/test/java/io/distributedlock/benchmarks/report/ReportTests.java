@@ -145,6 +145,17 @@ class ReportTests {
 	}
 
 	@Test
+	void pageShowsTheBackgroundReleaseInOneRow() {
+		List<Measurement> rows = List.of(row(Library.BACKGROUND, Client.LETTUCE, 180),
+				row(Library.BACKGROUND, Client.JEDIS, 180), row(Library.REDISSON, Client.DEFAULT, 100));
+		assertThat(Overview.ALL.get(0)
+			.table(List.of(new Comparison("new-1", "One", "Redis 7", false, 1, 2, rows),
+					new Comparison("new-4", "Four", "Redis 7", false, 1, 2, rows))))
+			.hasLineCount(3)
+			.contains("| Four, `background-release` | Lettuce | Redisson | 360 | 1.80 ");
+	}
+
+	@Test
 	void runsOnOneNetworkShareOneLine() {
 		Results other = new Results(
 				new Environment("2026-01-02", "abc-dirty", null, "machine", List.of("jedis 8"), 600, 10, 1, 1300),
