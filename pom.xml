@@ -135,6 +135,10 @@
 		<timing-tests.phase>none</timing-tests.phase>
 		<!-- The number of JVMs for the tests of a module. -->
 		<test.forks>2</test.forks>
+		<!-- CI runs the longest tests of the sample, the brokers and Spring Boot 3 only for a release. These modules use the second property. -->
+		<skip.library-tests>false</skip.library-tests>
+		<skip.release-tests>false</skip.release-tests>
+		<skipTests>${skip.library-tests}</skipTests>
 	</properties>
 
 	<dependencyManagement>

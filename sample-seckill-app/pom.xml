@@ -15,6 +15,7 @@
 	<description>A flash sale on embedded Redis and PostgreSQL</description>
 
 	<properties>
+		<skipTests>${skip.release-tests}</skipTests>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<spring-boot.run.skip>false</spring-boot.run.skip>
 	</properties>

@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
 # Runs the test command of README.md. With "gate" or "all", it runs only the tests that this level adds to the one below.
+# With "release", it runs those of the level "all" in the sample, on message brokers, and in applications on Spring Boot 3.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
+
+readonly FULL_TAGS='-Dtest.tags=(all & !gate) | long | timing'
 
 kotlin_daemons() { grep -las 'KotlinCompile[D]aemon' /proc/[0-9]*/cmdline; }
 
@@ -18,9 +21,12 @@ case ${1:-} in
     run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !long & !(${quick.tags})'
     ;;
   all)
-    run_tests all "${MVN[@]}" verify -Pall '-Dtest.tags=(all & !gate) | long | timing'
+    run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.release-tests -Dmaven.javadoc.skip
+    ;;
+  release)
+    run_tests release "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
-  *) fail "usage: tests.sh [gate | all]" ;;
+  *) fail "usage: tests.sh [gate | all | release]" ;;
 esac
 [[ -z $(kotlin_daemons | grep -vxFf "$work/daemons") ]] || fail "the build left a Kotlin daemon running"

@@ -13,7 +13,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -38,5 +38,5 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         if: env.LEVEL == 'all'
       # The runner's image includes a browser.
-      - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer prometheus spin
+      - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer pgpool2 prometheus spin
       - run: JAVA25_HOME="$JAVA_HOME_25_X64" .ci/run ${LEVEL:+"$LEVEL"}

@@ -15,6 +15,7 @@
 	<description>The tests of lock-application-tests, compiled and run with Spring Boot 3.2</description>
 
 	<properties>
+		<skipTests>${skip.release-tests}</skipTests>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>

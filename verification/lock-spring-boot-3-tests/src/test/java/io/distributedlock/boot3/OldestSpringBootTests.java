@@ -67,6 +67,7 @@ class OldestSpringBootTests {
 	}
 
 	@Test
+	@Tag("long")
 	void forceReleaseWorksIfAccessIsUnrestricted() throws Exception {
 		try (ConfigurableApplicationContext context = start("--management.endpoint.locks.access=unrestricted")) {
 			Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "42"));
@@ -77,6 +78,7 @@ class OldestSpringBootTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
+	@Tag("long")
 	void accessLevelNoneIsReportedAsIneffective(CapturedOutput output) {
 		WebApplicationContextRunner none = this.runner.withPropertyValues("distributed-lock.store=memory",
 				"management.endpoints.web.exposure.include=locks", "management.endpoint.locks.access=none");
@@ -87,6 +89,7 @@ class OldestSpringBootTests {
 	}
 
 	@Test
+	@Tag("long")
 	void disabledFeaturesCreateNoBeans() {
 		this.runner
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.shedlock.enabled=false",
@@ -99,6 +102,7 @@ class OldestSpringBootTests {
 	}
 
 	@Test
+	@Tag("long")
 	void remedyForADedicatedDataSourceWorks() {
 		WebApplicationContextRunner jdbc = this.runner.withUserConfiguration(LockDatabase.class)
 			.withPropertyValues("distributed-lock.redis.enabled=false", "spring.datasource.url=jdbc:h2:mem:orders",

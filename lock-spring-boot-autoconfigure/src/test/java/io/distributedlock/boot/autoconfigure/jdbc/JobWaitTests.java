@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /** Tests when a job does not wait for a connection of the pool. */
-@Tag("gate")
+@Tag("all")
 class JobWaitTests {
 
 	private final AtomicBoolean databaseIsDown = new AtomicBoolean();

@@ -44,7 +44,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * ShedLock over a real Redis, with two applications as two instances.
  */
-@Tag("gate")
+@Tag("all")
 class ShedLockInRedisTests {
 
 	private static RedisServerProcess redis;
@@ -90,6 +90,7 @@ class ShedLockInRedisTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aJobRunsOnceThoughTwoInstancesStartItAtTheSameTime() {
 		ApplicationContextRunner scheduled = runner().withUserConfiguration(Scheduling.class).withBean(Job.class);
 		scheduled.run((first) -> scheduled.run((second) -> {

@@ -56,7 +56,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * each difference between the requests. A duplicate must run once, and any other pair
  * twice.
  */
-@Tag("gate")
+@Tag("all")
 class DoubleSubmitMatrixTests {
 
 	private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -77,6 +77,7 @@ class NoSpaceTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aTransactionThatIsExecutedAsTheSpaceEndsIsNotSaidToBeUnexecuted() {
 		StoreFixture one = connect();
 		one.release(KEY, one.hold(KEY, StoreFixture.TTL));

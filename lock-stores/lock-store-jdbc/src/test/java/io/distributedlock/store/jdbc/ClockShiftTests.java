@@ -41,7 +41,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  * is preloaded into a child JVM.
  */
 @Isolated("measures times")
-@Tag("gate")
+@Tag("all")
 class ClockShiftTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(ClockShiftTests.class);

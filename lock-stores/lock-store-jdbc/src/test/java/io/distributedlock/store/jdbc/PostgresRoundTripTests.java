@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Counts the round trips of each kind of call on the wire.
  */
-@Tag("gate")
+@Tag("all")
 class PostgresRoundTripTests {
 
 	@Test

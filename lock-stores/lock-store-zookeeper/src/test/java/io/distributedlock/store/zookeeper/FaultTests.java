@@ -239,6 +239,7 @@ class FaultTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aReleaseSentAgainAfterALostAnswerLeavesTheNextHolderItsLock() throws Exception {
 		ZooKeeperServerProcess server = ZooKeeperServerProcess.start();
 		Cluster cluster = cluster(server, server.connectString());

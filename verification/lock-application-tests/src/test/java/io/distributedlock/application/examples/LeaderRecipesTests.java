@@ -64,6 +64,7 @@ class LeaderRecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Leader election", classes = "LedgerListener", libraries = "target/jms")
+	@Tag("long")
 	void resigningLeaderWaitsForASlowMessage(ExampleProject project) {
 		ExampleInstance leader = project.start(WebApplicationType.NONE, LOG_EXAMPLE, BROKER, TIMEOUT,
 				"--spring.jms.listener.receive-timeout=50ms");

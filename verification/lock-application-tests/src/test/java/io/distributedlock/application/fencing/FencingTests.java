@@ -118,6 +118,7 @@ class FencingTests {
 	 * random time after the first of them was succeeded.
 	 */
 	@Test
+	@Tag("long")
 	void noUpdateIsLostWhenAProcessIsStopped() throws Exception {
 		long seed = Seeds.fixed(SEED);
 		Buyers.PRODUCTS.values().forEach((ids) -> FencedApplication.createProducts(postgres, ids.get(0), ids.size()));

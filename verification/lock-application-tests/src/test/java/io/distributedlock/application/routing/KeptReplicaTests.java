@@ -17,6 +17,7 @@ class KeptReplicaTests extends RoutingFixture {
 	}
 
 	@Test
+	@Tag("gate")
 	void readOnlyTransactionUnderTheLockDoesNotSelectTheConnectionForWrites() {
 		this.application.routeReadOnlyTransactionsToTheReplica();
 		this.service.locked(() -> {

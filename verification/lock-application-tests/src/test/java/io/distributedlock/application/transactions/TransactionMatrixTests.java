@@ -51,6 +51,7 @@ class TransactionMatrixTests {
 
 	@ParameterizedTest
 	@CsvSource({ "JDBC,false", "JPA,false", "JPA,true" })
+	@Tag("long")
 	void ruleAlsoHoldsForJpaAndWithoutKeepFor(Manager manager, boolean keepFor) {
 		assertNoViolations(manager, keepFor);
 	}

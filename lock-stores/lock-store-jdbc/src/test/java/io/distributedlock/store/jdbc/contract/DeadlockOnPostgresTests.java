@@ -22,7 +22,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Deadlocks over JVMs that PostgreSQL notifies.
  */
-@Tag("gate")
+@Tag("all")
 class DeadlockOnPostgresTests extends DeadlockContractTests {
 
 	private static PostgresServer server;

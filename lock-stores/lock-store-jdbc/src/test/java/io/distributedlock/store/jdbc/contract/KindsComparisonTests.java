@@ -60,6 +60,7 @@ class KindsComparisonTests {
 	private static final int STEPS = 60;
 
 	@Test
+	@Tag("long")
 	void allKindsBehaveOnH2AsTheyDoInMemory() {
 		try (HikariDataSource pool = Databases.pool("jdbc:h2:mem:kinds", 20)) {
 			Databases.initialize(pool);

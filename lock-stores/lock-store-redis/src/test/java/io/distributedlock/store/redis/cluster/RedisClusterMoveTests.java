@@ -47,7 +47,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A Cluster whose slots move while it is used.
  */
-@Tag("gate")
+@Tag("all")
 class RedisClusterMoveTests {
 
 	private static final KeyLayout LAYOUT = new KeyLayout("lock:", true);
@@ -157,7 +157,6 @@ class RedisClusterMoveTests {
 	 * The slot may stay like that for longer than a ttl.
 	 */
 	@Test
-	@Tag("long")
 	void locksOfAUserWithoutTimeAreRenewedWhileTheirSlotMoves() {
 		redis.nodes()
 			.forEach((node) -> node.command("ACL", "SETUSER", "timeless", "on", ">secret", "+@all", "-time", "~*",

@@ -222,6 +222,7 @@ class RedlockFaultTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void unsentRemovalHasAnUnknownOutcomeBecauseItIsRepeatedInTheBackground() {
 		RedlockLockStore store = connect();
 		RedlockFixture.hold(store, KEY, this.a);
