@@ -121,11 +121,8 @@ public final class Gate extends LineGate {
 	/** Holds that take less than this are shorter than the wake-up of a thread. */
 	private static final long QUICK = 100_000;
 
-	/** How long the gate rejects callers of a kept key before it queries the store. */
-	private static final long PERIOD_CHECK_INTERVAL = 1_000_000_000;
-
-	/** How long callers do not wait for such a query after one has failed. */
-	private static final long FAILED_CHECK_PAUSE = 4 * PERIOD_CHECK_INTERVAL;
+	/** How long callers do not wait for a check of a kept key after one has failed. */
+	private static final long FAILED_CHECK_PAUSE = 4 * KeptPeriod.CHECK_INTERVAL;
 
 	private State state = State.FREE;
 
@@ -138,25 +135,11 @@ public final class Gate extends LineGate {
 	/** The last hold was shorter than the wake-up of a thread. */
 	private boolean quick;
 
-	/** When the min-hold ends, in COOLING. */
-	private long coolUntil;
+	/** In COOLING only. */
+	private @Nullable KeptPeriod period;
 
-	/**
-	 * In COOLING: when callers need a new reply from the store, or coolUntil for never.
-	 */
-	private long checkAt;
-
-	/** In COOLING: the command in flight is a check of the period, not the release. */
-	private boolean checking;
-
-	/** Until this time, callers are rejected without waiting for a check. */
+	/** Until this time, callers do not wait for a check, even in a later period. */
 	private long awaitChecksFrom;
-
-	/**
-	 * In COOLING: the store is known to have recorded the period. Otherwise, a missing
-	 * record does not show that an operator has cleared it.
-	 */
-	private boolean periodRecorded;
 
 	/** Null until a caller comes that may be shed. */
 	private @Nullable ServiceRate rate;
@@ -193,7 +176,7 @@ public final class Gate extends LineGate {
 				if (isCheckDue()) {
 					checkPeriod(budget().immediate(), effects);
 				}
-				if (this.checking && now() >= this.awaitChecksFrom) {
+				if (isChecking() && now() >= this.awaitChecksFrom) {
 					queueUp(waiter, false);
 				}
 				else if (waiter.waits()) {
@@ -292,7 +275,7 @@ public final class Gate extends LineGate {
 	protected boolean isAnswered(Waiter waiter) {
 		return waiter.busy || this.state == State.HELD || this.state == State.DOWNGRADING
 				|| this.state == State.HANDING_OFF
-				|| (this.state == State.COOLING && (!this.checking || now() >= waiter.limit));
+				|| (this.state == State.COOLING && (!isChecking() || now() >= waiter.limit));
 	}
 
 	/**
@@ -358,11 +341,9 @@ public final class Gate extends LineGate {
 		this.grant = null;
 		this.state = State.COOLING;
 		Object token = fly();
-		this.coolUntil = ended.periodEnd;
-		this.periodRecorded = false;
-		boolean clearable = calls().store() instanceof ClearableLockStore;
-		this.checkAt = clearable ? Math.min(now() + PERIOD_CHECK_INTERVAL, this.coolUntil) : this.coolUntil;
-		return sendRelease((command) -> StoreBatch.release(calls(), command), current, last, this.coolUntil, 0, effects,
+		KeptPeriod kept = new KeptPeriod(ended.periodEnd, calls().store() instanceof ClearableLockStore, now());
+		this.period = kept;
+		return sendRelease((command) -> StoreBatch.release(calls(), command), current, last, kept.end, 0, effects,
 				(result, after) -> cooled(token, result, after));
 	}
 
@@ -544,7 +525,9 @@ public final class Gate extends LineGate {
 			next(effects);
 		}
 		else {
-			this.periodRecorded = result.reply() != null;
+			if (result.reply() != null) {
+				period().markRecorded();
+			}
 			effects.then(() -> this.gates.keptKeys().add(this));
 			watchPeriod(effects);
 		}
@@ -633,38 +616,48 @@ public final class Gate extends LineGate {
 
 	/** Notes that a repeated release has recorded the period with the given end. */
 	void periodRecorded(long end) {
-		transition((effects) -> this.periodRecorded |= this.coolUntil == end);
+		transition((effects) -> {
+			if (this.period != null && this.period.end == end) {
+				this.period.markRecorded();
+			}
+		});
 	}
 
 	/** Makes the next caller query the store, because this instance has sent a clear. */
 	public void checkPeriodSoon(boolean cleared) {
 		transition((effects) -> {
-			this.periodRecorded |= cleared;
-			if (this.checkAt < this.coolUntil) {
-				this.checkAt = Math.min(this.checkAt, now());
+			if (this.period != null) {
+				if (cleared) {
+					this.period.markRecorded();
+				}
+				this.period.checkSoon(now());
 				watchPeriod(effects);
 			}
 		});
 	}
 
 	private boolean isCheckDue() {
-		return this.state == State.COOLING && this.flight == null && this.checkAt < this.coolUntil
-				&& now() >= this.checkAt;
+		return this.period != null && this.flight == null && this.period.isCheckDue(now());
+	}
+
+	private boolean isChecking() {
+		return this.period != null && this.period.isChecking();
 	}
 
 	/** Ends the period when it has elapsed, and checks it while callers wait. */
 	private void watchPeriod(Effects effects) {
-		if (this.state != State.COOLING || this.flight != null) {
+		KeptPeriod kept = this.period;
+		if (kept == null || this.flight != null) {
 			return;
 		}
 		long now = now();
 		Waiter first = this.line.head();
-		if (now >= this.coolUntil) {
+		if (now >= kept.end) {
 			coolingEnded(effects);
 			return;
 		}
-		later(((first != null && now < this.checkAt) ? this.checkAt : this.coolUntil) - now, this::watchPeriod);
-		if (first != null && now >= this.checkAt) {
+		later(kept.nextTimer(first != null, now) - now, this::watchPeriod);
+		if (first != null && kept.isCheckDue(now)) {
 			defer(true, first.deadline, effects, this::checkPeriod);
 		}
 	}
@@ -681,7 +674,7 @@ public final class Gate extends LineGate {
 		}
 		// Nothing else leaves COOLING while a command is in flight.
 		fly();
-		this.checking = true;
+		period().beginCheck();
 		ClearableLockStore store = (ClearableLockStore) calls().store();
 		Duration timeout = Duration.ofNanos(context().options().commandTimeout());
 		sendAcquisition(() -> calls().call(() -> store.inspect(this.key, timeout)), 0, lane, effects,
@@ -690,17 +683,12 @@ public final class Gate extends LineGate {
 
 	private void periodChecked(CommandResult<Optional<StoredLock>> result, Effects effects) {
 		this.flight = null;
-		this.checking = false;
 		long now = now();
-		Optional<StoredLock> reply = result.reply();
-		this.awaitChecksFrom = (reply != null) ? now : now + FAILED_CHECK_PAUSE;
-		boolean kept = reply != null && reply.filter((lock) -> lock.state() == StoredLock.State.COOLING).isPresent();
-		this.periodRecorded |= kept;
-		if (now >= this.coolUntil || (reply != null && !kept && this.periodRecorded)) {
+		this.awaitChecksFrom = (result.reply() != null) ? now : now + FAILED_CHECK_PAUSE;
+		if (period().endCheck(result.reply(), now)) {
 			coolingEnded(effects);
 			return;
 		}
-		this.checkAt = Math.min(now + PERIOD_CHECK_INTERVAL, this.coolUntil);
 		this.line.refuseImpatient(effects, this::busy);
 		this.line.announce(effects);
 		// An eviction during the query has had no effect.
@@ -715,6 +703,7 @@ public final class Gate extends LineGate {
 	 */
 	private void next(Effects effects) {
 		this.grant = null;
+		this.period = null;
 		if (this.line.head() != null) {
 			contend(effects);
 		}
@@ -1086,7 +1075,7 @@ public final class Gate extends LineGate {
 			who = Refusals.heldHere(current.owner(), 0);
 		}
 		else if (this.state == State.COOLING) {
-			who = Refusals.kept(this.coolUntil - now());
+			who = Refusals.kept(period().end - now());
 		}
 		else if (this.state == State.CONTENDING) {
 			who = attempt().holder;
@@ -1100,6 +1089,10 @@ public final class Gate extends LineGate {
 
 	private Grant grant() {
 		return Objects.requireNonNull(this.grant, "grant");
+	}
+
+	private KeptPeriod period() {
+		return Objects.requireNonNull(this.period, "period");
 	}
 
 	private Hold hold() {
@@ -1118,7 +1111,7 @@ public final class Gate extends LineGate {
 	protected boolean isSettled() {
 		return switch (this.state) {
 			case FREE, HELD, DOWNGRADING -> true;
-			case COOLING -> this.flight == null || this.checking;
+			case COOLING -> this.flight == null || isChecking();
 			case CONTENDING, HANDING_OFF, RELEASING -> false;
 		};
 	}
