@@ -54,11 +54,9 @@ public record CommandResult<R>(long sentAt, long ttl, @Nullable R reply, @Nullab
 			long expiry = Clock.plus((keptUntil != 0) ? gate.now() : this.sentAt, ended.longestTtl);
 			if (keptUntil != 0) {
 				cleanup.keepLater(gate.key, gate.isShared(), ended.attempt(), keptUntil, expiry)
-					.thenAccept((replied) -> {
-						// The lock has not expired yet, so only a release can have ended
-						// it.
-						if (replied && gate.now() < ended.deadline() && gate instanceof Gate exclusive) {
-							exclusive.periodRecorded(keptUntil);
+					.thenAccept((recorded) -> {
+						if (gate instanceof Gate exclusive) {
+							exclusive.releaseRepeated(keptUntil, recorded);
 						}
 					});
 			}

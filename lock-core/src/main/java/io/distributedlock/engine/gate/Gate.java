@@ -614,11 +614,23 @@ public final class Gate extends LineGate {
 
 	// ---- A kept period that an operator may have cleared
 
-	/** Notes that a repeated release has recorded the period with the given end. */
-	void periodRecorded(long end) {
+	/**
+	 * Applies the outcome of the repeated release of the period with the given end. The
+	 * reply "not owner" follows both an executed first release and a lost record, so one
+	 * check has to distinguish them.
+	 */
+	void releaseRepeated(long end, boolean recorded) {
 		transition((effects) -> {
-			if (this.period != null && this.period.end == end) {
-				this.period.markRecorded();
+			KeptPeriod kept = this.period;
+			if (kept == null || kept.end != end) {
+				return;
+			}
+			if (recorded) {
+				kept.markRecorded();
+			}
+			else {
+				kept.checkSoon(now());
+				defer(true, Clock.NEVER, effects, this::checkPeriod);
 			}
 		});
 	}

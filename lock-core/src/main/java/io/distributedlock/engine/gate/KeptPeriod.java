@@ -1,5 +1,6 @@
 package io.distributedlock.engine.gate;
 
+import java.time.Duration;
 import java.util.Optional;
 
 import io.distributedlock.LockInspector.StoredLock;
@@ -63,11 +64,16 @@ final class KeptPeriod {
 	 * @return whether the period has elapsed or was cleared
 	 */
 	boolean endCheck(@Nullable Optional<StoredLock> reply, long now) {
-		boolean kept = reply != null && reply.filter((lock) -> lock.state() == StoredLock.State.COOLING).isPresent();
 		this.checking = false;
 		this.checkAt = Math.min(now + CHECK_INTERVAL, this.end);
-		this.recorded |= kept;
-		return now >= this.end || (reply != null && !kept && this.recorded);
+		if (reply == null || now >= this.end) {
+			return now >= this.end;
+		}
+		Optional<StoredLock> kept = reply.filter((lock) -> lock.state() == StoredLock.State.COOLING);
+		// A shorter period belongs to another instance, and its end is not a clear.
+		Duration required = Duration.ofNanos(this.end - now - CHECK_INTERVAL);
+		this.recorded |= kept.isPresent() && kept.get().remaining().compareTo(required) >= 0;
+		return kept.isEmpty() && this.recorded;
 	}
 
 }

@@ -15,6 +15,7 @@ import io.distributedlock.engine.time.Timers;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
+import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -138,7 +139,7 @@ public final class StoreCleanup {
 	 * abandoned meanwhile, which would end the period. Must be called before the failed
 	 * release is {@linkplain #releasing answered}.
 	 * @param end when the store has forgotten the grant
-	 * @return whether the store has replied
+	 * @return whether the store has confirmed that it keeps the key
 	 */
 	public CompletionStage<Boolean> keepLater(LockKey key, boolean shared, AttemptId attempt, long until, long end) {
 		CompletableFuture<Boolean> kept = new CompletableFuture<>();
@@ -162,7 +163,7 @@ public final class StoreCleanup {
 					keepLater(key, shared, attempt, until, end, Math.min(2 * retry, LAST_RETRY), kept);
 				}
 				else {
-					kept.complete(thrown == null);
+					kept.complete(done instanceof ReleaseReply.Released);
 				}
 			});
 		}, Clock.jitter(retry));

@@ -119,7 +119,7 @@ class ClearedKeyTests extends VirtualTimeFixture {
 	void repeatedReleaseDoesNotRestoreThePeriod() {
 		this.faults.next(CommandKind.RELEASE, Fault.failAfter(OUTAGE));
 		run(JOB);
-		assertThat(this.operator.clearKeptKey(key(), null, period())).isTrue();
+		assertThat(this.engine.clearKeptKey(key(), null, period())).isTrue();
 		advanceUntil(() -> this.faults.count(CommandKind.RELEASE) == 2);
 		this.clock.sleep(CHECK_INTERVAL);
 		assertThat(this.operator.find(key(), null)).isEmpty();
