@@ -94,7 +94,9 @@ public interface LockInspector {
 	}
 
 	/**
-	 * Asks a store about one lock. Blocks until it has answered.
+	 * Queries a store for one lock, and blocks until it has replied. A key that is free
+	 * in the store is reported as {@code COOLING} if this instance alone keeps it. Only
+	 * this instance can {@linkplain #clearKeptKey clear} that period.
 	 * @param key which lock
 	 * @param store name of the store, or null for the default store
 	 * @return what the store knows, empty if it knows nothing of the lock
@@ -227,7 +229,7 @@ public interface LockInspector {
 	 * callers who have places of their own is there more than once
 	 * @param shares the readers or the holders of permits, if it is shared
 	 * @param period an opaque value for {@link LockInspector#clearKeptKey}, which can
-	 * differ between lookups; null unless the lock is cooling and its store can clear it
+	 * differ between lookups; null unless the lock is cooling and can be cleared
 	 */
 	record StoredLock(LockKey key, String store, State state, @Nullable String instance, long firstToken,
 			long lastToken, Duration remaining, List<QueuedInstance> queue, List<StoredShare> shares,

@@ -50,7 +50,6 @@ import io.distributedlock.engine.acquire.MultiAcquire;
 import io.distributedlock.engine.acquire.Target;
 import io.distributedlock.engine.acquire.Targets;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
-import io.distributedlock.engine.gate.Gate;
 import io.distributedlock.engine.gate.HandoffRules;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
@@ -491,7 +490,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public Optional<StoredLock> find(LockKey key, @Nullable String store) {
-		return inspection(store).find(key);
+		return gates(store).inspect(key, inspection(store));
 	}
 
 	@Override
@@ -501,12 +500,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public boolean clearKeptKey(LockKey key, @Nullable String store, String period) {
-		boolean cleared = inspection(store).clearKeptKey(key, Objects.requireNonNull(period, "period"));
-		Gate gate = gates(store).find(key.id());
-		if (gate != null) {
-			gate.checkPeriodSoon(cleared);
-		}
-		return cleared;
+		return gates(store).clearKeptKey(key, Objects.requireNonNull(period, "period"), inspection(store));
 	}
 
 	private StoreInspection inspection(@Nullable String store) {

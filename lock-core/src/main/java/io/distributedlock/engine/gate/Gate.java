@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
@@ -135,8 +136,8 @@ public final class Gate extends LineGate {
 	/** The last hold was shorter than the wake-up of a thread. */
 	private boolean quick;
 
-	/** In COOLING only. */
-	private @Nullable KeptPeriod period;
+	/** In COOLING only. Written under the mutex. */
+	private volatile @Nullable KeptPeriod period;
 
 	/** Until this time, callers do not wait for a check, even in a later period. */
 	private long awaitChecksFrom;
@@ -635,17 +636,25 @@ public final class Gate extends LineGate {
 		});
 	}
 
-	/** Makes the next caller query the store, because this instance has sent a clear. */
-	public void checkPeriodSoon(boolean cleared) {
+	@Nullable KeptPeriod currentPeriod() {
+		return this.period;
+	}
+
+	/**
+	 * Ends the given period, and ignores the reply to its pending command. This cannot
+	 * create a holder, because callers then request the lock from the store.
+	 * @return false if that period has already ended
+	 */
+	boolean clearPeriod(KeptPeriod cleared) {
+		AtomicBoolean ended = new AtomicBoolean();
 		transition((effects) -> {
-			if (this.period != null) {
-				if (cleared) {
-					this.period.markRecorded();
-				}
-				this.period.checkSoon(now());
-				watchPeriod(effects);
+			if (this.period == cleared) {
+				ended.set(true);
+				this.flight = null;
+				coolingEnded(effects);
 			}
 		});
+		return ended.get();
 	}
 
 	private boolean isCheckDue() {
@@ -684,16 +693,18 @@ public final class Gate extends LineGate {
 		if (!isCheckDue()) {
 			return;
 		}
-		// Nothing else leaves COOLING while a command is in flight.
-		fly();
+		Object token = fly();
 		period().beginCheck();
 		ClearableLockStore store = (ClearableLockStore) calls().store();
 		Duration timeout = Duration.ofNanos(context().options().commandTimeout());
 		sendAcquisition(() -> calls().call(() -> store.inspect(this.key, timeout)), 0, lane, effects,
-				this::periodChecked);
+				(result, after) -> periodChecked(token, result, after));
 	}
 
-	private void periodChecked(CommandResult<Optional<StoredLock>> result, Effects effects) {
+	private void periodChecked(Object token, CommandResult<Optional<StoredLock>> result, Effects effects) {
+		if (this.flight != token) {
+			return;
+		}
 		this.flight = null;
 		long now = now();
 		this.awaitChecksFrom = (result.reply() != null) ? now : now + FAILED_CHECK_PAUSE;

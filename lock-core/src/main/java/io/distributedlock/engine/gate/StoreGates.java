@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,6 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
@@ -22,6 +25,7 @@ import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.engine.store.LocalFallback;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.store.StoreCleanup;
+import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.PollPace;
 import io.distributedlock.spi.AttemptId;
@@ -404,6 +408,35 @@ public final class StoreGates implements SignalReceiver {
 	ReaderGate readerGate(LockKey key, long ttl) {
 		GateId id = new GateId(GateId.Kind.READERS, ttl, key.id());
 		return (ReaderGate) this.sideGates.computeIfAbsent(id, (absent) -> absent.newGate(this, key));
+	}
+
+	// ---- Operators
+
+	/** Queries the store. If the key is free there, returns this instance's period. */
+	public Optional<StoredLock> inspect(LockKey key, StoreInspection store) {
+		// The period is read first, because a reply does not apply to a later period.
+		Optional<StoredLock> local = Optional.ofNullable(find(key.id()))
+			.map(Gate::currentPeriod)
+			.flatMap((period) -> period.describe(key, name(), now()));
+		Optional<StoredLock> stored = store.find(key);
+		boolean free = stored.isEmpty() || stored.get().state() == StoredLock.State.FREE;
+		return (free && local.isPresent()) ? local : stored;
+	}
+
+	/** Ends a period that {@link #inspect} has returned. */
+	public boolean clearKeptKey(LockKey key, String id, StoreInspection store) {
+		// The period is read first, so that a late reply cannot end a later period.
+		Gate gate = find(key.id());
+		KeptPeriod period = (gate != null) ? gate.currentPeriod() : null;
+		if (id.startsWith(KeptPeriod.ID_PREFIX)) {
+			boolean ended = gate != null && period != null && id.equals(period.id()) && gate.clearPeriod(period);
+			return store.logClear(key, id, CompletableFuture.completedFuture(ended));
+		}
+		boolean cleared = store.clearKeptKey(key, id);
+		if (cleared && gate != null && period != null) {
+			gate.clearPeriod(period);
+		}
+		return cleared;
 	}
 
 	// ---- Gates that come and go

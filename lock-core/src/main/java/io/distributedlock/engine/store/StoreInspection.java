@@ -62,8 +62,12 @@ public final class StoreInspection {
 			throw new IllegalArgumentException("Lock '" + key.toDisplayString() + "': the store '" + this.calls.name()
 					+ "' cannot clear a kept key. To repeat the work, add a run number to the key.");
 		}
-		return logged(store.clearKeptKey(key, period, this.timeout), key,
-				"the request to clear the kept period " + Printable.of(period));
+		return logClear(key, period, store.clearKeptKey(key, period, this.timeout));
+	}
+
+	/** Waits for the outcome of a clear, and logs it. */
+	public boolean logClear(LockKey key, String period, CompletionStage<Boolean> outcome) {
+		return logged(outcome, key, "the request to clear the kept period " + Printable.of(period));
 	}
 
 	private boolean logged(CompletionStage<Boolean> command, LockKey key, String request) {
