@@ -3,7 +3,6 @@ package io.distributedlock.store.redis;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -46,15 +45,10 @@ import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.internal.DeferringStore;
 import io.distributedlock.spi.internal.ResendingStore;
-import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
-import io.distributedlock.store.redis.client.Heartbeat;
-import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Signals;
-import io.distributedlock.store.redis.client.TransportSupervisor;
-import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.operation.AbandonOperation;
 import io.distributedlock.store.redis.operation.AcquireOperation;
@@ -74,18 +68,12 @@ import io.distributedlock.store.redis.operation.ShareReleaseOperation;
 import io.distributedlock.store.redis.operation.ShareRenewOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.protocol.KeyLayout;
-import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.startup.Connector;
-import io.distributedlock.store.redis.startup.ServerInfo;
-import io.distributedlock.store.redis.startup.ServerProbe;
-import io.distributedlock.store.redis.startup.StartupChecks;
+import io.distributedlock.store.redis.startup.RedisStartup;
 import io.distributedlock.store.redis.startup.StoreConnection;
 import io.distributedlock.store.redis.startup.Transports;
-import io.distributedlock.store.redis.startup.TrialLock;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -122,9 +110,7 @@ public final class RedisLockStore
 
 	private final Signals signals;
 
-	private final ReplicaRule replicas;
-
-	private final StartupRetry retry;
+	private final RedisStartup startup;
 
 	private final String instanceId;
 
@@ -132,16 +118,15 @@ public final class RedisLockStore
 
 	private final AtomicBoolean closed = new AtomicBoolean();
 
-	private RedisLockStore(Builder settings, Signals signals, Supplier<StoreConnection> startup) {
-		this.name = settings.name;
-		this.reservation = settings.options.reservation();
-		this.commandTimeout = settings.options.commandTimeout();
-		this.instanceId = settings.options.instanceId();
-		this.address = Transports.address(settings.application);
-		this.signals = signals;
-		this.replicas = settings.replicas();
-		this.retry = settings.retry();
-		this.connector = new Connector(startup);
+	private RedisLockStore(String name, RedisStartup startup, Supplier<StoreConnection> connect) {
+		this.name = name;
+		this.reservation = startup.options().reservation();
+		this.commandTimeout = startup.options().commandTimeout();
+		this.instanceId = startup.options().instanceId();
+		this.address = Transports.address(startup.application());
+		this.signals = startup.signals();
+		this.startup = startup;
+		this.connector = new Connector(connect);
 	}
 
 	/**
@@ -393,23 +378,7 @@ public final class RedisLockStore
 	 * @throws StoreException if Redis cannot be used for locks at all
 	 */
 	public List<String> check() {
-		return check(false);
-	}
-
-	private List<String> check(boolean complete) {
-		StoreConnection connection = connection();
-		StartupChecks checks = new StartupChecks(connection.transport(), connection.dialect(), this.instanceId,
-				this.commandTimeout);
-		List<String> advice = new ArrayList<>(this.retry.run(() -> checks.run(this.replicas)));
-		StoreException incomplete = TrialLock.run(this, this.commandTimeout);
-		if (complete && incomplete != null) {
-			throw incomplete;
-		}
-		String trouble = (this.signals.trouble() != null) ? this.signals.trouble() : checks.notificationWarning();
-		if (trouble != null) {
-			advice.add(trouble);
-		}
-		return advice;
+		return this.startup.check(connection(), this);
 	}
 
 	ServerClock clock(LockKey key) {
@@ -649,26 +618,25 @@ public final class RedisLockStore
 		 * names the server
 		 */
 		public RedisLockStore build() {
-			Signals signals = new Signals(Transports.address(this.application));
-			StoreConnection connection = connect(Transports.CONNECT_RETRY.run(this::open), signals);
-			return new RedisLockStore(this, signals, () -> connection);
+			RedisStartup startup = startup();
+			StoreConnection connection = startup.connect();
+			return new RedisLockStore(this.name, startup, () -> connection);
 		}
 
 		/**
 		 * Connects to Redis, runs {@link RedisLockStore#check()} and logs its advice. If
 		 * Redis is unavailable, the store is still returned, and repeats these steps
-		 * every second. Its commands fail until all steps have succeeded. Do not change
-		 * this builder afterwards.
+		 * every second. Its commands fail until all steps have succeeded.
 		 * @param rewording adapts each failure, for example to name other properties
 		 * @return the store
 		 * @throws StoreException if Redis responds, but cannot be used for locks
 		 */
 		public RedisLockStore buildEvenIfUnavailable(UnaryOperator<StoreException> rewording) {
-			Signals signals = new Signals(Transports.address(this.application));
-			return new RedisLockStore(this, signals, () -> {
+			String name = this.name;
+			RedisStartup startup = startup();
+			return new RedisLockStore(name, startup, () -> {
 				try {
-					// Lettuce sometimes reports a rejected password as a lost connection.
-					return verify(connect(Transports.CONNECT_RETRY.run(this::open), signals), signals);
+					return startup.connectAndCheck((connection) -> new RedisLockStore(name, startup, () -> connection));
 				}
 				catch (StoreException ex) {
 					throw rewording.apply(ex);
@@ -676,65 +644,9 @@ public final class RedisLockStore
 			});
 		}
 
-		private TransportSupervisor open() {
-			// An unusable prefix should not cost a connection.
-			new KeyLayout(this.prefix, false);
-			return Transports.open(this.application, this.options.commandTimeout(), replicas());
-		}
-
-		private StoreConnection connect(TransportSupervisor transport, Signals signals) {
-			try {
-				RedisDialect dialect = dialect(transport, replicas());
-				Heartbeat heartbeat = new Heartbeat(transport, this.options.commandTimeout());
-				Dispatcher dispatcher = new Dispatcher(transport, dialect, replicas(), heartbeat);
-				StoreContext context = new StoreContext(dialect, transport.address(), this.options,
-						signals::areArriving, dispatcher::sendAlone);
-				dispatcher.start();
-				return new StoreConnection(transport, dialect, heartbeat, dispatcher, context,
-						new ServerInfo(transport, dialect.layout(), this.waitReplicas, this.options.commandTimeout()));
-			}
-			catch (RuntimeException ex) {
-				transport.close();
-				throw ex;
-			}
-		}
-
-		/** Checks a connection through a private store, which no caller can use. */
-		private StoreConnection verify(StoreConnection connection, Signals signals) {
-			try {
-				List<String> advice = new RedisLockStore(this, signals, () -> connection).check(true);
-				// The first probe was incomplete if Redis still rejected commands then.
-				if (!dialect(connection.transport(), replicas()).reasons().equals(connection.dialect().reasons())) {
-					throw StoreFailures.notExecutedRetryable(
-							"Redis at " + connection.transport().address() + " changed during the startup checks.",
-							null);
-				}
-				advice.forEach(
-						(text) -> LoggerFactory.getLogger(RedisLockStore.class).warn("Redis lock store: {}", text));
-				return connection;
-			}
-			catch (RuntimeException ex) {
-				connection.close();
-				throw ex;
-			}
-		}
-
-		private StartupRetry retry() {
-			return Transports.commandRetry(this.application, this.options.commandTimeout());
-		}
-
-		private RedisDialect dialect(RedisTransport transport, ReplicaRule rule) {
-			ServerProbe probe = new ServerProbe(transport, this.options.instanceId(), this.options.commandTimeout());
-			RedisDialect dialect = retry()
-				.run(() -> probe.findDialect(new KeyLayout(this.prefix, transport.cluster())));
-			if (rule.isOn() && dialect.layout().isCluster() && !transport.cluster()) {
-				throw StoreFailures.notExecuted("Redis at " + transport.address()
-						+ " has several shards behind one address. distributed-lock.redis.wait-replicas is not"
-						+ " supported there, because the client cannot determine which shard's replicas have a"
-						+ " lock. Remove the property, or enable the Cluster protocol on the service and set"
-						+ " spring.data.redis.cluster.nodes.", null);
-			}
-			return dialect;
+		private RedisStartup startup() {
+			return new RedisStartup(this.application, this.prefix, this.options, replicas(),
+					new Signals(Transports.address(this.application)));
 		}
 
 	}

@@ -89,6 +89,18 @@ class DeferredStartupTests {
 	}
 
 	@Test
+	void laterChangesOfTheBuilderDoNotAffectTheStore() {
+		RedisLockStore.Builder builder = builder(StoreFixture.lettuceFactory(this.port)).prefix("first:");
+		try (StoreFixture late = new StoreFixture(builder.buildEvenIfUnavailable(UnaryOperator.identity()))) {
+			builder.prefix("second:");
+			try (RedisServerProcess redis = RedisServerProcess.startOn(this.port)) {
+				late.acquireEventually(KEY);
+				assertThat(redis.command("KEYS", "*stock*")).startsWith("first:");
+			}
+		}
+	}
+
+	@Test
 	void suspendedStoreConnectsOnlyAfterItResumes() {
 		try (RedisLockStore store = build(this.port)) {
 			store.suspend();

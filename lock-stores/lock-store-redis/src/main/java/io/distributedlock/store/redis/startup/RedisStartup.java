@@ -1,0 +1,134 @@
+package io.distributedlock.store.redis.startup;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.StartupRetry;
+import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.client.Signals;
+import io.distributedlock.store.redis.client.TransportSupervisor;
+import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.operation.StoreContext;
+import io.distributedlock.store.redis.protocol.KeyLayout;
+import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/**
+ * Connects a store to Redis and checks the server. The settings are immutable, so the
+ * {@link Connector} can repeat these steps on its own thread.
+ *
+ * @param application the connection factory whose settings are used
+ * @param prefix the prefix of all keys and channels
+ * @param options the instance id and the timeouts
+ * @param replicas how many replicas must acknowledge a write
+ * @param signals receives the notifications of the store
+ */
+public record RedisStartup(RedisConnectionFactory application, String prefix, StoreOptions options,
+		ReplicaRule replicas, Signals signals) {
+
+	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.RedisLockStore");
+
+	/** Opens the connections and probes the server. */
+	public StoreConnection connect() {
+		// Lettuce sometimes reports a rejected password as a lost connection.
+		TransportSupervisor transport = Transports.CONNECT_RETRY.run(this::open);
+		try {
+			RedisDialect dialect = findDialect(transport);
+			Heartbeat heartbeat = new Heartbeat(transport, timeout());
+			Dispatcher dispatcher = new Dispatcher(transport, dialect, this.replicas, heartbeat);
+			StoreContext context = new StoreContext(dialect, transport.address(), this.options,
+					this.signals::areArriving, dispatcher::sendAlone);
+			dispatcher.start();
+			return new StoreConnection(transport, dialect, heartbeat, dispatcher, context,
+					new ServerInfo(transport, dialect.layout(), this.replicas.replicas(), timeout()));
+		}
+		catch (RuntimeException ex) {
+			transport.close();
+			throw ex;
+		}
+	}
+
+	/**
+	 * Connects, checks the server and logs the advice.
+	 * @param trialStore creates a store for the trial lock, which no caller can use
+	 */
+	public StoreConnection connectAndCheck(Function<StoreConnection, LockStore> trialStore) {
+		StoreConnection connection = connect();
+		try {
+			List<String> advice = check(connection, trialStore.apply(connection), true);
+			// The first probe was incomplete if Redis still rejected commands then.
+			if (!findDialect(connection.transport()).reasons().equals(connection.dialect().reasons())) {
+				throw StoreFailures.notExecutedRetryable(
+						"Redis at " + connection.transport().address() + " changed during the startup checks.", null);
+			}
+			advice.forEach((text) -> logger.warn("Redis lock store: {}", text));
+			return connection;
+		}
+		catch (RuntimeException ex) {
+			connection.close();
+			throw ex;
+		}
+	}
+
+	/**
+	 * Checks the server, acquires a trial lock and returns advice for the operator.
+	 * @param store a store that uses the connection
+	 */
+	public List<String> check(StoreConnection connection, LockStore store) {
+		return check(connection, store, false);
+	}
+
+	private List<String> check(StoreConnection connection, LockStore store, boolean repeatable) {
+		StartupChecks checks = new StartupChecks(connection.transport(), connection.dialect(),
+				this.options.instanceId(), timeout());
+		List<String> advice = new ArrayList<>(retry().run(() -> checks.run(this.replicas)));
+		StoreException incomplete = TrialLock.run(store, timeout());
+		if (repeatable && incomplete != null) {
+			throw incomplete;
+		}
+		String warning = (this.signals.trouble() != null) ? this.signals.trouble() : checks.notificationWarning();
+		if (warning != null) {
+			advice.add(warning);
+		}
+		return advice;
+	}
+
+	private TransportSupervisor open() {
+		// Validates the prefix before a connection is opened.
+		new KeyLayout(this.prefix, false);
+		return Transports.open(this.application, timeout(), this.replicas);
+	}
+
+	private RedisDialect findDialect(RedisTransport transport) {
+		ServerProbe probe = new ServerProbe(transport, this.options.instanceId(), timeout());
+		RedisDialect dialect = retry().run(() -> probe.findDialect(new KeyLayout(this.prefix, transport.cluster())));
+		if (this.replicas.isOn() && dialect.layout().isCluster() && !transport.cluster()) {
+			throw StoreFailures.notExecuted("Redis at " + transport.address()
+					+ " has several shards behind one address. distributed-lock.redis.wait-replicas is not"
+					+ " supported there, because the client cannot determine which shard's replicas have a"
+					+ " lock. Remove the property, or enable the Cluster protocol on the service and set"
+					+ " spring.data.redis.cluster.nodes.", null);
+		}
+		return dialect;
+	}
+
+	private StartupRetry retry() {
+		return Transports.commandRetry(this.application, timeout());
+	}
+
+	private Duration timeout() {
+		return this.options.commandTimeout();
+	}
+
+}
