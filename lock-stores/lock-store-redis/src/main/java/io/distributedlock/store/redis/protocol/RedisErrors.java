@@ -2,6 +2,8 @@ package io.distributedlock.store.redis.protocol;
 
 import java.net.ConnectException;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -82,7 +84,12 @@ public enum RedisErrors {
 	UNKNOWN_COMMAND(false, false,
 			"Redis does not support a command that locks require: %s."
 					+ " Use Redis 6.0 or later, or Valkey 7.2 or later. If the command was renamed, restore its"
-					+ " original name."),
+					+ " original name. Also check that the address is not that of a Sentinel."),
+
+	/** Only {@link #atStartup} reports this error. */
+	MISMATCH(false, false, "The server does not accept the connection settings: %s. Check the type of the"
+			+ " server (standalone, Sentinel or Cluster), the database index, the password and the client certificate"
+			+ " in spring.data.redis.*."),
 
 	FORBIDDEN(false, false, "Redis does not allow a script operation that locks require: %s."
 			+ " Allow it if the server or service has a setting for it."
@@ -120,6 +127,10 @@ public enum RedisErrors {
 
 	private static final Pattern NOT_IN_SCRIPTS = Pattern
 		.compile("(?i)not allowed from script|after non deterministic commands|undeclared key");
+
+	private static final Pattern MISMATCH_REPLY = Pattern.compile("(?i)cluster support disabled"
+			+ "|unknown command .(cluster|sentinel)|DB index is out of range|SELECT is not allowed|in protected mode"
+			+ "|called without any password|NOPROTO |fatal alert: (certificate_required|bad_certificate|unknown_ca)");
 
 	private static final Pattern COMMAND = Pattern.compile("'([A-Za-z|]+)' command|command '?([A-Za-z|]+)'?");
 
@@ -279,6 +290,27 @@ public enum RedisErrors {
 				? " Check that Redis is running and that spring.data.redis.* is set correctly." : "";
 		return StoreFailures.reworded(StoreFailures.asNotExecuted(failure),
 				"Cannot use Redis for locks. " + failure.getMessage() + advice, failure.getCause());
+	}
+
+	/**
+	 * Returns the configuration error that prevented the first connection, and otherwise
+	 * the given failure. Cluster clients attach the errors of the nodes as suppressed
+	 * exceptions. An unknown error of a node may be temporary.
+	 */
+	public static StoreException atStartup(StoreException failure, String address) {
+		List<Throwable> errors = new ArrayList<>();
+		for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+			errors.add(cause);
+			errors.addAll(List.of(cause.getSuppressed()));
+		}
+		for (Throwable error : errors) {
+			String reply = deepestMessage(error);
+			RedisErrors kind = MISMATCH_REPLY.matcher(reply).find() ? MISMATCH : of(error);
+			if (kind == MISMATCH || (failure.isRetryable() && !kind.retryable && kind != SCRIPT)) {
+				return unusable(kind.exception(reply, address, failure.getCause()));
+			}
+		}
+		return failure;
 	}
 
 	/**

@@ -127,7 +127,7 @@ public final class SentinelPrimarySource implements PrimarySource {
 						+ " Check spring.data.redis.sentinel.username and spring.data.redis.sentinel.password, and"
 						+ " grant the permissions that docs/reference/stores/redis.md lists (Redis user).", failure);
 			}
-			cause = failure;
+			cause = RedisErrors.of(cause).isRetryable() ? failure : cause;
 		}
 		return RedisErrors.notSent(cause, this.group.primaryName() + " of Sentinel " + addresses());
 	}

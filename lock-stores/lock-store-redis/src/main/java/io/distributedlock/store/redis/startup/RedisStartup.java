@@ -18,6 +18,7 @@ import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,7 +108,12 @@ public record RedisStartup(RedisConnectionFactory application, String prefix, St
 	private TransportSupervisor open() {
 		// Validates the prefix before a connection is opened.
 		new KeyLayout(this.prefix, false);
-		return Transports.open(this.application, timeout(), this.replicas);
+		try {
+			return Transports.open(this.application, timeout(), this.replicas);
+		}
+		catch (StoreException ex) {
+			throw RedisErrors.atStartup(ex, Transports.address(this.application));
+		}
 	}
 
 	private RedisDialect findDialect(RedisTransport transport) {
