@@ -94,10 +94,10 @@ public record RedisStartup(RedisConnectionFactory application, String prefix, St
 		StartupChecks checks = new StartupChecks(connection.transport(), connection.dialect(),
 				this.options.instanceId(), timeout());
 		List<String> advice = new ArrayList<>(retry().run(() -> checks.run(this.replicas)));
-		StoreException incomplete = TrialLock.run(store, timeout());
-		if (repeatable && incomplete != null) {
-			throw incomplete;
+		if (repeatable) {
+			checks.requireKnownLayout();
 		}
+		TrialLock.run(store, timeout());
 		String warning = (this.signals.trouble() != null) ? this.signals.trouble() : checks.notificationWarning();
 		if (warning != null) {
 			advice.add(warning);

@@ -45,6 +45,8 @@ public final class StartupChecks {
 
 	private List<ServerProbe.Refusal> refusals = List.of();
 
+	private boolean otherLayoutUsed;
+
 	public StartupChecks(RedisTransport transport, RedisDialect dialect, String instanceId, Duration timeout) {
 		this.transport = transport;
 		this.dialect = dialect;
@@ -101,6 +103,18 @@ public final class StartupChecks {
 	}
 
 	/**
+	 * Throws a transient failure if {@link #run} found the keys of a server with shards,
+	 * and Redis rejects the writes with which the probe would detect those shards.
+	 */
+	void requireKnownLayout() {
+		for (ServerProbe.Refusal refusal : this.refusals) {
+			if (this.otherLayoutUsed && !this.layout.isCluster() && !refusal.isOptional()) {
+				throw RedisErrors.reported(refusal.said(), this.transport.address());
+			}
+		}
+	}
+
+	/**
 	 * Whatever is refused now would be refused to callers. Only what passes by itself is
 	 * left to them.
 	 */
@@ -145,6 +159,7 @@ public final class StartupChecks {
 	private void checkOthers(List<String> advice) {
 		try {
 			Duration since = this.probe.sinceOthers(this.dialect);
+			this.otherLayoutUsed = since != null;
 			if (since != null && since.compareTo(RECENTLY) < 0) {
 				advice.add("Locks were acquired in Redis at " + this.transport.address() + " "
 						+ Math.max(0, since.toSeconds()) + " s ago by instances that treated it as a server "

@@ -20,7 +20,6 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,10 +50,9 @@ public final class TrialLock {
 	 * an exception, so that a full server or a missing replica does not prevent startup.
 	 * @param store the store
 	 * @param timeout the timeout of each command
-	 * @return the transient failure, or null if the trial was completed
 	 * @throws StoreException if a command fails permanently
 	 */
-	public static @Nullable StoreException run(LockStore store, Duration timeout) {
+	public static void run(LockStore store, Duration timeout) {
 		TrialLock trial = new TrialLock(timeout);
 		try {
 			trial.exclusive(store);
@@ -64,7 +62,6 @@ public final class TrialLock {
 			if (store instanceof SharedLockStore shared) {
 				trial.shared(shared);
 			}
-			return null;
 		}
 		catch (StoreException ex) {
 			if (!ex.isRetryable()) {
@@ -74,7 +71,6 @@ public final class TrialLock {
 						ex);
 			}
 			logger.debug("The trial lock at startup was not completed", ex);
-			return ex;
 		}
 	}
 

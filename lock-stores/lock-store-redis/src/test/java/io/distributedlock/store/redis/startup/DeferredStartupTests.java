@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
@@ -77,14 +78,56 @@ class DeferredStartupTests {
 		}
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "maxmemory", "min-replicas-to-write" })
+	void serverThatRejectsNewLocksIsUsedAsByDefault(String setting) {
+		try (RedisServerProcess redis = RedisServerProcess.start();
+				StoreFixture running = StoreFixture.lettuce(redis.port())) {
+			AttemptId holder = AttemptId.random();
+			running.acquire(KEY, holder);
+			redis.command("CONFIG", "SET", setting, "1");
+			try (StoreFixture late = new StoreFixture(build(redis.port()))) {
+				assertThat(late.store().startupFailure()).isNull();
+				assertThat(StoreFixture.get(late.store().inspect(KEY, TIMEOUT))).isPresent();
+				assertThat(late.renew(KEY, holder)).hasSameClassAs(running.renew(KEY, holder));
+				assertThatException().isThrownBy(() -> late.acquire(LockKey.of("stock", 43), AttemptId.random()))
+					.withMessageContaining(setting);
+				redis.command("CONFIG", "SET", setting, "0");
+				late.acquireEventually(LockKey.of("stock", 44));
+			}
+		}
+	}
+
 	@Test
-	void serverThatCannotCompleteTheTrialLockIsUnavailable() {
-		try (RedisServerProcess redis = RedisServerProcess.start("--min-replicas-to-write", "1");
-				RedisLockStore store = build(redis.port())) {
-			assertThat(store.startupFailure()).hasMessageContaining("min-replicas-to-write");
-			assertThat(store.startupFailure().isRetryable()).isTrue();
-			redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
-			EVENTUALLY.until(() -> store.startupFailure() == null);
+	void missingReplicaDoesNotPreventARelease() {
+		try (RedisServerProcess redis = RedisServerProcess.start();
+				StoreFixture running = StoreFixture.lettuce(redis.port());
+				StoreFixture late = new StoreFixture(builder(StoreFixture.lettuceFactory(redis.port())).waitReplicas(1)
+					.buildEvenIfUnavailable(UnaryOperator.identity()))) {
+			AttemptId holder = AttemptId.random();
+			running.acquire(KEY, holder);
+			late.release(KEY, holder);
+			assertThat(redis.command("EXISTS", "lock:l:" + KEY.id())).isEqualTo(":0");
+		}
+	}
+
+	@Test
+	@Tag("gate")
+	void rejectedWritesDoNotHideTheShardsThatRunningInstancesUse() {
+		try (RedisServerProcess first = RedisServerProcess.start();
+				RedisServerProcess second = RedisServerProcess.start();
+				ServiceProxy shards = new ServiceProxy(List.of(first, second), UnaryOperator.identity()).careless();
+				StoreFixture running = StoreFixture.lettuce(shards.port())) {
+			running.acquire(KEY, AttemptId.random());
+			// The store finds only the keys on the shard that it queries.
+			IntStream.range(0, 20).forEach((id) -> running.acquire(LockKey.of("order", id), AttemptId.random()));
+			List<RedisServerProcess> servers = List.of(first, second);
+			servers.forEach((server) -> server.command("CONFIG", "SET", "min-replicas-to-write", "1"));
+			try (StoreFixture late = new StoreFixture(build(shards.port()))) {
+				servers.forEach((server) -> server.command("CONFIG", "SET", "min-replicas-to-write", "0"));
+				EVENTUALLY.until(() -> late.store().startupFailure() == null);
+				assertThat(late.acquire(KEY, AttemptId.random())).isInstanceOf(AcquireReply.Refused.class);
+			}
 		}
 	}
 
