@@ -12,7 +12,7 @@
 
 	<artifactId>lock-test</artifactId>
 	<name>Distributed Lock Test</name>
-	<description>Test support for distributed locks, including an in-memory store, a controllable clock and contract tests for lock stores</description>
+	<description>An in-memory lock store for single instances and tests, a controllable clock and contract tests for lock stores</description>
 
 	<properties>
 		<!-- The contract does not wait on a manual clock. -->

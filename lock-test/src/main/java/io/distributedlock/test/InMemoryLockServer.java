@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * on a single node. Each {@linkplain #connect client} counts as a JVM of its own, so that
  * several engines in one process can compete as a cluster would.
  * <p>
- * A key that is neither held nor waited for takes no memory. Nothing survives the
- * process, but fencing tokens begin at the wall clock's microseconds and so rise over a
+ * A key that is neither held, kept nor waited for takes no memory. Later commands remove
+ * the expired keys. Nothing survives the process, but fencing tokens begin at the wall clock's microseconds and so rise over a
  * restart too. Safe for use by many threads.
  *
  * <pre>{@code

@@ -11,8 +11,8 @@ import org.springframework.context.annotation.Conditional;
 /**
  * Matches if the properties leave room for a store.
  * {@code distributed-lock.<store>.enabled} decides if it is set. If it is not,
- * {@code distributed-lock.store=memory} keeps all other stores out, so that tests need no
- * server, and Redlock nodes keep the single Redis out unless
+ * {@code distributed-lock.store=memory} keeps all other stores out, so that no server is
+ * needed, and Redlock nodes keep the single Redis out unless
  * {@code distributed-lock.store} asks for it.
  */
 @Target({ ElementType.TYPE, ElementType.METHOD })

@@ -92,7 +92,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		if (!this.properties.enabled()) {
 			if (!locks.isEmpty()) {
 				logger.warn("distributed-lock.enabled is false, so {} methods with"
-						+ " @DistributedLock run WITHOUT their lock.", locks.size());
+						+ " @DistributedLock run WITHOUT their lock, even among the threads of this instance. For a single"
+						+ " instance without a lock server, set distributed-lock.store=memory instead.", locks.size());
 			}
 			return;
 		}

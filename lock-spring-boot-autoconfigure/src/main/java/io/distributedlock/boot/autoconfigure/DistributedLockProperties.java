@@ -27,11 +27,11 @@ import org.springframework.util.StringUtils;
  * Properties of distributed locks.
  *
  * @param enabled Whether to enable locking for methods annotated with @DistributedLock.
- * If disabled, the methods run without a lock, and a warning is logged at startup.
- * Evaluated at runtime.
+ * If disabled, the methods run without a lock, even among the threads of one instance,
+ * and a warning is logged at startup. Evaluated at runtime.
  * @param store Name of the default lock store. Required only if several stores are
- * configured. "memory" selects an in-memory store for development and tests, and disables
- * the other stores unless they are enabled explicitly.
+ * configured. "memory" selects an in-memory store for a single instance or for tests, and
+ * disables the other stores unless they are enabled explicitly.
  * @param ttl Time after which a lock expires if its instance crashes or cannot reach the
  * store. Does not limit the hold time of a lock that is renewed.
  * @param waitTime Maximum time to wait for a lock. Use 0 for a single attempt without

@@ -389,7 +389,7 @@ class DistributedLockAutoConfigurationTests {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("distributed-lock.store is 'memory'")
 				.contains("lock-test, is not on the classpath");
-			assertThat(analysis.getAction()).startsWith("In production, remove distributed-lock.store=memory")
+			assertThat(analysis.getAction()).startsWith("With several instances, remove distributed-lock.store=memory")
 				.contains("<artifactId>lock-test</artifactId>")
 				.doesNotContain("lock-spring-boot-starter");
 		});

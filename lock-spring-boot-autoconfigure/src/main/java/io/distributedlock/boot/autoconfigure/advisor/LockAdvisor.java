@@ -100,13 +100,14 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		Map<String, LockSettings> names = inspector.settingsInForce();
 		LoadRules load = new LoadRules(this.properties, this.usage, findings);
 		Remedies remedies = new Remedies(this.properties, this.beans);
+		boolean singleInstance = "memory".equalsIgnoreCase(this.properties.store());
 		names.forEach((name, settings) -> {
 			Remedies.OfLock lock = remedies.of(name, settings);
 			load.checkLoad(name, settings, lock);
 			load.checkTtl(name, settings, lock, this.pauses.longest());
 			this.properties.entryFor(name)
 				.ifPresent((entry) -> new NeedRules(name, entry, settings, lock, findings)
-					.check(servers.getOrDefault(settings.store(), List.of())));
+					.check(servers.getOrDefault(settings.store(), List.of()), singleInstance));
 		});
 		this.properties.locks()
 			.keySet()

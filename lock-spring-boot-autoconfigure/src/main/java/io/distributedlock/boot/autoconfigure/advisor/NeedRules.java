@@ -37,9 +37,10 @@ final class NeedRules {
 		this.findings = findings;
 	}
 
-	void check(List<StoreServer> servers) {
+	void check(List<StoreServer> servers, boolean singleInstance) {
 		checkSettings();
-		if (this.entry.needs().critical() || mustSurvive(StoreFailure.RESTART) || mustSurvive(StoreFailure.FAILOVER)) {
+		boolean critical = this.entry.needs().critical() && !(singleInstance && "memory".equals(this.settings.store()));
+		if (critical || mustSurvive(StoreFailure.RESTART) || mustSurvive(StoreFailure.FAILOVER)) {
 			checkServers(servers);
 		}
 	}
@@ -77,7 +78,7 @@ final class NeedRules {
 
 	private void checkServers(List<StoreServer> servers) {
 		if ("memory".equals(this.settings.store())) {
-			notMet("The lock is stored in this JVM only.",
+			notMet("The lock is stored in this JVM only, and a restart discards it.",
 					"Specify another store in " + LockNames.property(this.name, "store")
 							+ ", or with withStore if the request in the code specifies one.");
 		}

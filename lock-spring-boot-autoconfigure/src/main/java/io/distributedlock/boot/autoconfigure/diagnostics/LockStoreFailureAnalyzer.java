@@ -17,7 +17,7 @@ final class LockStoreFailureAnalyzer extends AbstractFailureAnalyzer<StoreExcept
 		String message = (start != null) ? start.getMessage() : cause.getMessage();
 		return new FailureAnalysis("The lock store cannot be used: " + message,
 				((start != null) ? start.action() : action(cause))
-						+ " For development without a server, add the dependency"
+						+ " If only one instance ever runs, as in development, you can add the dependency"
 						+ " io.distributedlock:lock-test and set distributed-lock.store=memory."
 						+ " Note that distributed-lock.enabled=false only disables locking for methods with"
 						+ " @DistributedLock. Code that uses LockTemplate still requires a store.",

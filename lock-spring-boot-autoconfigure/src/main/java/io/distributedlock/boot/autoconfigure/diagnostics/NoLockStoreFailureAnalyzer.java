@@ -20,10 +20,10 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 					"distributed-lock.store is 'memory', but the module that provides"
 							+ " this store, lock-test, is not on the classpath.",
 					"""
-							In production, remove distributed-lock.store=memory or deactivate the profile that sets it.
+							With several instances, remove distributed-lock.store=memory or deactivate the profile that sets it.
 							In-memory locks do not exclude other instances.
 
-							For development and tests, add the following dependency, with the scope test if only tests use it:
+							For a single instance or for tests, add the following dependency, with the scope test if only tests use it:
 
 							    <dependency>
 							        <groupId>io.distributedlock</groupId>
@@ -49,7 +49,7 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 						- For etcd, add io.distributedlock:lock-spring-boot-starter-etcd and set distributed-lock.etcd.endpoints.
 						- For ZooKeeper, add io.distributedlock:lock-spring-boot-starter-zookeeper and set \
 						distributed-lock.zookeeper.connect-string.
-						- For development on one machine, add io.distributedlock:lock-test and set distributed-lock.store=memory.
+						- For a single instance without a server, add io.distributedlock:lock-test and set distributed-lock.store=memory.
 						- Define a bean of type io.distributedlock.spi.LockStore."""
 					.formatted(KnownStore.starter()),
 				cause);

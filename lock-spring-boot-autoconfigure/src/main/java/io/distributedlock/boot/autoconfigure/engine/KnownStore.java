@@ -61,7 +61,8 @@ public enum KnownStore {
 		return Arrays.stream(values())
 			.filter((store) -> store.name().equalsIgnoreCase(name))
 			.map((store) -> "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock."
-					+ store.name().toLowerCase(Locale.ROOT) + ".enabled must not be false.")
+					+ store.name().toLowerCase(Locale.ROOT) + ".enabled must not be false. It must be true"
+					+ " to combine the store 'memory' with another store.")
 			.findFirst();
 	}
 

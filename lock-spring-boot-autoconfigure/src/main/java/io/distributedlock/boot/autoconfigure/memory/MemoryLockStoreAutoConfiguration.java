@@ -19,7 +19,8 @@ import org.springframework.context.annotation.Lazy;
 /**
  * Auto-configuration for locks within this JVM, if {@code distributed-lock.store} is
  * {@code memory}, or beside other stores if {@code distributed-lock.memory.enabled} is
- * true: for development and tests, never a fallback for a store that is out of reach.
+ * true. The store is for applications with a single instance, development and tests. It
+ * is never a fallback for a store that is unavailable.
  */
 @AutoConfiguration(before = DistributedLockAutoConfiguration.class)
 @ConditionalOnClass(InMemoryLockServer.class)
@@ -44,7 +45,8 @@ public final class MemoryLockStoreAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean
 	InMemoryLockStore inMemoryLockStore(InMemoryLockServer server, LockInstanceId instanceId) {
-		logger.warn("Locks in the store 'memory' apply within this JVM only. They do not exclude other instances.");
+		logger.warn("Locks in the store 'memory' apply within this JVM only. They do not exclude other instances,"
+				+ " so run only one instance, also during a deployment. A restart discards all locks and kept keys.");
 		return server.connect(instanceId.value());
 	}
 

@@ -1,5 +1,6 @@
 /**
- * Auto-configuration of the lock store within the JVM, for development and tests.
+ * Auto-configuration of the in-memory store, for a single instance, development and
+ * tests.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.memory;
