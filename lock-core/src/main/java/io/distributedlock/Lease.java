@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The handle of one caller on a lock that was granted. It starts {@link LeaseState#HELD}
  * and ends either {@link LeaseState#RELEASED} or {@link LeaseState#LOST}.
@@ -51,6 +53,15 @@ public interface Lease extends AutoCloseable {
 	 * @return the owner
 	 */
 	LockOwner owner();
+
+	/**
+	 * Describes the first holder that the acquisition is known to have waited for, in the
+	 * form of {@link LockNotAcquiredException#holder()}. For diagnostics only.
+	 * @return the holder, or null if the caller did not wait or no holder is known
+	 */
+	default @Nullable String waitedFor() {
+		return null;
+	}
 
 	/**
 	 * Returns a number that rises with every lease of this key, for the protected

@@ -336,6 +336,10 @@ final class CallerGate extends KeyGate {
 			drop(seat, effects);
 		}
 		else {
+			if (waiter.waitedFor == null) {
+				Seat local = this.holding.first();
+				waiter.waitedFor = (local != null) ? local.hold().owner() : attempt.holder.holder();
+			}
 			if (!waiter.busy) {
 				waiter.busy = true;
 				effects.deliver(waiter);

@@ -234,6 +234,7 @@ public final class Gate extends LineGate {
 		}
 		else if (!overtake(waiter, effects)) {
 			queueUp(waiter, true);
+			this.line.waitsFor(current.owner());
 			extendIfNeeded(effects);
 		}
 	}
@@ -949,6 +950,7 @@ public final class Gate extends LineGate {
 		this.line.grantSameOwner(begun, next, now, effects);
 		// Those that do not wait shared the answer that brought the grant (rule E9).
 		this.line.refuseImpatient(effects, this::busy);
+		this.line.waitsFor(next.owner);
 		// Those that came while the store was asked do not know yet that they wait.
 		this.line.announce(effects);
 		if (this.line.size() == 0 && this.line.starting() == null) {

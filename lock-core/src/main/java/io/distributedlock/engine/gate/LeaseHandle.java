@@ -23,6 +23,7 @@ import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,9 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold permits Nes
 
 	/** The period that the release leaves, counted from the start of the hold. */
 	volatile long period;
+
+	/** See {@link Waiter#waitedFor}. Written before the caller receives this lease. */
+	@Nullable Object waitedFor;
 
 	LeaseHandle(Hold hold, boolean reads, HoldTerms asked) {
 		this.hold = hold;
@@ -132,6 +136,12 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold permits Nes
 	@Override
 	public LockOwner owner() {
 		return this.hold.owner;
+	}
+
+	@Override
+	public @Nullable String waitedFor() {
+		return (this.waitedFor instanceof LockOwner local) ? Refusals.heldHere(local, 0).holder()
+				: Printable.ofNullable((String) this.waitedFor);
 	}
 
 	@Override

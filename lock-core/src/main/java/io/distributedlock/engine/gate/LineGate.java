@@ -76,6 +76,7 @@ abstract class LineGate extends KeyGate {
 		Attempt current = attempt();
 		if (waiter.waits() || !(current.refused || current.outage != null)) {
 			queueUp(waiter, current.refused);
+			this.line.waitsFor(current.holder.holder());
 		}
 		else {
 			refuse(waiter, effects, (current.outage != null) ? storeFailed(current.outage) : busy(waiter));
@@ -212,6 +213,7 @@ abstract class LineGate extends KeyGate {
 	protected final void refused(AcquireReply.Refused no, Effects effects) {
 		Attempt current = attempt();
 		current.refused(no);
+		this.line.waitsFor(current.holder.holder());
 		this.backlogged = false;
 		this.line.refuseImpatient(effects, this::busy);
 		this.line.announce(effects);

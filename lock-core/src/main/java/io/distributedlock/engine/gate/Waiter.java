@@ -94,6 +94,9 @@ public final class Waiter {
 	/** What the caller has at a {@link CallerGate}. Guarded by the gate's mutex. */
 	@Nullable Seat seat;
 
+	/** The first known holder: a local owner or an instance id. Guarded by the mutex. */
+	@Nullable Object waitedFor;
+
 	private Waiter(LockOwner owner, boolean sharesOwner, Profile profile, long now, long commandTimeout,
 			@Nullable Thread thread, @Nullable CompletableFuture<LeaseHandle> future, @Nullable Runnable ahead) {
 		this.owner = owner;
@@ -213,6 +216,7 @@ public final class Waiter {
 		if (!isWaiting()) {
 			return false;
 		}
+		granted.waitedFor = this.waitedFor;
 		this.lease = granted;
 		if (STATE.compareAndSet(this, State.WAITING, State.GRANTED)) {
 			return true;

@@ -170,6 +170,20 @@ final class WaiterLine {
 		}
 	}
 
+	/** Records a holder for the callers that know of none. They have arrived last. */
+	void waitsFor(@Nullable Object holder) {
+		if (this.size == 0 || holder == null) {
+			return;
+		}
+		for (Iterator<Waiter> latestFirst = this.waiters.descendingIterator(); latestFirst.hasNext();) {
+			Waiter waiter = latestFirst.next();
+			if (waiter.waitedFor != null) {
+				return;
+			}
+			waiter.waitedFor = holder;
+		}
+	}
+
 	/** Tells those who do not know yet that somebody else has the lock. */
 	void announce(Effects effects) {
 		if (this.unannounced == 0) {

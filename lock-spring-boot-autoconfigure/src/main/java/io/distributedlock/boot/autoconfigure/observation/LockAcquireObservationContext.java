@@ -19,8 +19,8 @@ public final class LockAcquireObservationContext extends LockObservationContext 
 	}
 
 	/**
-	 * Returns who had the lock when the caller was refused.
-	 * @return the holder, null if it is not known or the caller was not refused
+	 * Returns the holder that caused the rejection, or that the caller waited for.
+	 * @return the holder, or null if the lock was free or its holder is not known
 	 */
 	public @Nullable String getHolder() {
 		return this.holder;

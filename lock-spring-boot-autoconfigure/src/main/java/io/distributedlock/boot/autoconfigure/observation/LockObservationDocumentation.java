@@ -102,7 +102,7 @@ public enum LockObservationDocumentation implements ObservationDocumentation {
 			}
 		},
 
-		/** Who had the lock, if the caller was refused. */
+		/** The holder that caused the rejection, or that the caller waited for. */
 		LOCK_HOLDER {
 			@Override
 			public String asString() {

@@ -63,6 +63,7 @@ public final class LockObservations implements LockListener {
 		}
 		Observed acquire = acquire(lease.key(), lease.store(), waited);
 		acquire.context.setFencingToken(LeaseId.tokenOf(lease));
+		((LockAcquireObservationContext) acquire.context).setHolder(lease.waitedFor());
 		acquire.stop("acquired");
 		LockHoldObservationContext hold = new LockHoldObservationContext(lease.key(), lease.store(),
 				this.clock.instant());
