@@ -40,6 +40,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
 
 /**
@@ -296,7 +297,7 @@ final class LockOperationParser {
 			return DurationText.parse(text);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.", advice);
+			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.", advice + perCall(attribute));
 		}
 	}
 
@@ -307,7 +308,7 @@ final class LockOperationParser {
 			case "false", "no", "off", "0" -> false;
 			default -> throw new AnnotationProblem(
 					attribute + " = \"" + text(annotation, attribute) + "\" is neither true nor false.",
-					"Specify \"true\" or \"false\", or remove the attribute.");
+					"Specify \"true\" or \"false\", or remove the attribute." + perCall(attribute));
 		};
 	}
 
@@ -318,8 +319,13 @@ final class LockOperationParser {
 		}
 		catch (NumberFormatException ex) {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not an integer.",
-					"Specify an integer such as 3, or remove the attribute.");
+					"Specify an integer such as 3, or remove the attribute." + perCall(attribute));
 		}
+	}
+
+	private static String perCall(String attribute) {
+		return " The attribute supports ${...} placeholders, but not SpEL. To choose the value for each call,"
+				+ " use LockTemplate with LockRequest.with" + StringUtils.capitalize(attribute) + ".";
 	}
 
 	private String text(MergedAnnotation<DistributedLock> annotation, String attribute) {

@@ -178,8 +178,10 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	private void requireStore(DeclaredLock lock, List<String> stores) {
 		String store = lock.settings().store();
 		if (isMissing(store, stores)) {
+			String perCall = !String.valueOf(store).contains("#") ? "" : " The attribute does not support SpEL."
+					+ " To choose the store for each call, use LockTemplate with LockRequest.withStore.";
 			throw new InvalidDistributedLockException(lock.method(), "there is no store '" + store + "'.",
-					useOneOf(stores, store), null);
+					useOneOf(stores, store) + perCall, null);
 		}
 		requireCapabilities(lock);
 	}

@@ -449,6 +449,13 @@ class DistributedLockAutoConfigurationTests {
 	}
 
 	@Test
+	void expressionAsTheStoreIsAnErrorThatNamesWithStore() {
+		this.memory.withBean(StorePerCall.class)
+			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getAction())
+				.contains("LockRequest.withStore"));
+	}
+
+	@Test
 	void unknownStoreInThePropertiesOfALockIsAnError() {
 		this.memory.withPropertyValues("distributed-lock.locks.stock.store=etcd").run((context) -> {
 			FailureAnalysis analysis = FailureAnalyses.of(context.getStartupFailure());
@@ -498,6 +505,14 @@ class DistributedLockAutoConfigurationTests {
 		public void waitUntilInterrupted(Runnable work) throws InterruptedException {
 			work.run();
 			new CountDownLatch(1).await();
+		}
+
+	}
+
+	static class StorePerCall {
+
+		@DistributedLock(store = "#region")
+		public void run(String region) {
 		}
 
 	}

@@ -11,11 +11,14 @@ import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
 import io.distributedlock.boot.autoconfigure.LockStoreHelp;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreStartException;
 import io.distributedlock.boot.autoconfigure.server.MarkedBeanCheck;
 import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.store.jdbc.database.JdbcErrors;
+import io.distributedlock.store.jdbc.database.Session.Phase;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.hint.RuntimeHints;
@@ -59,6 +62,15 @@ public final class JdbcLockStoreAutoConfiguration {
 					+ " script schema-<database>.sql from the directory io/distributedlock/store/jdbc in"
 					+ " lock-store-jdbc.jar, with @@table@@ replaced by the"
 					+ " table name (distributed-lock.jdbc.table).");
+
+	private static final String GRANTS = """
+			If the user lacks a permission, run these statements as the owner of the tables, and replace <user>:
+
+			    GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s TO <user>;
+			    GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s_waiter TO <user>;
+			    GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s_claim TO <user>;
+
+			On PostgreSQL, also run GRANT USAGE ON SCHEMA <schema> TO <user>. For any other cause, see the description.""";
 
 	private static final int RE_CHECKS_OF_QUEUE_ENTRY = 3;
 
@@ -106,7 +118,8 @@ public final class JdbcLockStoreAutoConfiguration {
 		if (marked.getIfAvailable() == null) {
 			RoutingDataSources.tellOfSharedLocks(dataSource);
 		}
-		return HELP.start(() -> JdbcLockStore.builder(dataSource)
+		String grants = GRANTS.formatted(jdbc.getTable());
+		return new LockStoreHelp(HELP.name(), HELP.label(), HELP.outOfReach(), grants).start(() -> JdbcLockStore.builder(dataSource)
 			.table(jdbc.getTable())
 			.parallelism(jdbc.getParallelism())
 			.cleanUpAfter(jdbc.getCleanUpAfter())
@@ -115,7 +128,7 @@ public final class JdbcLockStoreAutoConfiguration {
 			.reservation(properties.reservation())
 			.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
 			.commandTimeout(properties.commandTimeout())
-			.build(), (store) -> check(store, initializer.getIfAvailable()));
+			.build(), (store) -> check(store, grants, initializer.getIfAvailable()));
 	}
 
 	@Bean
@@ -123,18 +136,20 @@ public final class JdbcLockStoreAutoConfiguration {
 		return new JdbcLockStoreLifecycle(beanFactory);
 	}
 
-	private static List<String> check(JdbcLockStore store, @Nullable JdbcLockSchemaInitializer initializer) {
+	private static List<String> check(JdbcLockStore store, String grants, @Nullable JdbcLockSchemaInitializer initializer) {
 		try {
 			return store.check();
 		}
 		catch (StoreException ex) {
 			String reason = (initializer != null && !ex.isRetryable()) ? initializer.whyNot() : null;
-			if (reason == null) {
-				throw ex;
-			}
-			throw StoreFailures.reworded(ex,
+			StoreException failure = (reason == null) ? ex : StoreFailures.reworded(ex,
 					ex.getMessage() + " The script that creates the tables failed with this database error: " + reason,
 					ex);
+			if (JdbcErrors.of(ex, Phase.OPENING) != JdbcErrors.NO_TABLE) {
+				throw failure;
+			}
+			// Some databases report a table as missing if the user may not access it.
+			throw new LockStoreStartException("JDBC", HELP.refused() + " " + grants + " " + HELP.doWithout(), failure);
 		}
 	}
 

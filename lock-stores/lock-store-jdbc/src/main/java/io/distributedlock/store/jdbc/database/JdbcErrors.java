@@ -40,7 +40,8 @@ public enum JdbcErrors {
 					+ " Run the script %s of lock-store-jdbc (in the package io/distributedlock/store/jdbc) with"
 					+ " @@table@@ replaced by the table name. It creates the missing tables, also after an upgrade."
 					+ " Alternatively, set distributed-lock.jdbc.initialize-schema=always."
-					+ " If the tables have a different name, set distributed-lock.jdbc.table."),
+					+ " If the tables have a different name, set distributed-lock.jdbc.table."
+					+ " If the table exists, grant the user access to it and to its schema."),
 
 	/** A right is missing. */
 	DENIED(false,
