@@ -62,6 +62,17 @@ async function prove(card, name) {
   }
 }
 
+function explainDisabled(button, runningPanel) {
+  const note = document.createElement('p');
+  note.id = `${button.closest('[role=tabpanel]').id}-disabled`;
+  note.className = 'status';
+  note.textContent = `This button is disabled while the tab "${$(`tab-${runningPanel.id}`).textContent}" is running,`
+    + ' because two scenarios would distort each other\'s results.';
+  button.nextElementSibling.after(note);
+  button.setAttribute('aria-describedby', note.id);
+  return note;
+}
+
 // Buttons are not "disabled" meanwhile, which would take the keyboard's focus away.
 async function run(panel) {
   const cards = [...panel.querySelectorAll('.result')];
@@ -69,6 +80,7 @@ async function run(panel) {
   const chart = panel.querySelector('.stages');
   const reports = [];
   buttons.forEach((button) => button.setAttribute('aria-disabled', true));
+  const notes = [...buttons].filter((button) => !panel.contains(button)).map((button) => explainDisabled(button, panel));
   cards.forEach(clear);
   chart?.replaceChildren();
   status.className = 'status';
@@ -88,7 +100,8 @@ async function run(panel) {
     status.className = 'status error';
     status.textContent = error.message;
   } finally {
-    buttons.forEach((button) => button.removeAttribute('aria-disabled'));
+    buttons.forEach((button) => ['aria-disabled', 'aria-describedby'].forEach((name) => button.removeAttribute(name)));
+    notes.forEach((note) => note.remove());
   }
 }
 

@@ -14,6 +14,9 @@ import java.util.stream.IntStream;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.LockInspector;
+import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.LockKey;
 import jakarta.servlet.Filter;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -31,6 +34,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 /**
  * Each system over two instances, one of which is killed in the middle.
@@ -124,6 +128,8 @@ class SystemsFailoverTests {
 
 	@Test
 	void theJobOfTheDeadInstanceIsTakenOver() throws IOException, SQLException {
+		LockInspector locks = application.getBean(LockInspector.class);
+		assumeThat(locks.stores().get(0)).as("store that can clear a kept key").isIn("redis", "jdbc");
 		Client worker = startVictim();
 		JdbcClient jdbc = application.getBean(JdbcClient.class);
 		LocalDate day = LocalDate.now(ZoneOffset.UTC).minusDays(2);
@@ -141,9 +147,11 @@ class SystemsFailoverTests {
 			blocker.setAutoCommit(false);
 			statement.execute("LOCK TABLE purchase");
 			jdbc.sql("DELETE FROM daily_statistics WHERE day = ?").param(day).update();
-			Awaitility.await()
-				.atMost(PATIENCE)
-				.until(() -> worker.get("/actuator/locks").as(200).get("held").toString().contains("daily-statistics"));
+			LockKey key = LockKey.of("daily-statistics", day);
+			Awaitility.await().atMost(PATIENCE).until(() -> {
+				locks.find(key, null).map(StoredLock::period).ifPresent((kept) -> locks.clearKeptKey(key, null, kept));
+				return worker.get("/actuator/locks").as(200).get("held").toString().contains(day.toString());
+			});
 			victim.kill();
 			blocker.rollback();
 		}

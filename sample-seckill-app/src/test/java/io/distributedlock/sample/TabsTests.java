@@ -11,6 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.By;
@@ -81,6 +82,24 @@ class TabsTests {
 		assertThat(browser.manage().logs().get(LogType.BROWSER).getAll()).isEmpty();
 		fitsInto(390, tab + "-narrow.png");
 		fitsInto(1200, tab + ".png");
+	}
+
+	@Test
+	void otherTabsExplainTheirDisabledButtonsWhileTheDailyJobRuns() {
+		browser.get(shop.base() + "/");
+		// In one script, so that the run cannot end before the text is read.
+		Object duringRun = browser.executeScript("""
+				document.querySelector('#statistics .go').click();
+				return document.getElementById('start').innerText;""");
+		assertThat(duringRun).asString().contains("This button is disabled while the tab \"Daily job\" is running");
+		WebElement button = browser.findElement(By.cssSelector("#start .go"));
+		new WebDriverWait(browser, Duration.ofMinutes(3))
+			.until((driver) -> button.getDomAttribute("aria-disabled") == null);
+		assertThat(browser.findElement(By.id("start")).getText()).doesNotContain("disabled");
+		browser.findElement(By.id("tab-statistics")).click();
+		// One call overlaps the job, and two find its key kept.
+		assertThat(browser.findElement(By.cssSelector("#statistics [data-variant=locked]")).getText())
+			.containsPattern("Skipped executions\\s+3");
 	}
 
 	private static void press(Keys key) {

@@ -11,15 +11,11 @@ import java.util.concurrent.Future;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.LockRequest;
-import io.distributedlock.LockTemplate;
-
 import org.springframework.stereotype.Component;
 
 /**
- * Makes up purchases for a day, takes its report away, and lets the job take a while.
- * With the lock the instances' own schedulers find the work. Without, the job is called
- * once on each instance, for a day that the schedulers leave alone.
+ * Creates purchases for a day that the schedulers leave alone, and slows the job down.
+ * Every instance calls the job concurrently, and once more after it has completed.
  */
 @Component
 class StatisticsProof implements Proof {
@@ -30,16 +26,13 @@ class StatisticsProof implements Proof {
 
 	private static final String REPORTS = "SELECT count(*) FROM daily_statistics WHERE day = :day";
 
-	/** Longer than the pause of the schedulers, so that each of them comes. */
+	/** Long enough that the calls of all instances overlap. */
 	private static final Duration JOB_TIME = Duration.ofMillis(1500);
 
 	private final DataSource database;
 
-	private final LockTemplate locks;
-
-	StatisticsProof(DataSource database, LockTemplate locks) {
+	StatisticsProof(DataSource database) {
 		this.database = database;
-		this.locks = locks;
 	}
 
 	@Override
@@ -49,22 +42,19 @@ class StatisticsProof implements Proof {
 
 	@Override
 	public Finding run(Trial trial) throws InterruptedException, SQLException {
-		LocalDate day = LocalDate.now(ZoneOffset.UTC).minusDays(trial.isUnlocked() ? 30 : 2);
+		LocalDate day = dayWithoutReport(trial);
+		addPurchases(trial, day);
+		Map<Integer, Long> skipsBefore = skips(trial);
+		int instances = trial.balancer().instances();
+		Trial.Call job = (turn) -> trial.balancer().send(turn, "PUT", "/api/statistics/" + day).expect(200, 202);
 		List<Future<?>> calls;
-		Map<Integer, Long> skipsBefore;
 		try (SlowTable reports = new SlowTable(this.database, TABLE)) {
-			skipsBefore = this.locks.execute(LockRequest.of(LOCK), (lease) -> {
-				Map<Integer, Long> skips = skips(trial);
-				makeDue(trial, day);
-				reports.holdWrites();
-				return skips;
-			});
-			calls = trial.begin(trial.isUnlocked() ? trial.balancer().instances() : 0,
-					(turn) -> trial.balancer().send(turn, "PUT", "/api/statistics/" + day).expect(200));
+			reports.holdWrites();
+			calls = trial.begin(instances, job);
 			reports.delayFirstStatement(trial, JOB_TIME);
 		}
 		trial.join(calls);
-		trial.await(() -> number(trial, day, REPORTS) > 0);
+		trial.storm(instances, job);
 		long runs = number(trial, day, REPORTS);
 		long purchases = number(trial, day,
 				"SELECT count(*) FROM purchase WHERE (created_at AT TIME ZONE 'UTC')::date = :day");
@@ -78,13 +68,20 @@ class StatisticsProof implements Proof {
 						number(trial, day, "SELECT coalesce(sum(orders), 0) FROM daily_statistics WHERE day = :day")));
 	}
 
-	private void makeDue(Trial trial, LocalDate day) {
+	/** Each run needs a new day, because not every store can clear a kept key. */
+	private static LocalDate dayWithoutReport(Trial trial) {
+		return trial.sql("""
+				SELECT current_date - age FROM generate_series(30, 10000) age
+				WHERE current_date - age NOT IN (SELECT day FROM daily_statistics) ORDER BY random() LIMIT 1
+				""").query(LocalDate.class).single();
+	}
+
+	private void addPurchases(Trial trial, LocalDate day) {
 		trial.sql("DELETE FROM purchase WHERE product_id = 'proof of statistics'").update();
 		trial.sql("""
 				INSERT INTO purchase (product_id, user_id, created_at)
 				SELECT 'proof of statistics', 'user-' || n, :noon FROM generate_series(1, :size) n
 				""").param("noon", day.atTime(12, 0).atOffset(ZoneOffset.UTC)).update();
-		trial.sql("DELETE FROM daily_statistics WHERE day = :day").param("day", day).update();
 	}
 
 	/** Returns how often each instance has been refused the lock of the job. */

@@ -16,8 +16,8 @@ import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Sums up the purchases of a day (UTC). The lock says that somebody is at it, the row
- * that it is done.
+ * Sums up the purchases of a day (UTC). The day is the lock's key, and a successful run
+ * keeps that key, so an instance that comes later skips the job.
  */
 @Service
 class StatisticsService {
@@ -42,9 +42,10 @@ class StatisticsService {
 	}
 
 	@Transactional
-	@DistributedLock(name = LOCK, waitTime = "0s", onFailure = OnFailure.SKIP)
+	@DistributedLock(name = LOCK, key = "#day", waitTime = "0s", keepFor = "36h", onFailure = OnFailure.SKIP)
 	public void compute(LocalDate day) {
-		this.fence.enter(LOCK);
+		this.fence.enter(LOCK, day);
+		// The kept key expires, and the store can lose it.
 		if (find(day).isPresent()) {
 			return;
 		}
