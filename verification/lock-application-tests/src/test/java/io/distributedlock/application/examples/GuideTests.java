@@ -2,15 +2,20 @@ package io.distributedlock.application.examples;
 
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.LockTemplate;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.micrometer.core.instrument.MeterRegistry;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,25 +26,32 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Runs methods of the guide to the annotation, with bodies in place of their ellipses.
+ * Runs examples of the guide, with bodies in place of their ellipses.
  */
 @Tag("all")
 class GuideTests {
 
 	private static final String GUIDE = "docs/guide/annotation.md";
 
+	private static final String TIMEOUT = "--distributed-lock.command-timeout=10s";
+
 	private static final String SERVICE = """
 			import java.math.BigDecimal;
 			import io.distributedlock.*;
 			import io.distributedlock.spring.*;
+			import org.springframework.scheduling.annotation.*;
 			import org.springframework.transaction.annotation.Transactional;
+			import org.springframework.web.bind.annotation.*;
 
-			@org.springframework.stereotype.Service
+			@RestController
+			@EnableScheduling
 			public class Guide {
 				@org.springframework.beans.factory.annotation.Autowired
 				org.springframework.jdbc.core.JdbcTemplate jdbc;
 				record Quote(String source) { }
 				record Catalog(String id) { }
+				record OrderForm(String product) { }
+				record Order(String product) { }
 				%s
 			}
 			""";
@@ -114,6 +126,64 @@ class GuideTests {
 		});
 		instance.whileHeld(LockRequest.of("catalog", "books"),
 				() -> assertNotAcquired(() -> instance.call("Guide", "show", "books")));
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void duplicateRequestReceivesConflict(ExampleProject project) throws IOException {
+		project.add("Guide", SERVICE
+			.formatted("@PostMapping(\"/orders\")" + methods("Order submit(", "return new Order(form.product());")));
+		ExampleInstance instance = project.start(WebApplicationType.SERVLET, List.of(RecipesTests.LoginFilter.class),
+				"--distributed-lock.problem-details.enabled=true", "--distributed-lock.locks.order.keep-for=5m", TIMEOUT);
+		assertThat(order(instance, "alice", "book")).isEqualTo(200);
+		assertThat(order(instance, "alice", "book")).isEqualTo(409);
+		assertThat(order(instance, "alice", "pen")).isEqualTo(200);
+		assertThat(order(instance, "bob", "book")).isEqualTo(200);
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void frequentJobRunsOnOnlyOneInstance(ExampleProject project) throws IOException {
+		project.database().execute("CREATE TABLE run (id int)");
+		// Both schedulers fire every second, like instances whose clocks differ.
+		project.add("Guide", SERVICE.formatted(methods("void cleanUp(", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
+			.replace("0 */5 * * * *", "* * * * * *")));
+		List<ExampleInstance> instances = List.of(project.start(WebApplicationType.NONE),
+				project.start(WebApplicationType.NONE));
+		Awaitility.await()
+			.atMost(Duration.ofSeconds(20))
+			.until(() -> instances.stream().allMatch(GuideTests::jobHasReturnedNormally));
+		assertThat(project.database().queryForObject("SELECT count(*) FROM run", Integer.class)).isOne();
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
+	void applicationsShareLocksOnlyWithSameTables(ExampleProject project) {
+		ExampleInstance shop = startOnDatabase(project, "shop", "shop_lock");
+		ExampleInstance admin = startOnDatabase(project, "admin", "shop_lock");
+		ExampleInstance blog = startOnDatabase(project, "blog", "blog_lock");
+		LockRequest request = LockRequest.of("stock", 42).withWaitTime(Duration.ZERO);
+		shop.whileHeld(request, () -> {
+			assertThat(admin.bean(LockTemplate.class).tryAcquire(request)).isEmpty();
+			blog.bean(LockTemplate.class).executeWithoutResult(request, Lease::assertHeld);
+		});
+	}
+
+	private static ExampleInstance startOnDatabase(ExampleProject project, String name, String table) {
+		return project.start(WebApplicationType.NONE, "--spring.application.name=" + name,
+				"--distributed-lock.jdbc.enabled=true", "--distributed-lock.store=jdbc",
+				"--distributed-lock.jdbc.initialize-schema=always", "--distributed-lock.jdbc.table=" + table, TIMEOUT);
+	}
+
+	private static int order(ExampleInstance instance, String user, String product) {
+		return instance.postJson("/orders", "{\"product\":\"" + product + "\"}", "X-User", user).statusCode();
+	}
+
+	private static boolean jobHasReturnedNormally(ExampleInstance instance) {
+		return instance.bean(MeterRegistry.class)
+			.find("tasks.scheduled.execution")
+			.tag("outcome", "SUCCESS")
+			.timer() != null;
 	}
 
 	private static String methods(String signature, String... bodies) {

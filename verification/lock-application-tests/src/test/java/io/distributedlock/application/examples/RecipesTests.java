@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -55,40 +56,34 @@ class RecipesTests {
 
 	private static final String LOG_EXAMPLE = "--logging.level.com.example.demo=info";
 
-	@Test
-	@Example(page = Page.RECIPES, section = "Stock deduction", classes = "StockService")
-	void stockIsNotOversoldAndStaleTokenIsRejected(ExampleProject project) {
-		List<ExampleInstance> instances = startTwo(project, WebApplicationType.NONE);
-		List<Object> sold = Callers.run(60, (index) -> instances.get(index % 2).call("StockService", "deduct", "book"));
-		assertThat(sold).filteredOn(Boolean.TRUE::equals).hasSize(20);
-		assertThat(project.database().queryForObject("SELECT stock FROM product", Integer.class)).isZero();
-		project.database().update("UPDATE product SET stock = 1, fence = ?", Long.MAX_VALUE);
-		assertThatIllegalStateException().isThrownBy(() -> instances.get(0).call("StockService", "deduct", "book"))
-			.withMessageContaining("stale fencing token");
-	}
+	private static final String PAYMENTS = """
+			import org.springframework.web.bind.annotation.*;
 
-	@Test
-	@Example(page = Page.RECIPES, section = "Double submit", classes = "OrderController")
-	void duplicateRequestReceivesConflict(ExampleProject project) {
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET, List.of(LoginFilter.class));
-		assertThat(instance.postJson("/my/orders", BOOK, "X-User", "alice").body()).isEqualTo("Ordered book");
-		assertThat(instance.postJson("/my/orders", BOOK, "X-User", "alice").statusCode()).isEqualTo(409);
-		assertThat(instance.postJson("/my/orders", PEN, "X-User", "alice").statusCode()).isEqualTo(200);
-		assertThat(instance.postJson("/my/orders", BOOK, "X-User", "bob").statusCode()).isEqualTo(200);
-	}
+			@RestController
+			public class Payments {
+				@PostMapping("/payments/{id}")
+				@io.distributedlock.spring.DistributedLock(name = "payment", key = "#id", waitTime = "0s", message = "In progress.")
+				public String pay(@PathVariable String id) { return "Paid " + id; }
+			}
+			""";
 
-	@Test
-	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Nightly job", classes = "CleanupJob")
-	void jobRunsOnOnlyOneInstance(ExampleProject project, CapturedOutput output) {
-		// Both schedulers fire every second, like instances whose clocks differ.
-		List<ExampleInstance> instances = startTwo(project, WebApplicationType.NONE, "--cleanup.cron=* * * * * *",
-				"--logging.level.com.example.demo.CleanupJob=info");
-		Awaitility.await()
-			.atMost(Duration.ofSeconds(20))
-			.until(() -> instances.stream().allMatch(RecipesTests::jobHasReturnedNormally));
-		assertThat(output.getOut()).containsOnlyOnce("Running the cleanup");
-	}
+	/** Pauses between its check and its write, so that unlocked requests overlap. */
+	private static final String ROOMS = """
+			import org.springframework.web.bind.annotation.*;
+
+			@RestController
+			public class Rooms {
+				private final java.util.Set<String> booked = java.util.concurrent.ConcurrentHashMap.newKeySet();
+				@PostMapping("/rooms/{id}")
+				@io.distributedlock.spring.DistributedLock(name = "room", key = "#id", waitTime = "30s")
+				public String book(@PathVariable String id) throws InterruptedException {
+					if (booked.contains(id)) return "taken";
+					Thread.sleep(500);
+					booked.add(id);
+					return "booked";
+				}
+			}
+			""";
 
 	@Test
 	@Example(page = Page.RECIPES, section = "Per-tenant locks",
@@ -111,15 +106,14 @@ class RecipesTests {
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "HTTP responses", classes = "PaymentController")
-	void propertyEnablesHttpResponses(ExampleProject project) {
+	@Example(page = Page.RECIPES, section = "HTTP responses", classes = {})
+	void propertyEnablesHttpResponses(ExampleProject project) throws IOException {
 		assertConflictAndUnavailable(project);
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "HTTP responses",
-			classes = { "PaymentController", "GlobalExceptionHandler" })
-	void catchAllHandlerKeepsHttpResponses(ExampleProject project) {
+	@Example(page = Page.RECIPES, section = "HTTP responses", classes = "GlobalExceptionHandler")
+	void catchAllHandlerKeepsHttpResponses(ExampleProject project) throws IOException {
 		assertConflictAndUnavailable(project);
 	}
 
@@ -267,15 +261,25 @@ class RecipesTests {
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "Local development without Redis", classes = {})
-	void localProfileIsHealthyWithoutRedis(ExampleProject project) {
+	@Example(page = Page.RECIPES, section = "One instance without Redis", classes = {})
+	void singleInstanceBooksRoomOnceWithoutRedis(ExampleProject project) throws IOException {
+		project.add("Rooms", ROOMS);
 		try (RedisServerProcess redis = RedisServerProcess.start()) {
+			String port = "--spring.data.redis.port=" + redis.port();
+			ExampleInstance withoutProfile = project.start(WebApplicationType.NONE, port);
+			assertThat(withoutProfile.bean(LockInspector.class).stores()).containsExactly("redis");
+			withoutProfile.shutDown();
 			redis.kill();
-			ExampleInstance instance = project.start(WebApplicationType.SERVLET, "--spring.profiles.active=local",
-					"--spring.data.redis.port=" + redis.port());
+			ExampleInstance instance = project.start(WebApplicationType.SERVLET, port,
+					"--spring.profiles.active=single");
 			assertThat(instance.bean(LockInspector.class).stores()).containsExactly("memory");
-			instance.whileHeld(LockRequest.of("stock", "42"),
-					() -> assertThat(instance.<String>read("/actuator/health", "$.status")).isEqualTo("UP"));
+			List<CompletableFuture<HttpResponse<String>>> responses = IntStream.range(0, 10)
+				.mapToObj((index) -> instance.postAsync("/rooms/7", ""))
+				.toList();
+			assertThat(responses).map((response) -> response.join().body())
+				.containsOnly("booked", "taken")
+				.containsOnlyOnce("booked");
+			assertThat(instance.<String>read("/actuator/health", "$.status")).isEqualTo("UP");
 		}
 	}
 
@@ -296,19 +300,8 @@ class RecipesTests {
 		Awaitility.await().atMost(Duration.ofSeconds(50)).until(condition);
 	}
 
-	private static List<ExampleInstance> startTwo(ExampleProject project, WebApplicationType type,
-			String... arguments) {
-		return List.of(project.start(type, arguments), project.start(type, arguments));
-	}
-
-	private static boolean jobHasReturnedNormally(ExampleInstance instance) {
-		return instance.bean(MeterRegistry.class)
-			.find("tasks.scheduled.execution")
-			.tag("outcome", "SUCCESS")
-			.timer() != null;
-	}
-
-	private static void assertConflictAndUnavailable(ExampleProject project) {
+	private static void assertConflictAndUnavailable(ExampleProject project) throws IOException {
+		project.add("Payments", PAYMENTS);
 		try (RedisServerProcess redis = RedisServerProcess.start()) {
 			ExampleInstance instance = project.start(WebApplicationType.SERVLET,
 					"--spring.data.redis.port=" + redis.port());
@@ -316,7 +309,7 @@ class RecipesTests {
 			instance.whileHeld(LockRequest.of("payment", "42"), () -> {
 				HttpResponse<String> conflict = instance.post("/payments/42");
 				assertThat(conflict.statusCode()).isEqualTo(409);
-				project.assertContainsDocumentedJson(conflict.body());
+				assertThat(conflict.body()).contains("\"detail\":\"In progress.\"");
 			});
 			redis.kill();
 			HttpResponse<String> unavailable = instance.post("/payments/42");

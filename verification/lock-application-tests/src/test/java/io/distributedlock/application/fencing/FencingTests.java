@@ -200,12 +200,14 @@ class FencingTests {
 				code.append(withoutSpace(Files.readString(file)));
 			}
 		}
+		String guide = Files.readString(Path.of("../../docs/guide/transactions-and-fencing.md"));
 		List<String> snippets = Pattern.compile("```java\\s(.*?)```", Pattern.DOTALL)
-			.matcher(Files.readString(Path.of("../../docs/reference/fencing.md")))
+			.matcher(guide.substring(guide.indexOf("## Fencing out a former holder"))
+					+ Files.readString(Path.of("../../docs/reference/fencing.md")))
 			.results()
 			.map((block) -> withoutSpace(block.group(1).replaceAll("(?m)^import .*", "")))
 			.toList();
-		assertThat(snippets).hasSize(3).allSatisfy((snippet) -> assertThat(code).contains(snippet));
+		assertThat(snippets).hasSize(2).allSatisfy((snippet) -> assertThat(code).contains(snippet));
 	}
 
 	private static String withoutSpace(String text) {
