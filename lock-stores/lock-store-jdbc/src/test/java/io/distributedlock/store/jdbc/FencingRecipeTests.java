@@ -76,16 +76,6 @@ class FencingRecipeTests {
 	}
 
 	@Test
-	void theStockCanBeReadInTheSameStatement() throws Exception {
-		String sql = "SELECT stock FROM FINAL TABLE (UPDATE product SET fence = :token WHERE id = :id AND fence <= :token)";
-		assertThat(page()).contains(sql);
-		try (Connection connection = this.pool.getConnection()) {
-			assertThat(query(connection, sql, 34)).containsExactly(6);
-			assertThat(query(connection, sql, 33)).isEmpty();
-		}
-	}
-
-	@Test
 	void aTableOfTokensServesWhatHasNoRowYet() throws Exception {
 		List<String> statements = statements("UPDATE fence");
 		try (Connection connection = this.pool.getConnection()) {

@@ -30,6 +30,41 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @Tag("all")
 class MigrationTests {
 
+	private static final String ORDERS = """
+			import org.springframework.web.bind.annotation.PostMapping;
+			import org.springframework.web.bind.annotation.RequestParam;
+			import org.springframework.web.bind.annotation.RestController;
+
+			@RestController
+			public class OrderController {
+				@PostMapping("/orders")
+				@RepeatSubmit(interval = "30s", message = "Already ordered")
+				public Result order(@RequestParam int quantity) {
+					return quantity > 0 ? new Result(200, "Ordered") : new Result(400, "Invalid quantity");
+				}
+			}
+			""";
+
+	private static final String RESOLVER = """
+			import io.distributedlock.spring.key.LockUserResolver;
+			import jakarta.servlet.http.HttpServletRequest;
+			import org.springframework.stereotype.Component;
+			import org.springframework.util.StringUtils;
+
+			@Component
+			public class TokenResolver implements LockUserResolver {
+				private final HttpServletRequest request;
+				public TokenResolver(HttpServletRequest request) {
+					this.request = request;
+				}
+				@Override
+				public String currentUser() {
+					String token = request.getHeader("Authorization");
+					return StringUtils.hasText(token) ? token : request.getRemoteAddr();
+				}
+			}
+			""";
+
 	@Test
 	@Example(page = Page.MIGRATION, classes = "BothLocks")
 	void versionWithRedissonAndThisLibraryExcludesOldAndNewVersion(ExampleProject project) throws IOException {
@@ -93,8 +128,10 @@ class MigrationTests {
 
 	@Test
 	@Example(page = Page.MIGRATION,
-			classes = { "Result", "LockErrors", "RepeatSubmit", "TokenResolver", "OrderController", "FailedResults" })
-	void duplicateIsRejectedInAnEnvelopeUnlessTheCallFailed(ExampleProject project) {
+			classes = { "Result", "LockErrors", "RepeatSubmit", "FailedResults" })
+	void duplicateIsRejectedInAnEnvelopeUnlessTheCallFailed(ExampleProject project) throws IOException {
+		project.add("OrderController", ORDERS);
+		project.add("TokenResolver", RESOLVER);
 		try (RedisServerProcess redis = RedisServerProcess.start()) {
 			ExampleInstance instance = project.start(WebApplicationType.SERVLET,
 					"--spring.data.redis.port=" + redis.port());

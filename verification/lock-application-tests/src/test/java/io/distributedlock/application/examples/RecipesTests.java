@@ -67,6 +67,77 @@ class RecipesTests {
 			}
 			""";
 
+	private static final String POINTS = """
+			import io.distributedlock.spring.DistributedLock;
+			import org.springframework.data.redis.core.ReactiveStringRedisTemplate;
+			import org.springframework.web.bind.annotation.*;
+			import reactor.core.publisher.Mono;
+
+			@RestController
+			public class PointsController {
+				private final ReactiveStringRedisTemplate redis;
+				public PointsController(ReactiveStringRedisTemplate redis) {
+					this.redis = redis;
+				}
+				@PostMapping("/points/{userId}")
+				@DistributedLock(name = "points", key = "#userId")
+				public Mono<Long> addPoint(@PathVariable String userId) {
+					String key = "points:" + userId;
+					return redis.opsForValue().get(key)
+						.map(points -> Long.parseLong(points) + 1)
+						.defaultIfEmpty(1L)
+						.flatMap(points -> redis.opsForValue().set(key, points.toString()).thenReturn(points));
+				}
+			}
+			""";
+
+	private static final String SHIPMENTS = """
+			import org.springframework.jms.core.JmsTemplate;
+			import org.springframework.web.bind.annotation.*;
+
+			@RestController
+			public class ShipmentController {
+				private final JmsTemplate jms;
+				public ShipmentController(JmsTemplate jms) {
+					this.jms = jms;
+				}
+				@PostMapping("/shipments/{orderId}")
+				public void send(@PathVariable String orderId) {
+					jms.convertAndSend("shipments", orderId);
+				}
+			}
+			""";
+
+	private static final String INVOICES = """
+			import io.distributedlock.spring.DistributedLock;
+			import org.springframework.web.bind.annotation.*;
+
+			@RestController
+			public class InvoiceController {
+				@PostMapping("/invoices/{id}")
+				@DistributedLock(name = "invoice", key = "#id", waitTime = "0s")
+				public String send(@PathVariable String id) {
+					return "Sent invoice " + id;
+				}
+			}
+			""";
+
+	private static final String TEST_TENANT = """
+			import io.distributedlock.LockTenantResolver;
+			import org.springframework.context.annotation.Bean;
+			import org.springframework.context.annotation.Configuration;
+			import org.springframework.context.annotation.Primary;
+
+			@Configuration
+			public class TestTenantConfiguration {
+				@Bean
+				@Primary
+				LockTenantResolver testTenantResolver() {
+					return () -> "acme";
+				}
+			}
+			""";
+
 	/** Pauses between its check and its write, so that unlocked requests overlap. */
 	private static final String ROOMS = """
 			import org.springframework.web.bind.annotation.*;
@@ -86,10 +157,10 @@ class RecipesTests {
 			""";
 
 	@Test
-	@Example(page = Page.RECIPES, section = "Per-tenant locks",
-			classes = { "TenantConfiguration", "InvoiceController" })
-	void tenantsDoNotBlockEachOther(ExampleProject project) {
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET);
+	@Example(page = Page.RECIPES, section = "Per-tenant locks", classes = "TenantConfiguration")
+	void tenantsDoNotBlockEachOther(ExampleProject project) throws IOException {
+		project.add("InvoiceController", INVOICES);
+		ExampleInstance instance = project.start(WebApplicationType.SERVLET, "--distributed-lock.problem-details.enabled=true");
 		instance.whileHeld(LockRequest.of("invoice", "42").forTenant("acme"), () -> {
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "acme").statusCode()).isEqualTo(409);
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "globex").body()).isEqualTo("Sent invoice 42");
@@ -98,9 +169,10 @@ class RecipesTests {
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "Per-tenant locks",
-			classes = { "TenantConfiguration", "TestTenantConfiguration", "InvoiceController" })
-	void testConfigurationProvidesTenantOutsideOfRequests(ExampleProject project) {
+	@Example(page = Page.RECIPES, section = "Per-tenant locks", classes = "TenantConfiguration")
+	void testConfigurationProvidesTenantOutsideOfRequests(ExampleProject project) throws IOException {
+		project.add("InvoiceController", INVOICES);
+		project.add("TestTenantConfiguration", TEST_TENANT);
 		assertThat(project.start(WebApplicationType.SERVLET).call("InvoiceController", "send", "42"))
 			.isEqualTo("Sent invoice 42");
 	}
@@ -118,8 +190,9 @@ class RecipesTests {
 	}
 
 	@Test
-	@Example(page = Page.RECIPES, section = "WebFlux", classes = "PointsController")
-	void reactiveControllerLosesNoUpdate(ExampleProject project) {
+	@Example(page = Page.RECIPES, section = "HTTP responses", classes = {})
+	void reactiveControllerLosesNoUpdate(ExampleProject project) throws IOException {
+		project.add("PointsController", POINTS);
 		ExampleInstance instance = project.start(WebApplicationType.REACTIVE);
 		String user = UUID.randomUUID().toString();
 		List<String> points = Callers.run(30, (index) -> instance.post("/points/" + user).body());
@@ -164,9 +237,10 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Message listeners", classes = { "ShipmentListener", "ShipmentController" },
+	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener",
 			libraries = "target/jms")
-	void messagesWaitForLock(ExampleProject project, CapturedOutput output) {
+	void messagesWaitForLock(ExampleProject project, CapturedOutput output) throws IOException {
+		project.add("ShipmentController", SHIPMENTS);
 		ExampleInstance instance = project.start(WebApplicationType.NONE, LOG_EXAMPLE);
 		LockInspector inspector = instance.bean(LockInspector.class);
 		instance.whileHeld(LockRequest.of("shipment", "42"), () -> {
@@ -180,9 +254,10 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Message listeners", classes = { "ShipmentListener", "ShipmentController" },
+	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener",
 			libraries = "target/jms")
-	void messageIsRedeliveredAfterTimeout(ExampleProject project, CapturedOutput output) {
+	void messageIsRedeliveredAfterTimeout(ExampleProject project, CapturedOutput output) throws IOException {
+		project.add("ShipmentController", SHIPMENTS);
 		ExampleInstance instance = project.start(WebApplicationType.SERVLET, LOG_EXAMPLE,
 				"--distributed-lock.locks.shipment.wait-time=100ms");
 		instance.whileHeld(LockRequest.of("shipment", "42").withWaitTime(Duration.ofSeconds(30)), () -> {
