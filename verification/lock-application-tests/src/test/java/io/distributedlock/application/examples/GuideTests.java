@@ -134,7 +134,8 @@ class GuideTests {
 		project.add("Guide", SERVICE
 			.formatted("@PostMapping(\"/orders\")" + methods("Order submit(", "return new Order(form.product());")));
 		ExampleInstance instance = project.start(WebApplicationType.SERVLET, List.of(RecipesTests.LoginFilter.class),
-				"--distributed-lock.problem-details.enabled=true", "--distributed-lock.locks.order.keep-for=5m", TIMEOUT);
+				"--distributed-lock.problem-details.enabled=true", "--distributed-lock.locks.order.keep-for=5m",
+				TIMEOUT);
 		assertThat(order(instance, "alice", "book")).isEqualTo(200);
 		assertThat(order(instance, "alice", "book")).isEqualTo(409);
 		assertThat(order(instance, "alice", "pen")).isEqualTo(200);

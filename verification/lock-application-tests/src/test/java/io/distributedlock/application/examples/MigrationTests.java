@@ -127,8 +127,7 @@ class MigrationTests {
 	}
 
 	@Test
-	@Example(page = Page.MIGRATION,
-			classes = { "Result", "LockErrors", "RepeatSubmit", "FailedResults" })
+	@Example(page = Page.MIGRATION, classes = { "Result", "LockErrors", "RepeatSubmit", "FailedResults" })
 	void duplicateIsRejectedInAnEnvelopeUnlessTheCallFailed(ExampleProject project) throws IOException {
 		project.add("OrderController", ORDERS);
 		project.add("TokenResolver", RESOLVER);

@@ -160,7 +160,8 @@ class RecipesTests {
 	@Example(page = Page.RECIPES, section = "Per-tenant locks", classes = "TenantConfiguration")
 	void tenantsDoNotBlockEachOther(ExampleProject project) throws IOException {
 		project.add("InvoiceController", INVOICES);
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET, "--distributed-lock.problem-details.enabled=true");
+		ExampleInstance instance = project.start(WebApplicationType.SERVLET,
+				"--distributed-lock.problem-details.enabled=true");
 		instance.whileHeld(LockRequest.of("invoice", "42").forTenant("acme"), () -> {
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "acme").statusCode()).isEqualTo(409);
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "globex").body()).isEqualTo("Sent invoice 42");
@@ -237,8 +238,7 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener",
-			libraries = "target/jms")
+	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener", libraries = "target/jms")
 	void messagesWaitForLock(ExampleProject project, CapturedOutput output) throws IOException {
 		project.add("ShipmentController", SHIPMENTS);
 		ExampleInstance instance = project.start(WebApplicationType.NONE, LOG_EXAMPLE);
@@ -254,8 +254,7 @@ class RecipesTests {
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener",
-			libraries = "target/jms")
+	@Example(page = Page.RECIPES, section = "Message listeners", classes = "ShipmentListener", libraries = "target/jms")
 	void messageIsRedeliveredAfterTimeout(ExampleProject project, CapturedOutput output) throws IOException {
 		project.add("ShipmentController", SHIPMENTS);
 		ExampleInstance instance = project.start(WebApplicationType.SERVLET, LOG_EXAMPLE,
