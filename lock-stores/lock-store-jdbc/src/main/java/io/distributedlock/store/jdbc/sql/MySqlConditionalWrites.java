@@ -43,7 +43,7 @@ public final class MySqlConditionalWrites {
 			// The flag may be set while the queue is empty, so it is set first.
 			this.statements.update(session,
 					Sql.of("UPDATE " + this.names.locks() + " SET waited = 1 WHERE lock_key = ? AND waited = 0"
-							+ " AND lock_state <> 'F' AND " + MySqlLockStatements.WRITABLE, row.key()),
+							+ " AND lock_state <> 'F' AND " + MySqlLockSql.WRITABLE, row.key()),
 					deadline);
 		}
 		Sql condition = Sql.of("lock_state <> 'F' AND waited <> 0 AND (attempt IS NULL OR attempt <> ?)",
@@ -53,7 +53,7 @@ public final class MySqlConditionalWrites {
 					+ " SELECT g.k, ?, ?, ?, ? FROM ", entry.instance(), entry.attempt(), entry.since(),
 					entry.expiresAt())
 			.append(lockRow(row, condition, true, beforeHalfOf(row, entry.expiresAt(), deadline)))
-			.append(" WHERE " + MySqlLockStatements.BEFORE + "g.deadline"
+			.append(" WHERE " + MySqlLockSql.BEFORE + "g.deadline"
 					+ " ON DUPLICATE KEY UPDATE attempt = ?, since = ?, expires_at = ?", entry.attempt(), entry.since(),
 					entry.expiresAt());
 		return session.phase() != Session.Phase.COMMITTING && this.statements.update(session, insert, deadline);
@@ -69,7 +69,7 @@ public final class MySqlConditionalWrites {
 		// An alias for the waiter table would require a default database.
 		Sql delete = Sql.of(
 				"DELETE " + this.names.waiters() + " FROM (SELECT lock_key AS k FROM " + this.names.locks()
-						+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockStatements.WRITABLE
+						+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockSql.WRITABLE
 						+ " LIMIT 1 FOR UPDATE) g STRAIGHT_JOIN " + this.names.waiters()
 						+ " FORCE INDEX (PRIMARY) ON lock_key = g.k WHERE instance = ? AND attempt = ?",
 				key, instance, attempt);
@@ -137,7 +137,7 @@ public final class MySqlConditionalWrites {
 					row.attempt(), row.instance(), row.expiresAt(), (long) row.waited())
 			.append((added != null) ? Sql.of("e.instance = ?, e.attempt = ?, e.since = ?, e.expires_at = ?",
 					added.instance(), added.attempt(), added.since(), added.expiresAt()) : Sql.of("e.expires_at = 0"))
-			.append(" WHERE " + MySqlLockStatements.BEFORE + "g.deadline");
+			.append(" WHERE " + MySqlLockSql.BEFORE + "g.deadline");
 		return this.statements.write(session, Kind.RELEASE, update, deadline) > 0;
 	}
 
@@ -156,7 +156,7 @@ public final class MySqlConditionalWrites {
 	private Sql lockRow(LockRow row, Sql condition, boolean wait, long limit) {
 		return Sql
 			.of("(SELECT lock_key AS k, CAST(? AS SIGNED) AS deadline FROM " + this.names.locks()
-					+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockStatements.WRITABLE + " AND ",
+					+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockSql.WRITABLE + " AND ",
 					limit, row.key())
 			.append(condition)
 			.append(" LIMIT 1 FOR UPDATE" + (wait ? "" : " SKIP LOCKED") + ") g");

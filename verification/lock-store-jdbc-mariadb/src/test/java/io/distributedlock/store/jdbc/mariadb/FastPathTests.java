@@ -89,15 +89,17 @@ class FastPathTests {
 			"mariadb, &transactionIsolation=READ-COMMITTED", "mariadb, &transactionIsolation=SERIALIZABLE" })
 	void acquiresOnlyFreeRowsAndReportsTheStoredToken(String driver, String options) throws SQLException {
 		connect(driver, options);
-		for (int i = 0; i < 2; i++) {
+		for (String list : List.of("a", "a", "a b c", "a b c")) {
+			String[] keys = list.split(" ");
 			long before = now();
-			long token = run(Kind.ACQUIRE, "a", "b", "c").get(0).firstToken();
+			long token = run(Kind.ACQUIRE, keys).get(0).firstToken();
 			assertThat(token).isBetween(before, now());
-			assertThat(rows()).containsExactlyElementsOf(Stream.of("a", "b", "c")
+			assertThat(rows()).containsExactlyElementsOf(Stream.of(keys)
 				.map((key) -> key + " H by-" + key + " jvm " + token + " " + (token + 2) + " " + (token + TTL) + " 0")
 				.toList());
-			assertThat(run(Kind.RENEW, "a", "b", "c")).hasSize(3);
-			assertThat(run(Kind.RELEASE, "a", "b", "c")).hasSize(3);
+			assertThat(run(Kind.RENEW, keys)).hasSameSizeAs(keys);
+			assertThat(rows()).allMatch((row) -> row.contains(" jvm " + token + " " + (token + 2)));
+			assertThat(run(Kind.RELEASE, keys)).hasSameSizeAs(keys);
 			assertThat(rows()).allMatch((row) -> row.contains(" F 0 " + (token + 2)));
 		}
 		for (String row : List.of("'H', 'other', 'x', 1, 1, " + FUTURE + ", 0",
@@ -169,6 +171,8 @@ class FastPathTests {
 		List<String> expiries = sql("SELECT expires_at FROM distributed_lock ORDER BY lock_key");
 		assertThat(Long.parseLong(expiries.get(0))).isEqualTo(start + TTL);
 		assertThat(Long.parseLong(expiries.get(1))).isBetween(start + 2 * TTL, now() + 2 * TTL);
+		assertThat(run(Kind.RENEW, "b")).hasSize(1);
+		assertThat(sql("SELECT expires_at FROM distributed_lock ORDER BY lock_key")).isEqualTo(expiries);
 	}
 
 	@ParameterizedTest
@@ -222,7 +226,7 @@ class FastPathTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "INSERT", "UPDATE (" })
+	@ValueSource(strings = { "INSERT", "REPLACE" })
 	void rejectedStatementPausesTheFastPathAndFailsNoCommand(String rejected) throws SQLException {
 		connect("mysql", "");
 		AtomicInteger rejections = new AtomicInteger();
