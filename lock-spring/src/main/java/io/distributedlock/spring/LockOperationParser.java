@@ -297,7 +297,8 @@ final class LockOperationParser {
 			return DurationText.parse(text);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.", advice + perCall(attribute));
+			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.",
+					advice + perCall(attribute));
 		}
 	}
 

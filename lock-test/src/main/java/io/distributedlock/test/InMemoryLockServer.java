@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * several engines in one process can compete as a cluster would.
  * <p>
  * A key that is neither held, kept nor waited for takes no memory. Later commands remove
- * the expired keys. Nothing survives the process, but fencing tokens begin at the wall clock's microseconds and so rise over a
- * restart too. Safe for use by many threads.
+ * the expired keys. Nothing survives the process, but fencing tokens begin at the wall
+ * clock's microseconds and so rise over a restart too. Safe for use by many threads.
  *
  * <pre>{@code
  * InMemoryLockServer server = InMemoryLockServer.create();

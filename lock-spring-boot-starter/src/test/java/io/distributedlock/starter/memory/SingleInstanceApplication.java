@@ -50,7 +50,8 @@ class SingleInstanceApplication {
 			System.out.println("JUnit is present: " + ClassUtils.isPresent("org.junit.jupiter.api.Test", null));
 			// The compiler warns of the health types if Jackson is absent.
 			Object endpoint = context.getBean("healthEndpoint");
-			System.out.println("Health: " + new SpelExpressionParser().parseExpression("health().status").getValue(endpoint));
+			System.out
+				.println("Health: " + new SpelExpressionParser().parseExpression("health().status").getValue(endpoint));
 			int rounds = Integer.getInteger("rounds");
 			long before = application.heapAfter(IntStream.range(-rounds / 20, 0), application::round);
 			long after = application.heapAfter(IntStream.range(0, rounds), application::round);

@@ -119,16 +119,17 @@ public final class JdbcLockStoreAutoConfiguration {
 			RoutingDataSources.tellOfSharedLocks(dataSource);
 		}
 		String grants = GRANTS.formatted(jdbc.getTable());
-		return new LockStoreHelp(HELP.name(), HELP.label(), HELP.outOfReach(), grants).start(() -> JdbcLockStore.builder(dataSource)
-			.table(jdbc.getTable())
-			.parallelism(jdbc.getParallelism())
-			.cleanUpAfter(jdbc.getCleanUpAfter())
-			.listen(jdbc.isListen())
-			.instanceId(instanceId.value())
-			.reservation(properties.reservation())
-			.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
-			.commandTimeout(properties.commandTimeout())
-			.build(), (store) -> check(store, grants, initializer.getIfAvailable()));
+		return new LockStoreHelp(HELP.name(), HELP.label(), HELP.outOfReach(), grants)
+			.start(() -> JdbcLockStore.builder(dataSource)
+				.table(jdbc.getTable())
+				.parallelism(jdbc.getParallelism())
+				.cleanUpAfter(jdbc.getCleanUpAfter())
+				.listen(jdbc.isListen())
+				.instanceId(instanceId.value())
+				.reservation(properties.reservation())
+				.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
+				.commandTimeout(properties.commandTimeout())
+				.build(), (store) -> check(store, grants, initializer.getIfAvailable()));
 	}
 
 	@Bean
@@ -136,15 +137,18 @@ public final class JdbcLockStoreAutoConfiguration {
 		return new JdbcLockStoreLifecycle(beanFactory);
 	}
 
-	private static List<String> check(JdbcLockStore store, String grants, @Nullable JdbcLockSchemaInitializer initializer) {
+	private static List<String> check(JdbcLockStore store, String grants,
+			@Nullable JdbcLockSchemaInitializer initializer) {
 		try {
 			return store.check();
 		}
 		catch (StoreException ex) {
 			String reason = (initializer != null && !ex.isRetryable()) ? initializer.whyNot() : null;
-			StoreException failure = (reason == null) ? ex : StoreFailures.reworded(ex,
-					ex.getMessage() + " The script that creates the tables failed with this database error: " + reason,
-					ex);
+			StoreException failure = (reason == null) ? ex
+					: StoreFailures.reworded(
+							ex, ex.getMessage()
+									+ " The script that creates the tables failed with this database error: " + reason,
+							ex);
 			if (JdbcErrors.of(ex, Phase.OPENING) != JdbcErrors.NO_TABLE) {
 				throw failure;
 			}

@@ -65,8 +65,9 @@ public final class LockLog implements LockListener {
 			String holder = lease.waitedFor();
 			LoggingEventBuilder event = of(logger.atDebug(), lease).addKeyValue("lock.waited", waited);
 			((holder != null) ? event.addKeyValue("lock.holder", holder) : event).log(
-					"Lock '{}' acquired after {}ms, token {}, by {}{}", lease.key().toDisplayString(), waited.toMillis(),
-					LeaseId.tokenOf(lease), lease.owner(), (holder != null) ? ", which waited for " + holder : "");
+					"Lock '{}' acquired after {}ms, token {}, by {}{}", lease.key().toDisplayString(),
+					waited.toMillis(), LeaseId.tokenOf(lease), lease.owner(),
+					(holder != null) ? ", which waited for " + holder : "");
 		}
 	}
 

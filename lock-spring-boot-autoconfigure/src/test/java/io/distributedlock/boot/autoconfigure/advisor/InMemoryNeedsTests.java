@@ -29,9 +29,9 @@ class InMemoryNeedsTests {
 	@CsvSource({ "memory, critical=true, 0", "memory, survive=restart, 1", "shared, critical=true, 1" })
 	void criticalLockMayBeInMemoryOnlyIfThatIsTheDefaultStore(String defaultStore, String need, int findings) {
 		new ApplicationContextRunner()
-			.withConfiguration(
-					AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
-							LockIncidentAutoConfiguration.class, LockAdvisorAutoConfiguration.class))
+			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
+					DistributedLockAutoConfiguration.class, LockIncidentAutoConfiguration.class,
+					LockAdvisorAutoConfiguration.class))
 			.withBean("shared", LockStore.class, InMemoryNeedsTests::sharedStore)
 			.withPropertyValues("management.endpoints.web.exposure.include=locks",
 					"distributed-lock.memory.enabled=true", "distributed-lock.store=" + defaultStore,
@@ -46,7 +46,8 @@ class InMemoryNeedsTests {
 	}
 
 	private static LockStore sharedStore() {
-		return FaultyLockStore.around(InMemoryLockServer.builder().storeName("shared").build().connect("other")).store();
+		return FaultyLockStore.around(InMemoryLockServer.builder().storeName("shared").build().connect("other"))
+			.store();
 	}
 
 }

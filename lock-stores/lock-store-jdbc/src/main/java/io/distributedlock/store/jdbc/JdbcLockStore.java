@@ -96,8 +96,8 @@ public final class JdbcLockStore extends JdbcCommands
 		LockTransaction transaction = new LockTransaction(tables, reader, this.clock, this.options, this.signals,
 				database.fastPath() == FastPath.POSTGRESQL);
 		Duration idle = builder.intervals.idle();
-		this.dispatcher = new Dispatcher(this.sessions, routes(database, tables, transaction), idle, builder.parallelism,
-				this.name);
+		this.dispatcher = new Dispatcher(this.sessions, routes(database, tables, transaction), idle,
+				builder.parallelism, this.name);
 		this.idle = new IdleConnections(this.sessions, idle, this.name);
 		PostgresListener listener = listener(builder, database.tables());
 		this.listener = listener;
@@ -129,8 +129,8 @@ public final class JdbcLockStore extends JdbcCommands
 			return List.of(new FastStatements(fast), transaction);
 		}
 		MySqlConditionalWrites writes = (fast instanceof MySqlLockStatements mySql) ? mySql.conditionalWrites() : null;
-		return List.of(new FastStatements(fast), new SnapshotDecisions(tables, fast, writes, this.options, this.signals),
-				transaction);
+		return List.of(new FastStatements(fast),
+				new SnapshotDecisions(tables, fast, writes, this.options, this.signals), transaction);
 	}
 
 	private @Nullable PostgresListener listener(Builder builder, TableNames tables) {

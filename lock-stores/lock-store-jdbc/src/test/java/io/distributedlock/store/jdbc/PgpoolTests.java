@@ -56,7 +56,9 @@ class PgpoolTests {
 	}
 
 	private void handOver(String url) {
-		await().atMost(Duration.ofSeconds(30)).ignoreExceptions().untilAsserted(() -> DriverManager.getConnection(url).close());
+		await().atMost(Duration.ofSeconds(30))
+			.ignoreExceptions()
+			.untilAsserted(() -> DriverManager.getConnection(url).close());
 		try (HikariDataSource pool = Databases.pool(url, 8);
 				StoreFixture holder = StoreFixture.of(pool);
 				StoreFixture waiter = StoreFixture.of(pool)) {

@@ -293,8 +293,9 @@ public final class Driver implements AutoCloseable {
 					- tally.get(Count.SERVER_CPU_NANOS) - tally.get(Count.PROXY_CPU_NANOS);
 			return new Measurement(this.contender, this.values, tally.get(Count.CLIENT_CPU_NANOS) / cycles / 1e3,
 					tally.get(Count.SERVER_CPU_NANOS) / cycles / 1e3, tally.get(Count.PROXY_CPU_NANOS) / cycles / 1e3,
-					tally.get(Count.BYTES) / cycles, tally.micros(percentile), tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos,
-					Math.max(0, foreign) / nanos, tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
+					tally.get(Count.BYTES) / cycles, tally.micros(percentile),
+					tally.get(Count.COMPILER_MILLIS) * 1e6 / nanos, Math.max(0, foreign) / nanos,
+					tally.get(Count.ERRORS) + this.unmeasured.get(Count.ERRORS),
 					tally.get(Count.VIOLATIONS) + this.unmeasured.get(Count.VIOLATIONS));
 		}
 

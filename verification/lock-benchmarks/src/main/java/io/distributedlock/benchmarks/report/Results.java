@@ -87,8 +87,8 @@ public record Results(Environment environment, List<Comparison> comparisons) {
 	 * @param serverCpuMicros the processor time of the server for each cycle
 	 * @param proxyCpuMicros the processor time of the delaying proxy for each cycle
 	 * @param bytes the bytes allocated for each cycle
-	 * @param tailMicros the 99th percentile of a cycle's duration, or the 90th in a scenario
-	 * that measures a time, which has too few calls for the 99th
+	 * @param tailMicros the 99th percentile of a cycle's duration, or the 90th in a
+	 * scenario that measures a time, which has too few calls for the 99th
 	 * @param compilerShare the time of the JIT compiler, relative to the measured time
 	 * @param foreignShare the processor time that other processes or the hypervisor took,
 	 * relative to the measured time

@@ -26,7 +26,8 @@ sealed interface Decision {
 	 */
 	static @Nullable Decision of(Expectation expected, @Nullable Object reply, LockRow row) {
 		return switch (expected) {
-			// The caller does not wait, so any change only results from the missing queue.
+			// The caller does not wait, so any change only results from the missing
+			// queue.
 			case REJECTION -> isRejection(reply) ? new NoWrite() : null;
 			case LEAVE -> row.needsWrite() ? null : new NoWrite();
 			case YIELD, REFRESH -> isRejection(reply) ? ofRejection(row) : null;

@@ -107,8 +107,8 @@ public final class Dispatcher implements AutoCloseable {
 	 * never queues behind what waits for locked rows.
 	 */
 	private boolean hasLane(Lane lane) {
-		return this.routes.get(0).usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE
-				|| lane == Lane.KEEP || lane == Lane.SHARES;
+		return this.routes.get(0).usesSeparateLanes() || lane == Lane.RENEW || lane == Lane.RELEASE || lane == Lane.KEEP
+				|| lane == Lane.SHARES;
 	}
 
 	/**
@@ -228,7 +228,8 @@ public final class Dispatcher implements AutoCloseable {
 				}
 			}
 			else {
-				boolean wait = lane == Lane.LOOK && awaited.stream().allMatch((each) -> each.id().equals(awaited.get(0).id()));
+				boolean wait = lane == Lane.LOOK
+						&& awaited.stream().allMatch((each) -> each.id().equals(awaited.get(0).id()));
 				answers.addAll(route.run(session, awaited, wait, deadline));
 				if (session.phase() == Phase.COMMITTING) {
 					awaited.forEach(Operation::markPossiblyExecuted);

@@ -156,8 +156,8 @@ public final class MySqlConditionalWrites {
 	private Sql lockRow(LockRow row, Sql condition, boolean wait, long limit) {
 		return Sql
 			.of("(SELECT lock_key AS k, CAST(? AS SIGNED) AS deadline FROM " + this.names.locks()
-					+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockSql.WRITABLE + " AND ",
-					limit, row.key())
+					+ " h FORCE INDEX (PRIMARY) WHERE lock_key = ? AND " + MySqlLockSql.WRITABLE + " AND ", limit,
+					row.key())
 			.append(condition)
 			.append(" LIMIT 1 FOR UPDATE" + (wait ? "" : " SKIP LOCKED") + ") g");
 	}

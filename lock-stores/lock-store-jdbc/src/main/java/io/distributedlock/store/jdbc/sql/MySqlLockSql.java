@@ -87,9 +87,8 @@ final class MySqlLockSql {
 					request.ttlMicros());
 		}
 		// The table x is computed once, before any row is written. It sets the insert id.
-		return Sql.of("INSERT" + this.into
-				+ "i.k, 'H', i.a, x.holder, x.t, x.t + i.c - 1, x.t + i.ttl, 0 FROM (SELECT " + TOKEN
-				+ " AS t, CONVERT(? USING ascii) AS holder, CAST(? AS SIGNED) AS deadline" + IF_PERMITTED
+		return Sql.of("INSERT" + this.into + "i.k, 'H', i.a, x.holder, x.t, x.t + i.c - 1, x.t + i.ttl, 0 FROM (SELECT "
+				+ TOKEN + " AS t, CONVERT(? USING ascii) AS holder, CAST(? AS SIGNED) AS deadline" + IF_PERMITTED
 				+ " LIMIT 1) x, ("
 				+ repeat("SELECT ? AS k, CONVERT(? USING ascii) AS a, CAST(? AS SIGNED) AS c, CAST(? AS SIGNED) AS ttl",
 						" UNION ALL ", rows)

@@ -180,7 +180,8 @@ class WrongSettingsTests {
 	}
 
 	private void assertRejected(RedisConnectionFactory factory, String... texts) {
-		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> build(factory)).withMessageContainingAll(texts);
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> build(factory))
+			.withMessageContainingAll(texts);
 	}
 
 	private static void awaitConfigurationError(RedisLockStore store, String reply) {

@@ -75,8 +75,10 @@ class LaggingReplicaTests {
 
 	@Test
 	void freeLockInABatchIsNotRejected() {
-		List<AcquireReply> replies = this.commands.store.acquireEach(
-				Stream.of(HELD, FREE).map((key) -> Commands.command(key, AttemptId.random(), Commands.TIMEOUT)).toList())
+		List<AcquireReply> replies = this.commands.store
+			.acquireEach(Stream.of(HELD, FREE)
+				.map((key) -> Commands.command(key, AttemptId.random(), Commands.TIMEOUT))
+				.toList())
 			.stream()
 			.map(Commands::get)
 			.toList();

@@ -58,8 +58,8 @@ class RowCountsTests {
 				Commands commands = new Commands(JdbcLockStore.builder(pool).build(), Duration.ofSeconds(5))) {
 			LockKey key = LockKey.of("report");
 			AttemptId holder = AttemptId.random();
-			AcquireReply granted = Commands.get(
-					commands.store.acquire(new AcquireCommand(key, holder, Duration.ofDays(1), 1, false, Commands.TIMEOUT)));
+			AcquireReply granted = Commands.get(commands.store
+				.acquire(new AcquireCommand(key, holder, Duration.ofDays(1), 1, false, Commands.TIMEOUT)));
 			assertThat(commands.renew(key, holder)).isEqualTo(RenewReply.RENEWED);
 			assertThat(commands.acquire(key, holder)).isEqualTo(granted);
 			assertThat(((Refused) commands.acquire(key, AttemptId.random())).freeIn())
