@@ -57,16 +57,16 @@ class SingleInstanceTests {
 		// By default, a full collection may leave some garbage in place.
 		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
 				"-Xmx96m", "-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0", "-XX:+ExitOnOutOfMemoryError",
-				"-XX:TieredStopAtLevel=1", "-Drounds=" + ROUNDS, "-cp", classPath,
-				SingleInstanceApplication.class.getName(), "--distributed-lock.store=memory",
-				"--management.health.redis.enabled=false", "--management.endpoints.jmx.exposure.include=health,locks",
-				"--spring.jmx.enabled=true", "--spring.data.redis.host=127.0.0.1",
-				"--spring.data.redis.port=" + redisPort, "--logging.level.root=warn")
+				"-Drounds=" + ROUNDS, "-cp", classPath, SingleInstanceApplication.class.getName(),
+				"--distributed-lock.store=memory", "--management.health.redis.enabled=false",
+				"--management.endpoints.jmx.exposure.include=health,locks", "--spring.jmx.enabled=true",
+				"--spring.data.redis.host=127.0.0.1", "--spring.data.redis.port=" + redisPort,
+				"--logging.level.root=warn")
 			.redirectErrorStream(true)
 			.redirectOutput(log.toFile())
 			.start();
 		try {
-			assertThat(process.waitFor(3, TimeUnit.MINUTES)).as(Files.readString(log)).isTrue();
+			assertThat(process.waitFor(6, TimeUnit.MINUTES)).as(Files.readString(log)).isTrue();
 			assertThat(process.exitValue()).as(Files.readString(log)).isZero();
 			return Files.readString(log);
 		}
