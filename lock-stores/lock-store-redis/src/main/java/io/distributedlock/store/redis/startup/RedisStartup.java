@@ -42,8 +42,7 @@ public record RedisStartup(RedisConnectionFactory application, String prefix, St
 
 	/** Opens the connections and probes the server. */
 	public StoreConnection connect() {
-		// Lettuce sometimes reports a rejected password as a lost connection.
-		TransportSupervisor transport = Transports.CONNECT_RETRY.run(this::open);
+		TransportSupervisor transport = open();
 		try {
 			RedisDialect dialect = findDialect(transport);
 			Heartbeat heartbeat = new Heartbeat(transport, timeout());
@@ -109,7 +108,8 @@ public record RedisStartup(RedisConnectionFactory application, String prefix, St
 		// Validates the prefix before a connection is opened.
 		new KeyLayout(this.prefix, false);
 		try {
-			return Transports.open(this.application, timeout(), this.replicas);
+			// Lettuce sometimes reports a rejected password as a lost connection.
+			return Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, timeout(), this.replicas));
 		}
 		catch (StoreException ex) {
 			throw RedisErrors.atStartup(ex, Transports.address(this.application));

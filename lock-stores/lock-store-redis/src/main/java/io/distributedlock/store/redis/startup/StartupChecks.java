@@ -45,8 +45,6 @@ public final class StartupChecks {
 
 	private List<ServerProbe.Refusal> refusals = List.of();
 
-	private boolean otherLayoutUsed;
-
 	public StartupChecks(RedisTransport transport, RedisDialect dialect, String instanceId, Duration timeout) {
 		this.transport = transport;
 		this.dialect = dialect;
@@ -103,12 +101,12 @@ public final class StartupChecks {
 	}
 
 	/**
-	 * Throws a transient failure if {@link #run} found the keys of a server with shards,
-	 * and Redis rejects the writes with which the probe would detect those shards.
+	 * Throws a transient failure if {@link #run} found that Redis rejects the writes with
+	 * which the probe would detect shards. Such a server also rejects releases.
 	 */
 	void requireKnownLayout() {
 		for (ServerProbe.Refusal refusal : this.refusals) {
-			if (this.otherLayoutUsed && !this.layout.isCluster() && !refusal.isOptional()) {
+			if (!this.layout.isCluster() && !refusal.isOptional()) {
 				throw RedisErrors.reported(refusal.said(), this.transport.address());
 			}
 		}
@@ -159,7 +157,6 @@ public final class StartupChecks {
 	private void checkOthers(List<String> advice) {
 		try {
 			Duration since = this.probe.sinceOthers(this.dialect);
-			this.otherLayoutUsed = since != null;
 			if (since != null && since.compareTo(RECENTLY) < 0) {
 				advice.add("Locks were acquired in Redis at " + this.transport.address() + " "
 						+ Math.max(0, since.toSeconds()) + " s ago by instances that treated it as a server "

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
@@ -78,21 +77,20 @@ class DeferredStartupTests {
 		}
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "maxmemory", "min-replicas-to-write" })
-	void serverThatRejectsNewLocksIsUsedAsByDefault(String setting) {
+	@Test
+	void serverAtMaxmemoryIsUsedAsByDefault() {
 		try (RedisServerProcess redis = RedisServerProcess.start();
 				StoreFixture running = StoreFixture.lettuce(redis.port())) {
 			AttemptId holder = AttemptId.random();
 			running.acquire(KEY, holder);
-			redis.command("CONFIG", "SET", setting, "1");
+			redis.command("CONFIG", "SET", "maxmemory", "1");
 			try (StoreFixture late = new StoreFixture(build(redis.port()))) {
 				assertThat(late.store().startupFailure()).isNull();
 				assertThat(StoreFixture.get(late.store().inspect(KEY, TIMEOUT))).isPresent();
 				assertThat(late.renew(KEY, holder)).hasSameClassAs(running.renew(KEY, holder));
 				assertThatException().isThrownBy(() -> late.acquire(LockKey.of("stock", 43), AttemptId.random()))
-					.withMessageContaining(setting);
-				redis.command("CONFIG", "SET", setting, "0");
+					.withMessageContaining("maxmemory");
+				redis.command("CONFIG", "SET", "maxmemory", "0");
 				late.acquireEventually(LockKey.of("stock", 44));
 			}
 		}
@@ -119,11 +117,10 @@ class DeferredStartupTests {
 				ServiceProxy shards = new ServiceProxy(List.of(first, second), UnaryOperator.identity()).careless();
 				StoreFixture running = StoreFixture.lettuce(shards.port())) {
 			running.acquire(KEY, AttemptId.random());
-			// The store finds only the keys on the shard that it queries.
-			IntStream.range(0, 20).forEach((id) -> running.acquire(LockKey.of("order", id), AttemptId.random()));
 			List<RedisServerProcess> servers = List.of(first, second);
 			servers.forEach((server) -> server.command("CONFIG", "SET", "min-replicas-to-write", "1"));
 			try (StoreFixture late = new StoreFixture(build(shards.port()))) {
+				assertThat(late.store().startupFailure()).hasMessageContaining("min-replicas-to-write");
 				servers.forEach((server) -> server.command("CONFIG", "SET", "min-replicas-to-write", "0"));
 				EVENTUALLY.until(() -> late.store().startupFailure() == null);
 				assertThat(late.acquire(KEY, AttemptId.random())).isInstanceOf(AcquireReply.Refused.class);
