@@ -28,6 +28,9 @@ class JdbcShop implements Shop {
 			throw new StaleLockException("Product " + productId + " has seen a later token than " + token);
 		}
 		int stock = jdbc.queryForObject("SELECT stock FROM product WHERE id = ?", Integer.class, productId);
+		if (stock == 0) {
+			throw new IllegalStateException("Product " + productId + " is sold out");
+		}
 		jdbc.update("UPDATE product SET stock = ? WHERE id = ?", stock - 1, productId);
 	}
 
