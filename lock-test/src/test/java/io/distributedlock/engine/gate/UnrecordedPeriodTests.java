@@ -69,6 +69,17 @@ class UnrecordedPeriodTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void cleanupOfAnAcquisitionWithoutAReplyWaitsForTheRepeatedRelease() {
+		this.faults.next(CommandKind.ACQUIRE_OR_ENQUEUE, Fault.failAfter(OUTAGE));
+		this.faults.otherwise((kind) -> (kind == CommandKind.RELEASE) ? Fault.failBefore(OUTAGE) : Fault.none());
+		run(this.engine, JOB.withWaitTime(RECOVERY).withTtl(Duration.ofMinutes(1)));
+		this.clock.sleep(RECOVERY);
+		this.faults.heal();
+		this.clock.sleep(RECOVERY);
+		assertRejectedAsDuplicate(this.other);
+	}
+
+	@Test
 	void shorterPeriodOfAnotherInstanceDoesNotEndThePeriod() {
 		runAndLoseTheRecord(JOB);
 		run(this.other, JOB.withKeepFor(Duration.ofSeconds(10)));
