@@ -146,6 +146,13 @@ public final class RedisClusterGroup implements AutoCloseable {
 			.ignoreExceptions()
 			.until(() -> replica.command("INFO", "replication").contains("role:master")
 					&& info(replica).contains("state:ok"));
+		// A client can read the topology from any node.
+		String primary = "(?s).*:" + replica.port() + "@\\S* (myself,)?master .*";
+		await().atMost(LONG)
+			.ignoreExceptions()
+			.until(() -> this.nodes.stream()
+				.filter(RedisServerProcess::isAlive)
+				.allMatch((node) -> node.command("CLUSTER", "NODES").matches(primary)));
 	}
 
 	@Override
