@@ -66,6 +66,7 @@ class DriverMatrixTests {
 			"mysql://ONE&compensateOnDuplicateKeyUpdateCounts=true",
 			"mysql://ONE&compensateOnDuplicateKeyUpdateCounts=true&useAffectedRows=true", "mysql://ONE&maxRows=1",
 			"mysql://ONE&useCursorFetch=true&defaultFetchSize=1",
+			"mysql://ONE&useServerPrepStmts=true&cachePrepStmts=true&prepStmtCacheSqlLimit=16384",
 			"mysql://ONE&useConfigs=maxPerformance&useLocalTransactionState=true&rewriteBatchedStatements=true",
 			"mysql:loadbalance://TWO&loadBalanceAutoCommitStatementThreshold=1", "mysql:replication://TWO",
 			"mariadb://ONE", "mariadb://ONE&sessionVariables=sql_select_limit=1",
