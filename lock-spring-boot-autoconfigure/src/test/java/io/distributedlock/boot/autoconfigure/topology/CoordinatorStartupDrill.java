@@ -55,11 +55,12 @@ class CoordinatorStartupDrill {
 	}
 
 	private void startWithEachFault(int port, String property) {
-		start(port, property, "slow setup", (proxy) -> proxy.delaySetup(Duration.ofSeconds(3)));
 		for (int i = 0; i < 19; i++) {
 			int requests = i;
 			start(port, property, "drop after " + requests, (proxy) -> proxy.dropConnection(1, requests));
 		}
+		// Last, because loading the client's classes also counts toward the timeout.
+		start(port, property, "slow setup", (proxy) -> proxy.delaySetup(Duration.ofSeconds(3)));
 		this.softly.assertAll();
 	}
 
