@@ -96,7 +96,8 @@ class RequestRecipesTests {
 		database.afterNextPayment = () -> duplicate.complete(send(instance, "first"));
 		assertThat(send(instance, "first")).isEqualTo(200);
 		assertThat(duplicate).as("A duplicate during the first call").isCompletedWithValue(409);
-		assertThat(send(instance, "first")).as("A duplicate after the first call").isEqualTo(200);
+		assertThat(Callers.run(18, (index) -> send(instance, "first"))).as("Concurrent duplicates after the first call")
+			.containsOnly(200);
 		for (Exception failure : List.of(new IOException("checked"), new IllegalStateException("unchecked"))) {
 			database.afterNextPayment = () -> {
 				throw failure;
