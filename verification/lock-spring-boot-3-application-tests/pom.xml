@@ -22,6 +22,7 @@
 		<maven.source.skip>true</maven.source.skip>
 		<!-- The oldest supported version. -->
 		<spring-boot.version>3.2.0</spring-boot.version>
+		<commons-lang3.version>3.17.0</commons-lang3.version>
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
 		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
 	</properties>
@@ -93,6 +94,13 @@
 			<groupId>io.github.resilience4j</groupId>
 			<artifactId>resilience4j-spring-boot3</artifactId>
 			<version>${resilience4j.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<!-- The embedded PostgreSQL cannot unpack its binaries with the version of Spring Boot 3.2. -->
+		<dependency>
+			<groupId>org.apache.commons</groupId>
+			<artifactId>commons-lang3</artifactId>
+			<version>${commons-lang3.version}</version>
 			<scope>test</scope>
 		</dependency>
 		<!-- Runs the tests that the documentation shows. -->
