@@ -124,7 +124,9 @@ class LeaderElectionDrill {
 					while (this.members.size() < 3) {
 						this.members.add(new Member());
 					}
-					eventually().ignoreExceptionsInstanceOf(LockStoreException.class)
+					// Six JVMs start together before the first round.
+					eventually().atMost(Duration.ofMinutes(3))
+						.ignoreExceptionsInstanceOf(LockStoreException.class)
 						.until(() -> inspector.find(LockKey.of("leader"), null).filter(this::isComplete).isPresent());
 					round(event);
 				}
