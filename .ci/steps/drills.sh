@@ -3,7 +3,10 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
-git ls-files '*Drill.java' | grep -vE '(Failover|/RollingRestart|/MySqlCrash)Drill' >"$work/drills"
+# With 100,000 waiters, the serial collector of the other tests pauses for longer than the command timeout.
+run_named_tests load verification/lock-application-tests LoadDrill -Dsurefire.jvm.args=-Xmx1g
+
+git ls-files '*Drill.java' | grep -vE '(Failover|/RollingRestart|/MySqlCrash|/Load)Drill' >"$work/drills"
 mapfile -t drills < <(sed 's|.*/||; s|\.java$||' "$work/drills")
 modules=$(sed 's|/src/test/.*||' "$work/drills" | sort -u | paste -sd ,)
 # With its default of 20 starts, RedisStartupDrill would use about half of the time that a step may take.
