@@ -9,7 +9,7 @@ run_named_tests load verification/lock-application-tests LoadDrill -Dsurefire.jv
 git ls-files '*Drill.java' | grep -vE '(Failover|/RollingRestart|/MySqlCrash|/Load)Drill' >"$work/drills"
 mapfile -t drills < <(sed 's|.*/||; s|\.java$||' "$work/drills")
 modules=$(sed 's|/src/test/.*||' "$work/drills" | sort -u | paste -sd ,)
-# With its default of 20 starts, RedisStartupDrill would use about half of the time that a step may take.
+# RedisStartupDrill takes about eight minutes with 10 starts, which is half of its default.
 run_tests drills mvn -B -Pgate package -pl "$modules" -am "-Dtest=$(IFS=,; echo "${drills[*]}")" \
   -Dsurefire.failIfNoSpecifiedTests=false -Dtest.forks=1 -Dlock.test.starts=10
 require_classes drills "${drills[@]}"
