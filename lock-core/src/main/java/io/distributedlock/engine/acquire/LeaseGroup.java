@@ -112,6 +112,10 @@ public final class LeaseGroup implements MultiLease {
 		// Threads of the engine release the later slices.
 		handles.stream().skip(SLICE).forEach((handle) -> handle.owner().callReturned(handle));
 		CompletableFuture<Boolean> held = releaseAsync(handles, 0);
+		for (int from = SLICE; from < handles.size(); from += SLICE) {
+			int start = from;
+			held = held.thenCompose((earlier) -> releaseAsync(handles, start).thenApply((slice) -> earlier && slice));
+		}
 		for (Lease other : others) {
 			held = held.thenCombine(other.releaseAsync(), Boolean::logicalAnd);
 		}
@@ -124,11 +128,8 @@ public final class LeaseGroup implements MultiLease {
 		for (int i = 0; i < closings.size(); i++) {
 			outcomes.add(handles.get(from + i).endReleaseAsync(closings.get(i)));
 		}
-		int next = from + closings.size();
 		return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
-			.thenCompose((done) -> (next < handles.size()) ? releaseAsync(handles, next)
-					: CompletableFuture.completedFuture(true))
-			.thenApply((rest) -> rest && outcomes.stream().allMatch(CompletableFuture::join));
+			.thenApply((done) -> outcomes.stream().allMatch(CompletableFuture::join));
 	}
 
 	/**
