@@ -5,8 +5,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-import javax.sql.DataSource;
-
 import io.distributedlock.spi.LockStore;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -20,6 +18,9 @@ import org.springframework.util.ClassUtils;
 final class DestructionOrder {
 
 	private static final String CONTAINER = "org.testcontainers.lifecycle.Startable";
+
+	/** An application can run without the module {@code java.sql}. */
+	private static final String DATA_SOURCE = "javax.sql.DataSource";
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
@@ -58,10 +59,13 @@ final class DestructionOrder {
 	private void addUndeclaredDependencies(String engine) {
 		addWithDependencies(engine);
 		addDependencies(engine, LockStore.class);
-		if (singletons(DataSource.class).stream().anyMatch(this.needed::contains)) {
-			addDependencies(engine, DataSource.class);
-		}
 		ClassLoader classLoader = this.beanFactory.getBeanClassLoader();
+		if (ClassUtils.isPresent(DATA_SOURCE, classLoader)) {
+			Class<?> dataSource = ClassUtils.resolveClassName(DATA_SOURCE, classLoader);
+			if (singletons(dataSource).stream().anyMatch(this.needed::contains)) {
+				addDependencies(engine, dataSource);
+			}
+		}
 		if (ClassUtils.isPresent(CONTAINER, classLoader)) {
 			addDependencies(engine, ClassUtils.resolveClassName(CONTAINER, classLoader));
 		}
