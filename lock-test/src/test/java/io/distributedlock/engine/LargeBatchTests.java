@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -157,6 +159,16 @@ class LargeBatchTests extends VirtualTimeFixture {
 		this.clock.sleep(Duration.ofSeconds(25));
 		assertThat(otherJvm("other").acquireAll(requests(2000, stock().withWaitTime(Duration.ZERO))).release())
 			.isTrue();
+	}
+
+	@Test
+	@Tag("long")
+	void asynchronousReleaseOfTheLargestBatchNeedsLittleStack() throws Exception {
+		MultiLease leases = this.engine.acquireAll(requests(100_000, stock()));
+		FutureTask<CompletionStage<Boolean>> release = new FutureTask<>(leases::releaseAsync);
+		new Thread(null, release, "small-stack", 192 * 1024).start();
+		assertThat(release.get().toCompletableFuture().get()).isTrue();
+		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	@Test
