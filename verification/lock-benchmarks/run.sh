@@ -10,6 +10,7 @@
 #   run.sh fleet-docs [FILE...]
 #                              writes the results of "fleet" into docs/reference/benchmarks.md and fleet-results.md
 #   run.sh shop [OPTION...]    measures a sale over HTTP with JPA on two instances
+#   run.sh shop-docs [FILE]    writes the results of "shop" into docs/reference/benchmarks.md and results.md
 #   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH
 #
 #   --only NAME,...            scenarios or groups, such as new-1,annotation; an unknown name lists all names
@@ -43,7 +44,7 @@
 set -eu
 module=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=${module%/*/*}
-if [[ ! ${1:-} =~ ^(all|smoke|report|docs|fleet|fleet-docs|shop|jmh)$ ]]; then
+if [[ ! ${1:-} =~ ^(all|smoke|report|docs|fleet|fleet-docs|shop|shop-docs|jmh)$ ]]; then
   sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi

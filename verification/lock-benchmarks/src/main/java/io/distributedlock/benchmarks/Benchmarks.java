@@ -44,7 +44,7 @@ public final class Benchmarks {
 			List<String> arguments = List.of(args).subList(2, args.length);
 			List<String> failures = switch (args[1]) {
 				case "fleet", "fleet-docs" -> runFleet(root, args[1], arguments);
-				case "shop" -> runShop(root, arguments);
+				case "shop", "shop-docs" -> runShop(root, args[1], arguments);
 				default -> run(root, args[1], arguments);
 			};
 			failures.forEach((failure) -> System.err.println("FAILED: " + failure));
@@ -102,9 +102,18 @@ public final class Benchmarks {
 		return results.failures();
 	}
 
-	private static List<String> runShop(Path root, List<String> arguments) throws IOException, InterruptedException {
-		ShopOptions options = ShopOptions.parse(arguments,
-				root.resolve("verification/lock-benchmarks/target/benchmarks/shop/results.json"));
+	private static List<String> runShop(Path root, String command, List<String> arguments)
+			throws IOException, InterruptedException {
+		Path module = root.resolve("verification/lock-benchmarks");
+		Path file = module.resolve("target/benchmarks/shop/results.json");
+		if (command.equals("shop-docs")) {
+			for (Path each : resultFiles(arguments, file, "shop")) {
+				ShopResults.read(each)
+					.writeDocs(root.resolve("docs/reference/benchmarks.md"), module.resolve("results.md"));
+			}
+			return List.of();
+		}
+		ShopOptions options = ShopOptions.parse(arguments, file);
 		Files.createDirectories(options.common().out().resolveSibling("logs"));
 		ShopResults results = new ShopResults(environment(root, options.common()), new ArrayList<>());
 		try {

@@ -30,6 +30,17 @@ public record ShopScenario(String id, int products, int reads, int sales, boolea
 			new ShopScenario("loop-2000", PRODUCTS, 0, 2000, false));
 
 	/**
+	 * Returns the name on the benchmark page.
+	 */
+	public String title() {
+		if (this.sales > 1) {
+			return "Loop of " + this.sales + " sales";
+		}
+		return ((this.products > 1) ? "Random product" : "Hot product")
+				+ ((this.reads > 0) ? ", " + this.reads + " earlier entities" : "");
+	}
+
+	/**
 	 * Returns the number of concurrent requests. A loop runs alone, because the peers
 	 * would lose another request's sale of a product that is already in the session.
 	 */

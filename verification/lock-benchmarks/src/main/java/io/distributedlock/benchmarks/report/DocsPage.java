@@ -20,10 +20,10 @@ import io.distributedlock.benchmarks.report.Results.Comparison;
  */
 public final class DocsPage {
 
-	private static final String TABLES_INTRODUCTION = """
+	static final String TABLES_INTRODUCTION = """
 			# Benchmark results
 
-			`run.sh docs` generates this file. It has the figures of the runs that [Benchmarks](../../docs/reference/benchmarks.md) describes. A ratio is the median
+			`run.sh` generates this file. It has the figures of the runs that [Benchmarks](../../docs/reference/benchmarks.md) describes. A ratio is the median
 			of all rounds, followed by the first and third quartiles. Processor time and allocated bytes are given for one cycle. The p90 and the p99 are percentiles of
 			a cycle's duration, including the wait for the lock.
 

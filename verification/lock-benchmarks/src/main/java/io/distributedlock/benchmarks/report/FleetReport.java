@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.report.FleetResults.Row;
@@ -108,21 +109,25 @@ public final class FleetReport {
 			.collect(Collectors.groupingBy((row) -> List.of(row.server(), Integer.toString(row.scenario().instances())),
 					LinkedHashMap::new, Collectors.toList()));
 		List<List<String>> lines = new ArrayList<>();
-		lines.add(List.of("database", "instances", "this library", "the database's own lock", "Spring Integration"));
-		fleets.forEach((fleet, measured) -> lines.add(List.of(fleet.get(0), fleet.get(1), medians(measured, "ours"),
-				medians(measured, "native"), medians(measured, "si"))));
+		lines.add(List.of("database", "instances", "this library, calls/s", "wait", "own lock, calls/s", "wait",
+				"Spring Integration, calls/s", "wait"));
+		fleets.forEach((fleet,
+				measured) -> lines.add(Stream
+					.of(fleet, medians(measured, "ours"), medians(measured, "native"), medians(measured, "si"))
+					.flatMap(List::stream)
+					.toList()));
 		return Report.markdown(lines, 1, false);
 	}
 
-	private static String medians(List<Row> fleet, String contender) {
+	private static List<String> medians(List<Row> fleet, String contender) {
 		List<Row> rows = fleet.stream().filter((row) -> row.contender().id().equals(contender)).toList();
 		if (rows.isEmpty()) {
-			return "-";
+			return List.of("-", "-");
 		}
 		double calls = Quartiles.of(rows.stream().map(Row::callsPerSecond).toList()).median();
 		double wait = Quartiles.of(rows.stream().map(Row::longestWaitMillis).toList()).median();
 		boolean timeouts = rows.stream().anyMatch((row) -> row.timeouts() > 0);
-		return Report.number(calls) + ", " + (timeouts ? "timeouts" : Report.number(wait) + " ms");
+		return List.of(Report.number(calls), timeouts ? "timeouts" : Report.number(wait) + " ms");
 	}
 
 }

@@ -33,7 +33,7 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 					List.of("rejected-4", "postgres-rejected-4", "mysql-rejected-4", "min-hold-4",
 							"postgres-min-hold-4", "mysql-min-hold-4"),
 					Overview::hasComparableClient),
-			new Overview("contended-keys", List.of("hot-32", "hot-3x8-work", "fair-3x8", "zipf-64", "transfers"),
+			new Overview("contended-keys", List.of("hot-3x8-work", "fair-3x8", "zipf-64", "transfers"),
 					(ours, peer) -> true));
 
 	private static boolean hasComparableClient(Contender ours, Contender other) {

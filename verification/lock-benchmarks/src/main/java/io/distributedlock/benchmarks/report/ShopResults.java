@@ -1,5 +1,7 @@
 package io.distributedlock.benchmarks.report;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,6 +11,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Library;
+import io.distributedlock.benchmarks.plan.ShopScenario;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -20,10 +23,38 @@ import tools.jackson.databind.json.JsonMapper;
 public record ShopResults(Environment environment, List<Sample> samples) {
 
 	/**
+	 * Reads a result file.
+	 */
+	public static ShopResults read(Path file) {
+		return JsonMapper.shared().readValue(file, ShopResults.class);
+	}
+
+	/**
 	 * Writes a result file.
 	 */
 	public void write(Path file) {
 		JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValue(file, this);
+	}
+
+	/**
+	 * Writes the ratios into the page, and all figures into their section of the tables.
+	 */
+	public void writeDocs(Path page, Path tables) throws IOException {
+		List<List<String>> rows = new ArrayList<>();
+		rows.add(List.of("request", "requests/s of this library", "ratio of this library",
+				"ratio of `SELECT ... FOR UPDATE`"));
+		for (ShopScenario scenario : ShopScenario.COMPARED) {
+			List<Sample> ours = rounds(scenario.id(), Library.OURS);
+			List<Sample> rowLock = rounds(scenario.id(), Library.NATIVE);
+			if (!ours.isEmpty() && !rowLock.isEmpty()) {
+				rows.add(List.of(scenario.title(), Report.number(Quartiles.of(rates(ours)).median()),
+						toFasterPeer(ours), toFasterPeer(rowLock)));
+			}
+		}
+		Files.writeString(page, DocsPage.replace(Files.readString(page), "shop", Report.markdown(rows, 1, false)));
+		DocsPage.writeSections(tables, DocsPage.TABLES_INTRODUCTION,
+				List.of("\n## A shop with JPA\n\n%s- Commit `%s`, warm-up of %d s\n".formatted(table(),
+						this.environment.commit(), this.environment.warmUpSeconds())));
 	}
 
 	/**

@@ -53,7 +53,7 @@ class FleetReportTests {
 				List.of(onDatabase("ours", 900, 20, 0), onDatabase("ours", 100, 70, 0), onDatabase("ours", 300, 30, 0),
 						onDatabase("si", 40, 900, 0), onDatabase("si", 60, 3000, 2)));
 		FleetReport.write(List.of(database), page, tables);
-		assertThat(page).content().contains("| MySQL 9 | 80 | 300, 30 ms | - | 50, timeouts |");
+		assertThat(page).content().contains("| MySQL 9 | 80 | 300 | 30 ms | - | - | 50 | timeouts |");
 		assertThat(tables).content().containsSubsequence("## Redis", "| 80x4 | mixed | 700 |", "## MySQL 9");
 		assertThat(directory.resolve("benchmarks/fleet.svg")).hasContent(chart);
 	}
