@@ -36,7 +36,22 @@ jobs:
             17
           cache: maven
       - uses: mamba-org/setup-micromamba@v2
-        if: env.LEVEL == 'all'
+        if: env.LEVEL != ''
       # The runner's image includes a browser.
       - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer pgpool2 prometheus spin
       - run: JAVA25_HOME="$JAVA_HOME_25_X64" .ci/run ${LEVEL:+"$LEVEL"}
+
+  # The scripts in .ci need Linux, so this job runs the README's test command, which includes the sample's sale.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -T 2 verify

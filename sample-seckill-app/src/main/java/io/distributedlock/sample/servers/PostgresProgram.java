@@ -80,16 +80,16 @@ final class PostgresProgram implements ServerProgram {
 
 	@Override
 	public void start(ServerSite site) throws IOException {
-		Path programs = unpack(site);
+		unpack(site);
 		Path data = site.file("data");
 		if (!Files.exists(data)) {
-			initialise(site, programs, data);
+			initialise(site, data);
 		}
 		Path log = site.file("postgres.log");
 		Files.deleteIfExists(log);
 		// pg_ctl gives the server a session of its own.
 		try {
-			site.run(command(programs, "pg_ctl", "start", "-w", "-t", "50", "-D", data.toString(), "-l", log.toString(),
+			site.run(command(site, "pg_ctl", "start", "-w", "-t", "50", "-D", data.toString(), "-l", log.toString(),
 					"-o", "-p " + site.port() + " -c listen_addresses=" + ServerSite.HOST
 							+ " -c unix_socket_directories= -c max_connections=250"));
 		}
@@ -98,10 +98,10 @@ final class PostgresProgram implements ServerProgram {
 		}
 	}
 
-	private static void initialise(ServerSite site, Path programs, Path data) throws IOException {
+	private static void initialise(ServerSite site, Path data) throws IOException {
 		Path draft = site.file("data.draft");
 		ServerSite.deleteTree(draft);
-		site.run(command(programs, "initdb", "-D", draft.toString(), "-U", USER, "--auth=scram-sha-256",
+		site.run(command(site, "initdb", "-D", draft.toString(), "-U", USER, "--auth=scram-sha-256",
 				"--pwfile=" + site.file("password"), "-E", "UTF-8", "--locale=C"));
 		Files.move(draft, data);
 	}
@@ -128,25 +128,32 @@ final class PostgresProgram implements ServerProgram {
 
 	@Override
 	public void stop(ServerSite site) throws IOException {
-		site.run(command(site.file("programs"), "pg_ctl", "stop", "-w", "-t", "30", "-m", "fast", "-D",
-				site.file("data").toString()));
+		site.run(command(site, "pg_ctl", "stop", "-w", "-t", "30", "-m", "fast", "-D", site.file("data").toString()));
 	}
 
 	/**
-	 * PostgreSQL refuses to run as root. In a user namespace of its own it does not see
-	 * that it is root, and needs no second account on this machine.
+	 * PostgreSQL does not run as root. A user namespace hides that user, but containers
+	 * often forbid it. The server then runs as "nobody", and keeps root's access to
+	 * files, because its directory can be in root's home directory.
 	 */
-	private static List<String> command(Path programs, String program, String... arguments) {
+	private static List<String> command(ServerSite site, String program, String... arguments) {
 		List<String> command = new ArrayList<>();
 		if ("root".equals(System.getProperty("user.name"))) {
-			command.addAll(List.of("unshare", "-U"));
+			try {
+				site.run(List.of("unshare", "-U", "true"));
+				command.addAll(List.of("unshare", "-U"));
+			}
+			catch (IOException ex) {
+				command.addAll(List.of("setpriv", "--reuid=nobody", "--securebits=+no_setuid_fixup",
+						"--inh-caps=+dac_override", "--ambient-caps=+dac_override"));
+			}
 		}
-		command.add(programs.resolve("bin").resolve(program).toString());
+		command.add(site.file("programs/bin").resolve(program).toString());
 		command.addAll(List.of(arguments));
 		return command;
 	}
 
-	private static Path unpack(ServerSite site) throws IOException {
+	private static void unpack(ServerSite site) throws IOException {
 		Path programs = site.file("programs");
 		if (!Files.isDirectory(programs)) {
 			Path draft = site.file("programs.draft");
@@ -158,7 +165,6 @@ final class PostgresProgram implements ServerProgram {
 			}
 			Files.move(draft, programs);
 		}
-		return programs;
 	}
 
 	private static void unpack(TarArchiveInputStream tar, Path to) throws IOException {

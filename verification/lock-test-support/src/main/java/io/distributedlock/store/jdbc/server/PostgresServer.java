@@ -2,6 +2,7 @@ package io.distributedlock.store.jdbc.server;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -45,7 +46,13 @@ public final class PostgresServer implements AutoCloseable {
 	private PostgresServer(Path directory, UnaryOperator<EmbeddedPostgres.Builder> customizer) throws IOException {
 		this.directory = directory;
 		this.customizer = customizer;
-		this.process = launch(FreePorts.reserve());
+		try {
+			this.process = launch(FreePorts.reserve());
+		}
+		catch (IOException ex) {
+			deleteDirectory();
+			throw ex;
+		}
 		this.port = this.process.getPort();
 	}
 
@@ -98,6 +105,7 @@ public final class PostgresServer implements AutoCloseable {
 	}
 
 	private EmbeddedPostgres launch(int port) throws IOException {
+		Path log = Files.writeString(this.directory.resolve("log"), "");
 		EmbeddedPostgres.Builder builder = EmbeddedPostgres.builder()
 			.setDataDirectory(this.directory.resolve("data"))
 			.setCleanDataDirectory(false)
@@ -109,9 +117,17 @@ public final class PostgresServer implements AutoCloseable {
 			.setServerConfig("max_connections", "200")
 			.setServerConfig("timezone", "UTC")
 			.setPGStartupWait(PATIENCE)
-			.setOutputRedirector(ProcessBuilder.Redirect.DISCARD)
-			.setErrorRedirector(ProcessBuilder.Redirect.DISCARD);
-		return this.customizer.apply(builder).start();
+			// The default comes from LANG, which can name a locale that is not installed.
+			.setLocaleConfig("locale", "C")
+			.setOutputRedirector(ProcessBuilder.Redirect.appendTo(log.toFile()));
+		PostgresUser.configure(builder, this.directory.resolve("data"));
+		try {
+			return this.customizer.apply(builder).start();
+		}
+		catch (IOException | IllegalStateException ex) {
+			throw new IOException("PostgreSQL on port " + port + " did not start: "
+					+ new String(Files.readAllBytes(log), StandardCharsets.UTF_8), ex);
+		}
 	}
 
 	/**
@@ -236,15 +252,19 @@ public final class PostgresServer implements AutoCloseable {
 		}
 	}
 
+	private void deleteDirectory() throws IOException {
+		try (Stream<Path> files = Files.walk(this.directory)) {
+			files.sorted(java.util.Comparator.reverseOrder()).forEach((file) -> file.toFile().delete());
+		}
+	}
+
 	@Override
 	public void close() {
 		try {
 			if (!this.dead) {
 				this.process.close();
 			}
-			try (Stream<Path> files = Files.walk(this.directory)) {
-				files.sorted(java.util.Comparator.reverseOrder()).forEach((file) -> file.toFile().delete());
-			}
+			deleteDirectory();
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);

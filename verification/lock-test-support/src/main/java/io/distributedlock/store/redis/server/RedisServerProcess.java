@@ -152,8 +152,19 @@ public final class RedisServerProcess implements AutoCloseable {
 			}
 			Thread.onSpinWait();
 		}
+		String output = read("out") + read("log");
 		close();
-		throw new IllegalStateException("Redis on port " + this.port + " did not start: " + this.arguments);
+		throw new IllegalStateException(
+				"Redis on port " + this.port + " did not start with " + this.arguments + ": " + output);
+	}
+
+	private String read(String file) {
+		try {
+			return new String(Files.readAllBytes(this.directory.resolve(file)), StandardCharsets.UTF_8);
+		}
+		catch (IOException ex) {
+			return "(The file '" + file + "' cannot be read.)";
+		}
 	}
 
 	/**
