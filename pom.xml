@@ -86,6 +86,8 @@
 		<qpid-broker.version>9.2.1</qpid-broker.version>
 		<redisson.version>4.8.0</redisson.version>
 
+		<buildnumber-maven-plugin.version>3.3.1</buildnumber-maven-plugin.version>
+		<central-publishing-maven-plugin.version>0.12.0</central-publishing-maven-plugin.version>
 		<checkstyle.version>12.3.1</checkstyle.version>
 		<cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 		<error-prone.version>2.42.0</error-prone.version>
@@ -107,9 +109,14 @@
 		<maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
 		<nullaway.version>0.14.4</nullaway.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
+		<versions-maven-plugin.version>2.23.0</versions-maven-plugin.version>
 
 		<!-- Modules for this project alone set it. -->
 		<maven.deploy.skip>false</maven.deploy.skip>
+		<!-- Each published jar overrides this name. Applications refer to it in module-info.java, so it must not change. -->
+		<module.name>lock.unpublished</module.name>
+		<!-- With the value "deploy", the profile "release" uploads to the Central Portal. -->
+		<central.phase>none</central.phase>
 		<!-- Starters have no classes, and a public repository wants their Javadoc all the same. -->
 		<empty-javadoc.phase>none</empty-javadoc.phase>
 		<!-- The quick tests need none of the following. The profiles "gate" and "all" enable them. -->
@@ -327,6 +334,26 @@
 				<plugin>
 					<artifactId>maven-jar-plugin</artifactId>
 					<version>${maven-jar-plugin.version}</version>
+					<configuration>
+						<archive>
+							<manifestEntries>
+								<Implementation-Version>${project.version}</Implementation-Version>
+								<Build-Commit>${buildNumber}</Build-Commit>
+							</manifestEntries>
+						</archive>
+					</configuration>
+					<executions>
+						<execution>
+							<id>default-jar</id>
+							<configuration>
+								<archive>
+									<manifestEntries>
+										<Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+									</manifestEntries>
+								</archive>
+							</configuration>
+						</execution>
+					</executions>
 				</plugin>
 				<plugin>
 					<artifactId>maven-javadoc-plugin</artifactId>
@@ -342,6 +369,12 @@
 						<detectOfflineLinks>false</detectOfflineLinks>
 						<detectJavaApiLink>false</detectJavaApiLink>
 						<notimestamp>true</notimestamp>
+						<archive>
+							<manifestEntries>
+								<Implementation-Version>${project.version}</Implementation-Version>
+								<Build-Commit>${buildNumber}</Build-Commit>
+							</manifestEntries>
+						</archive>
 						<!-- The packages that their package-info marks as internal. .ci/steps/tests.sh checks the list. -->
 						<excludePackageNames>
 							*.call, *.engine.*, *.job, *.spi.internal, *.text, *.ttl, *.test.contract, *.test.memory, *.store.*.*,
@@ -364,6 +397,14 @@
 				<plugin>
 					<artifactId>maven-source-plugin</artifactId>
 					<version>${maven-source-plugin.version}</version>
+					<configuration>
+						<archive>
+							<manifestEntries>
+								<Implementation-Version>${project.version}</Implementation-Version>
+								<Build-Commit>${buildNumber}</Build-Commit>
+							</manifestEntries>
+						</archive>
+					</configuration>
 				</plugin>
 				<plugin>
 					<artifactId>maven-surefire-plugin</artifactId>
@@ -434,6 +475,11 @@
 					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-maven-plugin</artifactId>
 					<version>${spring-boot.version}</version>
+				</plugin>
+				<plugin>
+					<groupId>org.codehaus.mojo</groupId>
+					<artifactId>versions-maven-plugin</artifactId>
+					<version>${versions-maven-plugin.version}</version>
 				</plugin>
 				<!-- .ci/steps/style.sh checks the format. -->
 				<plugin>
@@ -512,6 +558,36 @@
 				<module>sample-seckill-app</module>
 			</modules>
 		</profile>
+		<!-- Reads the commit for the manifests. A source archive must not receive the commit of a repository that contains it. -->
+		<profile>
+			<id>git-clone</id>
+			<activation>
+				<file>
+					<exists>${maven.multiModuleProjectDirectory}/.git</exists>
+				</file>
+			</activation>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.codehaus.mojo</groupId>
+						<artifactId>buildnumber-maven-plugin</artifactId>
+						<version>${buildnumber-maven-plugin.version}</version>
+						<configuration>
+							<getRevisionOnlyOnce>true</getRevisionOnlyOnce>
+							<revisionOnScmFailure>unknown</revisionOnScmFailure>
+						</configuration>
+						<executions>
+							<execution>
+								<phase>prepare-package</phase>
+								<goals>
+									<goal>create</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 		<!-- Builds only the published artifacts. Maven downloads the dependencies of a skipped goal, so the goals are unbound. -->
 		<profile>
 			<id>library-only</id>
@@ -522,6 +598,9 @@
 			</activation>
 			<properties>
 				<enforcer.skip>true</enforcer.skip>
+				<!-- A jar with unchanged content would keep the commit of the previous build. -->
+				<maven.jar.forceCreation>true</maven.jar.forceCreation>
+				<maven.source.forceCreation>true</maven.source.forceCreation>
 				<maven.source.skip>false</maven.source.skip>
 			</properties>
 			<build>
@@ -608,6 +687,7 @@
 		<profile>
 			<id>release</id>
 			<properties>
+				<maven.jar.forceCreation>true</maven.jar.forceCreation>
 				<maven.javadoc.skip>false</maven.javadoc.skip>
 				<maven.source.skip>false</maven.source.skip>
 				<maven.source.forceCreation>true</maven.source.forceCreation>
@@ -682,6 +762,22 @@
 								<configuration>
 									<classifier>javadoc</classifier>
 								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.sonatype.central</groupId>
+						<artifactId>central-publishing-maven-plugin</artifactId>
+						<version>${central-publishing-maven-plugin.version}</version>
+						<configuration>
+							<skipPublishing>${maven.deploy.skip}</skipPublishing>
+						</configuration>
+						<executions>
+							<execution>
+								<phase>${central.phase}</phase>
+								<goals>
+									<goal>publish</goal>
+								</goals>
 							</execution>
 						</executions>
 					</plugin>

@@ -30,6 +30,7 @@
 	<properties>
 		<!-- Where the repository is; a release needs it. -->
 		<project.home/>
+		<central.phase>none</central.phase>
 	</properties>
 
 	<dependencyManagement>
@@ -181,6 +182,19 @@
 							<execution>
 								<goals>
 									<goal>sign</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.sonatype.central</groupId>
+						<artifactId>central-publishing-maven-plugin</artifactId>
+						<version>0.12.0</version>
+						<executions>
+							<execution>
+								<phase>${central.phase}</phase>
+								<goals>
+									<goal>publish</goal>
 								</goals>
 							</execution>
 						</executions>

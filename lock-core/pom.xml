@@ -14,6 +14,10 @@
 	<name>Distributed Lock Core</name>
 	<description>Distributed lock API, store SPI and engine, without a dependency on Spring</description>
 
+	<properties>
+		<module.name>io.distributedlock.core</module.name>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>org.slf4j</groupId>

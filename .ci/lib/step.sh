@@ -29,6 +29,13 @@ copy_sources() {
     git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$work/$1"
 }
 
+# Copies the local Maven repository to $work/NAME, without the artifacts of this project.
+copy_repository() {
+  mkdir "$work/$1" || return 1
+  [[ ! -d ~/.m2/repository ]] || cp -a ~/.m2/repository/. "$work/$1"
+  rm -rf "$work/$1/io/distributedlock"
+}
+
 require_history() {
   [[ $(git rev-parse --is-shallow-repository) == false ]] || .ci/compile-release.sh --check 2>/dev/null ||
     skip "this shallow clone lacks the releases; run git fetch --unshallow"

@@ -15,12 +15,13 @@ else
 fi
 IFS=, read -r -a SPRING_BOOT <<<"$VERSIONS"
 readonly REPOSITORY=-Dmaven.repo.local=$work/repository
+version_option=-Ddistributed-lock.version=$(sed -n 's|^\t<version>\(.*\)</version>|\1|p' pom.xml)
 
-test_application() { mvn -B test "$REPOSITORY" "$@" | grep -E '^Sold|ERROR'; }
+test_application() { mvn -B test "$REPOSITORY" "$version_option" "$@" | grep -E '^Sold|ERROR'; }
 
 # The artifacts are installed into a copy of the local repository, so that other builds do not find them.
-mkdir "$work/repository" "$work/class-paths"
-[[ ! -d ~/.m2/repository ]] || cp -a ~/.m2/repository/. "$work/repository"
+copy_repository repository
+mkdir "$work/class-paths"
 read_readme_command Install
 "${command[@]}" -B -q "$REPOSITORY" || fail "the artifacts could not be installed"
 run_named_tests installed verification/lock-compatibility-tests "$TESTS" -Dtest.forks=1 \

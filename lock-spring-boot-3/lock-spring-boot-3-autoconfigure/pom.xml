@@ -14,6 +14,10 @@
 	<name>Distributed Lock Auto-Configuration for Spring Boot 3</name>
 	<description>Spring Boot 3 auto-configuration for the lock health indicator, cache metrics and Spring Integration</description>
 
+	<properties>
+		<module.name>lock.spring.boot3.autoconfigure</module.name>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>io.distributedlock</groupId>

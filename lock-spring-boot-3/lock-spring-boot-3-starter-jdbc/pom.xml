@@ -15,6 +15,7 @@
 	<description>Spring Boot 3 starter for distributed locks in a relational database</description>
 
 	<properties>
+		<module.name>lock.spring.boot3.starter.jdbc</module.name>
 		<empty-javadoc.phase>package</empty-javadoc.phase>
 	</properties>
 

@@ -15,6 +15,7 @@
 	<description>Spring Boot 3 starter for distributed locks in Redis</description>
 
 	<properties>
+		<module.name>lock.spring.boot3.starter</module.name>
 		<empty-javadoc.phase>package</empty-javadoc.phase>
 	</properties>
 

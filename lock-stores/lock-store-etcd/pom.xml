@@ -15,6 +15,7 @@
 	<description>Distributed lock store for etcd, based on jetcd</description>
 
 	<properties>
+		<module.name>lock.store.etcd</module.name>
 		<quick.tags>never</quick.tags>
 		<gate.test-sources>**</gate.test-sources>
 	</properties>
@@ -80,6 +81,7 @@
 							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
 							<includes>
 								<include>io/distributedlock/store/etcd/server/**</include>
+								<include>io/distributedlock/testsupport/FreePorts*</include>
 							</includes>
 						</configuration>
 					</execution>

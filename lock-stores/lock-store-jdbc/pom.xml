@@ -14,6 +14,10 @@
 	<name>Distributed Lock JDBC Store</name>
 	<description>Distributed lock store for relational databases, based on JDBC</description>
 
+	<properties>
+		<module.name>lock.store.jdbc</module.name>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
@@ -105,6 +109,7 @@
 							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
 							<includes>
 								<include>io/distributedlock/store/jdbc/server/**</include>
+								<include>io/distributedlock/testsupport/FreePorts*</include>
 							</includes>
 						</configuration>
 					</execution>

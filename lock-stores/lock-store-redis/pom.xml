@@ -14,6 +14,10 @@
 	<name>Distributed Lock Redis Store</name>
 	<description>Distributed lock store for Redis, based on Spring Data Redis</description>
 
+	<properties>
+		<module.name>lock.store.redis</module.name>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>io.distributedlock</groupId>
@@ -105,6 +109,7 @@
 							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
 							<includes>
 								<include>io/distributedlock/store/redis/server/**</include>
+								<include>io/distributedlock/testsupport/FreePorts*</include>
 							</includes>
 						</configuration>
 					</execution>

@@ -15,6 +15,7 @@
 	<description>Distributed lock store for Apache ZooKeeper, based on Apache Curator</description>
 
 	<properties>
+		<module.name>lock.store.zookeeper</module.name>
 		<quick.tags>never</quick.tags>
 		<gate.test-sources>**</gate.test-sources>
 	</properties>
@@ -100,6 +101,7 @@
 							<testClassesDirectory>../../verification/lock-test-support/target/classes</testClassesDirectory>
 							<includes>
 								<include>io/distributedlock/store/zookeeper/server/**</include>
+								<include>io/distributedlock/testsupport/FreePorts*</include>
 							</includes>
 						</configuration>
 					</execution>

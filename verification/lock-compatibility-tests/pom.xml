@@ -147,6 +147,9 @@
 				<configuration>
 					<!-- Needs compiled checkouts of the releases; see docs/design/ci-and-releases.md. -->
 					<skip>${without-release}</skip>
+					<systemPropertyVariables>
+						<lock.test.version>${project.version}</lock.test.version>
+					</systemPropertyVariables>
 				</configuration>
 			</plugin>
 		</plugins>

@@ -2,6 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
 	xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
 	<!-- An application as users have them: it knows the installed artifacts, not this build. -->
+	<!-- mvn test -Ddistributed-lock.version=VERSION -->
 	<modelVersion>4.0.0</modelVersion>
 
 	<groupId>com.example</groupId>
@@ -12,7 +13,6 @@
 		<maven.compiler.release>17</maven.compiler.release>
 		<maven.compiler.parameters>true</maven.compiler.parameters>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-		<distributed-lock.version>0.1.0-SNAPSHOT</distributed-lock.version>
 		<spring-boot.version>4.2.0</spring-boot.version>
 		<!-- For Spring Boot 3: lock-spring-boot-3-starter. -->
 		<lock.starter>lock-spring-boot-starter</lock.starter>

@@ -16,8 +16,6 @@ import java.util.stream.Collectors;
  */
 record Cell(String boot, String store, String variant, Set<Option> options) {
 
-	private static final String LOCK_VERSION = System.getProperty("lock.test.version", "0.1.0-SNAPSHOT");
-
 	private static final String STARTER = "org.springframework.boot:spring-boot-starter-";
 
 	/**
@@ -105,7 +103,7 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 
 	private String xml(String coordinates) {
 		boolean ours = coordinates.startsWith("io.distributedlock:");
-		String[] parts = (ours ? coordinates + ":" + LOCK_VERSION : coordinates).split(":");
+		String[] parts = (ours ? coordinates + ":" + Programs.LOCK_VERSION : coordinates).split(":");
 		String version = (parts.length > 2) ? "<version>" + parts[2] + "</version>" : "";
 		String exclusions = (ours && this.options.contains(Option.JEDIS))
 				? "<exclusions><exclusion><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId></exclusion></exclusions>"

@@ -2,6 +2,7 @@ package io.distributedlock.installed;
 
 import java.io.File;
 import java.io.InputStream;
+import java.lang.module.ModuleFinder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,6 +82,11 @@ class ClassPathMatrixTests {
 					.contains("Locked in " + cell.store() + ".")
 					.doesNotContain("NoClassDefFoundError", "NoSuchMethodError", "ClassNotFoundException");
 			}));
+			if (cell.store().equals("redis") && cell.options().isEmpty()) {
+				tests.add(DynamicTest.dynamicTest(cell.name() + ", on the module path without java.sql",
+						() -> assertThat(runOnModulePath(cell)).contains("Locked in redis.")
+							.doesNotContain("NoClassDefFoundError", "IllegalAccessError", "jrt:/java.sql")));
+			}
 		}
 		return tests;
 	}
@@ -126,13 +132,30 @@ class ClassPathMatrixTests {
 		return output + run(corrected, cell);
 	}
 
+	private String runOnModulePath(Cell cell) throws Exception {
+		Path log = this.directory.resolve(cell.module()).resolve("modules.log");
+		String path = Files.readString(log.resolveSibling("class-path")).strip();
+		String modules = ModuleFinder.of(Stream.of(path.split(File.pathSeparator)).map(Path::of).toArray(Path[]::new))
+			.findAll()
+			.stream()
+			.map((module) -> module.descriptor().name())
+			.collect(Collectors.joining(","));
+		return run(log, cell, "--show-module-resolution", "--module-path", path, "--add-modules", modules,
+				"--limit-modules",
+				"java.compiler,java.desktop,java.instrument,java.logging,java.management,java.naming,jdk.jfr,jdk.net,jdk.unsupported",
+				"-cp", this.directory.resolve("classes").toString());
+	}
+
 	private String run(Path project, Cell cell) throws Exception {
 		Path log = project.resolve(cell.module()).resolve("application.log");
-		String classPath = this.directory.resolve("classes") + File.pathSeparator
-				+ Files.readString(log.resolveSibling("class-path")).strip();
-		List<String> arguments = new ArrayList<>(List.of("-cp", classPath, LockingApplication.class.getName(),
-				"--server.address=127.0.0.1", "--server.port=0", "--spring.data.redis.host=127.0.0.1",
-				"--spring.data.redis.port=" + this.redis.get(0).port()));
+		return run(log, cell, "-cp", this.directory.resolve("classes") + File.pathSeparator
+				+ Files.readString(log.resolveSibling("class-path")).strip());
+	}
+
+	private String run(Path log, Cell cell, String... options) throws Exception {
+		List<String> arguments = new ArrayList<>(List.of(options));
+		arguments.addAll(List.of(LockingApplication.class.getName(), "--server.address=127.0.0.1", "--server.port=0",
+				"--spring.data.redis.host=127.0.0.1", "--spring.data.redis.port=" + this.redis.get(0).port()));
 		arguments.addAll(storeProperties(cell.store()));
 		Programs.exitCode(Programs.java(log, arguments), 3);
 		return Files.readString(log);

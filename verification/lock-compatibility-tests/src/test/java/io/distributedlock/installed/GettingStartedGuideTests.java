@@ -77,7 +77,12 @@ class GettingStartedGuideTests {
 
 	private void createProject(String boot, String guide) throws IOException {
 		boolean boot3 = boot.startsWith("3.");
-		String dependencies = DEPENDENCIES.matcher(guide).results().findFirst().orElseThrow().group(1);
+		String dependencies = DEPENDENCIES.matcher(guide)
+			.results()
+			.findFirst()
+			.orElseThrow()
+			.group(1)
+			.replaceAll("<version>[^<]+", "<version>" + Programs.LOCK_VERSION);
 		Programs.write(this.project.resolve("pom.xml"), """
 				<project>
 					<modelVersion>4.0.0</modelVersion>

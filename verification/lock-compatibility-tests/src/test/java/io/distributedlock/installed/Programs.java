@@ -17,6 +17,9 @@ final class Programs {
 	/** The system property for the local Maven repository that has the artifacts. */
 	static final String REPOSITORY = "lock.test.repository";
 
+	/** The version of this project, which the POM passes. */
+	static final String LOCK_VERSION = System.getProperty("lock.test.version");
+
 	static final List<String> SPRING_BOOT_VERSIONS = List.of(System.getProperty("lock.test.boot", "4.2.0").split(","));
 
 	private Programs() {
@@ -26,7 +29,7 @@ final class Programs {
 		List<String> command = new ArrayList<>(
 				List.of("mvn", "-B", "-q", "-Dmaven.repo.local=" + System.getProperty(REPOSITORY)));
 		command.addAll(List.of(arguments));
-		write(project.resolve(".mvn/jvm.config"), "-XX:MetaspaceSize=256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1");
+		write(project.resolve(".mvn/jvm.config"), "-XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1");
 		Path log = project.resolve("maven.log");
 		assertThat(exitCode(start(log, command), 20)).as(Files.readString(log)).isZero();
 	}
