@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.store.jdbc.database.Session;
@@ -43,7 +44,14 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 		String schema = (dot > 0) ? stored(meta, table.substring(0, dot)) : session.connection().getSchema();
 		String catalog = (dot > 0 && !meta.supportsSchemasInDataManipulation()) ? schema
 				: session.connection().getCatalog();
-		List<String> present = checkColumns(table, name, meta.getColumns(catalog, schema, name, "%"));
+		TableCheck ofColumns = new TableCheck(this.dialect, new ArrayList<>(), new ArrayList<>());
+		List<String> present = ofColumns.checkColumns(table, name, meta.getColumns(catalog, schema, name, "%"));
+		// ShardingSphere also reports the tables with this name in other databases.
+		if (Set.copyOf(present).size() < present.size()) {
+			return;
+		}
+		this.errors.addAll(ofColumns.errors);
+		this.warnings.addAll(ofColumns.warnings);
 		List<String> own = List.of(columns.split(", "));
 		try (ResultSet found = meta.getTables(catalog, schema, name, new String[] { "TABLE", "PARTITIONED TABLE" })) {
 			// A row limit of the session also truncates the metadata.

@@ -85,6 +85,12 @@ class DriverMatrixTests {
 		postgres = PostgresServer.start((builder) -> builder.setServerConfig("fsync", "off"));
 	}
 
+	@BeforeAll
+	static void createUnsafeTableInAnotherDatabase() {
+		MariaDbServer server = MariaDbServer.shared();
+		server.execute("CREATE TABLE " + server.newDatabase() + ".distributed_lock (expires_at INT)");
+	}
+
 	@AfterAll
 	static void stopPostgres() {
 		postgres.close();
