@@ -56,11 +56,11 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 	 */
 	static String latency(List<Comparison> comparisons) {
 		List<List<String>> rows = new ArrayList<>();
-		rows.add(List.of("scenario", "this library", "ShedLock", "Spring Integration"));
+		rows.add(List.of("scenario", "this library", "ShedLock"));
 		for (Comparison comparison : comparisons) {
 			if (List.of("new-latency", "postgres-latency", "mysql-latency").contains(comparison.scenario())) {
 				rows.add(List.of(comparison.title(), latency(comparison, Library.OURS),
-						latency(comparison, Library.SHEDLOCK), latency(comparison, Library.SPRING_INTEGRATION)));
+						latency(comparison, Library.SHEDLOCK)));
 			}
 		}
 		return Report.markdown(rows, 1, false);
