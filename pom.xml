@@ -115,6 +115,8 @@
 		<maven.deploy.skip>false</maven.deploy.skip>
 		<!-- Each published jar overrides this name. Applications refer to it in module-info.java, so it must not change. -->
 		<module.name>lock.unpublished</module.name>
+		<!-- On the module path, Javadoc does not find all dependencies of an automatic module. -->
+		<javadoc.class-path>true</javadoc.class-path>
 		<!-- With the value "deploy", the profile "release" uploads to the Central Portal. -->
 		<central.phase>none</central.phase>
 		<!-- Starters have no classes, and a public repository wants their Javadoc all the same. -->
@@ -369,6 +371,7 @@
 						<detectOfflineLinks>false</detectOfflineLinks>
 						<detectJavaApiLink>false</detectJavaApiLink>
 						<notimestamp>true</notimestamp>
+						<legacyMode>${javadoc.class-path}</legacyMode>
 						<archive>
 							<manifestEntries>
 								<Implementation-Version>${project.version}</Implementation-Version>

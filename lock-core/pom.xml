@@ -16,6 +16,7 @@
 
 	<properties>
 		<module.name>io.distributedlock.core</module.name>
+		<javadoc.class-path>false</javadoc.class-path>
 	</properties>
 
 	<dependencies>
