@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
+import java.util.function.Supplier;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.spi.internal.DaemonThreads;
@@ -105,6 +106,9 @@ final class RedisCacheWrites implements BeanPostProcessor, Ordered {
 			return call.proceed();
 		}
 		switch (call.getMethod().getName()) {
+			case "get" -> {
+				return isOnCommonPool() ? read(writer, name, key, args) : call.proceed();
+			}
 			case "put" ->
 				Mono.fromFuture(writer.store(name, key, (byte[]) Objects.requireNonNull(args[2]), (Duration) args[3]))
 					.block(TIMEOUT);
@@ -119,8 +123,25 @@ final class RedisCacheWrites implements BeanPostProcessor, Ordered {
 
 	// While Lettuce blocks a thread of the common pool, that thread runs other tasks,
 	// which would re-enter its locks.
+	private static boolean isOnCommonPool() {
+		return ForkJoinTask.getPool() == ForkJoinPool.commonPool();
+	}
+
+	// The further arguments are none, a time to idle, or a loader with a ttl and a flag
+	// that makes this ttl a time to idle.
+	private static byte @Nullable [] read(RedisCacheWriter writer, String name, byte[] key, @Nullable Object[] args) {
+		boolean loads = args.length == 5;
+		Object timeToIdle = (args.length == 3) ? args[2] : (loads && Boolean.TRUE.equals(args[4])) ? args[3] : null;
+		byte[] value = Mono.fromFuture(writer.retrieve(name, key, (Duration) timeToIdle)).block(TIMEOUT);
+		if (value == null && loads && args[2] instanceof Supplier<?> loader) {
+			value = (byte[]) loader.get();
+			Mono.fromFuture(writer.store(name, key, value, (Duration) args[3])).block(TIMEOUT);
+		}
+		return value;
+	}
+
 	private static void await(Runnable command) {
-		if (ForkJoinTask.getPool() != ForkJoinPool.commonPool()) {
+		if (!isOnCommonPool()) {
 			command.run();
 			return;
 		}

@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
@@ -41,6 +45,7 @@ import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
@@ -98,6 +103,36 @@ class RedisCacheWritesTests {
 		this.runner.run((context) -> CompletableFuture
 			.runAsync(() -> assertWritesComplete(context), ForkJoinPool.commonPool()::execute)
 			.get());
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void readsOnTheCommonPoolAvoidTheBlockingClient(boolean timeToIdle) {
+		RedisCacheConfiguration hour = RedisCacheConfiguration.defaultCacheConfig().entryTtl(Duration.ofHours(1));
+		this.runner.withBean(SlowConnections.class)
+			.withBean(RedisCacheConfiguration.class, () -> timeToIdle ? hour.enableTimeToIdle() : hour)
+			.run((context) -> {
+				StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
+				assertThat(readOnCommonPool(context, (cache) -> cache.get(1))).isNull();
+				assertThat(readOnCommonPool(context, (cache) -> cache.get(1, () -> 7))).isEqualTo(7);
+				assertThat(template.getExpire(ENTRY)).isBetween(3000L, 3600L);
+				for (Function<Cache, Object> read : List.<Function<Cache, Object>>of((cache) -> cache.get(1).get(),
+						(cache) -> cache.get(1, () -> 8))) {
+					template.expire(ENTRY, Duration.ofMinutes(5));
+					assertThat(readOnCommonPool(context, read)).isEqualTo(7);
+					assertThat(template.getExpire(ENTRY) > 300).as("The read extends the ttl").isEqualTo(timeToIdle);
+				}
+				assertThat(context.getBean(SlowConnections.class).blocksTheCommonPool).isFalse();
+			});
+	}
+
+	private static Object readOnCommonPool(ApplicationContext context, Function<Cache, Object> read) throws Exception {
+		return CompletableFuture
+			.supplyAsync(
+					() -> context.getBean(LockTemplate.class)
+						.execute(LockRequest.of("balance"), (lease) -> read.apply(cache(context))),
+					ForkJoinPool.commonPool()::execute)
+			.get();
 	}
 
 	@Test
@@ -194,8 +229,18 @@ class RedisCacheWritesTests {
 
 	static class SlowConnections extends LettuceConnectionFactory {
 
+		volatile boolean blocksTheCommonPool;
+
 		SlowConnections() {
 			super("127.0.0.1", redis.port());
+		}
+
+		@Override
+		public RedisConnection getConnection() {
+			if (ForkJoinTask.inForkJoinPool()) {
+				this.blocksTheCommonPool = true;
+			}
+			return super.getConnection();
 		}
 
 		void delayAsynchronousCommands() {
