@@ -64,15 +64,13 @@ final class RunningTasks {
 		// Executors come last, because a run that has just ended may have submitted a
 		// task.
 		tasks.executors.forEach((name, executor) -> tasks.addPool(name, executor, executor.getThreadPoolExecutor()));
-		if (tasks.names().isEmpty()) {
-			tasks.executors.clear();
-		}
 		return tasks;
 	}
 
 	/**
-	 * Adds the current tasks of the executors, which the ended tasks may have submitted.
-	 * Only the first call does so, because a busy application always has further tasks.
+	 * Adds the current tasks of the executors, which the ended tasks and listeners may
+	 * have submitted. Only the first call does so, because a busy application always has
+	 * further tasks.
 	 * @return whether there are such tasks
 	 */
 	boolean addPassedTasks(boolean paused) {

@@ -157,18 +157,27 @@ class LeaderShutdownDelayTests {
 		await().until(() -> !isHeld("leader"));
 	}
 
+	@Tag("gate")
 	@ParameterizedTest
 	@EnumSource
-	void taskThatIsSubmittedAfterTheStopRequestDoesNotDelayTheRelease(Event event) {
+	void taskOfAStoppingListenerDelaysTheReleaseButALaterTaskDoesNot(Event event) {
+		this.executor.setAcceptTasksAfterContextClose(true);
 		registerExecutor();
+		this.context.registerBean("web", SlowBean.class, () -> new SlowBean(WEB_SERVER_PHASE, this.endOfTest::thenRun));
 		this.context.registerBean(SlowBean.class, () -> new SlowBean(SmartLifecycle.DEFAULT_PHASE - 100, (stopped) -> {
 			this.executor.execute(this::work);
 			awaitRuns(1);
 			stopped.run();
 		}));
 		start(election("leader"));
-		begin(event);
-		awaitRuns(1);
+		try (Warnings warnings = new Warnings()) {
+			begin(event);
+			await().until(() -> warnings.messages().toString().contains("waits for the thread pool 'exports'"));
+		}
+		assertThat(isHeld("leader")).isTrue();
+		this.executor.execute(this::work);
+		this.mayFinish.release();
+		awaitRuns(2);
 		await().until(() -> !isHeld("leader"));
 	}
 
