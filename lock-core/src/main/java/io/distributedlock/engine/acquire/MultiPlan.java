@@ -110,7 +110,8 @@ final class MultiPlan {
 		while (to < end && isFreeHere(this.targets.get(to), from >= BatchTry.SLICE)) {
 			to++;
 		}
-		if (to - from > 1) {
+		// A single lock can be deferred, so the last key of a large batch is a batch too.
+		if (to - from > 1 || (to == this.targets.size() && from >= BatchTry.SLICE)) {
 			return new Step(this.targets.subList(from, to), false);
 		}
 		return waitFor(this.targets.get(from));

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -92,6 +93,25 @@ class ManyWaitersTests extends VirtualTimeFixture {
 		assertInFlight(ALL_SLOTS);
 		List.copyOf(this.slow.heldBack()).subList(0, CommandBudget.IMMEDIATE_SLOTS).forEach(HeldRequest::deliver);
 		assertInFlight(ALL_SLOTS + CommandBudget.IMMEDIATE_SLOTS - CommandBudget.RESERVED_SLOTS);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 101, 102, 1001 })
+	void laterSlicesOfABatchAreNotDeferred(int keys) {
+		holdBack(OF_WAITERS);
+		this.slow.next(CommandKind.ACQUIRE, Fault.holdBack());
+		CompletableFuture<MultiLease> batch = this.locks.acquireAllAsync(IntStream.range(0, keys)
+			.mapToObj((id) -> LockRequest.of("device", id).withWaitTime(Duration.ofSeconds(5)))
+			.toList());
+		assertInFlight(1);
+		start(Kind.EXCLUSIVE, ALL_SLOTS - 1);
+		// This caller keeps the lane full after the first slice has ended.
+		this.slow.next(CommandKind.ACQUIRE, Fault.holdBack());
+		this.locks.acquireAsync(stock().withWaitTime(Duration.ZERO));
+		assertInFlight(ALL_SLOTS + 1);
+		this.slow.heldBack().get(0).deliver();
+		advanceUntil(batch::isDone);
+		assertThat(batch.join().leases()).hasSize(keys);
 	}
 
 	@Test
