@@ -34,8 +34,9 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 	private static final String PARTIAL = "WHERE";
 
 	/**
-	 * Checks one table, unless the metadata does not describe it.
+	 * Checks one table.
 	 * @param columns the store's columns, of which the first {@code keySize} are the key
+	 * @throws SQLException if the metadata does not describe the table
 	 */
 	void run(Session session, String table, int keySize, String columns) throws SQLException {
 		DatabaseMetaData meta = session.connection().getMetaData();
@@ -48,7 +49,7 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 		List<String> present = ofColumns.checkColumns(table, name, meta.getColumns(catalog, schema, name, "%"));
 		// ShardingSphere also reports the tables with this name in other databases.
 		if (Set.copyOf(present).size() < present.size()) {
-			return;
+			throw new SQLException("The metadata describes several tables with this name");
 		}
 		this.errors.addAll(ofColumns.errors);
 		this.warnings.addAll(ofColumns.warnings);
@@ -56,7 +57,7 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 		try (ResultSet found = meta.getTables(catalog, schema, name, new String[] { "TABLE", "PARTITIONED TABLE" })) {
 			// A row limit of the session also truncates the metadata.
 			if (!found.next() || !present.containsAll(own)) {
-				return;
+				throw new SQLException("The metadata is incomplete, or does not describe a table");
 			}
 		}
 		present.removeAll(own);
@@ -72,8 +73,8 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 		String repair = this.dialect.keyRepair(String.join(", ", key), unique, indexes);
 		if (!unique) {
 			this.errors.add("The table " + table + " has no primary key or unique index on " + key + ", so a lock could"
-					+ " have two holders. Stop all instances, delete any rows with duplicate keys, and run: ALTER TABLE "
-					+ table + " " + repair + ";");
+					+ " have two holders. Stop all instances, remove any partitioning by other columns, delete any rows"
+					+ " with duplicate keys, and run: ALTER TABLE " + table + " " + repair + ";");
 		}
 		else if (repair != null && !indexes.isEmpty()) {
 			this.warnings.add("The primary key of " + table + " is not " + key + ", so each lock scans the table, and"

@@ -83,6 +83,15 @@ class AdaptedTablesTests {
 		}
 	}
 
+	@Test
+	void invalidIndexOnPostgresMakesLocksFail() {
+		// A failed CREATE UNIQUE INDEX CONCURRENTLY leaves such an index.
+		String change = "ALTER TABLE $ DROP CONSTRAINT $_pkey; CREATE UNIQUE INDEX i ON $ (lock_key);"
+				+ " UPDATE pg_index SET indisvalid = false, indisready = false WHERE indexrelid = 'i'::regclass";
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> onPostgres("works", "[]", change))
+			.withMessageContaining("no unique or exclusion constraint");
+	}
+
 	@ParameterizedTest
 	@ValueSource(strings = { "mysql&databaseTerm=SCHEMA", "mysql&useInformationSchema=false",
 			"mariadb&useCatalogTerm=SCHEMA" })
