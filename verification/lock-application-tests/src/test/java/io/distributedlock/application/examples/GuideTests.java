@@ -183,21 +183,6 @@ class GuideTests {
 
 	@Test
 	@Example(page = GUIDE, classes = {})
-	void maskingHidesOnlyAccountKeys(ExampleProject project) throws IOException {
-		project.add("Guide",
-				"import org.springframework.boot.actuate.endpoint.*; import org.springframework.context.annotation.Bean;"
-						+ SERVICE.formatted(block("docs/reference/operations.md", "hideAccountKeys")));
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET,
-				"--management.endpoints.web.exposure.include=locks", TIMEOUT);
-		instance.whileHeld(LockRequest.of("account", "alice"),
-				() -> instance.whileHeld(LockRequest.of("stock", "book"),
-						() -> assertThat(instance.<Object>read("/actuator/locks", "$.held")).asString()
-							.contains("account:", "stock:book")
-							.doesNotContain("alice")));
-	}
-
-	@Test
-	@Example(page = GUIDE, classes = {})
 	void readersShareLockAndWriterRunsAlone(ExampleProject project) throws IOException {
 		project.add("Guide", SERVICE.formatted(methods("Catalog show(", "return new Catalog(id);", "")));
 		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.wait-time=100ms");

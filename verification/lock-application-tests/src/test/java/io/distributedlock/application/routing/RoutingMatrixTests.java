@@ -70,7 +70,8 @@ class RoutingMatrixTests extends RoutedRequests {
 		SoftAssertions softly = new SoftAssertions();
 		List<Cell> cells = cells(source, keepsConnection);
 		int compared = 0;
-		try (SingleConnectionDataSource server = new SingleConnectionDataSource(Servers.POSTGRES.url(), true)) {
+		SingleConnectionDataSource server = new SingleConnectionDataSource(Servers.POSTGRES.url(), true);
+		try {
 			this.jdbc = new JdbcTemplate(server);
 			for (int i = 0; i < cells.size(); i += step) {
 				Cell cell = cells.get(i);
@@ -87,6 +88,7 @@ class RoutingMatrixTests extends RoutedRequests {
 			}
 		}
 		finally {
+			server.destroy();
 			this.context.close();
 		}
 		assertThat(compared).isGreaterThan(cells.size() / step / 3);
