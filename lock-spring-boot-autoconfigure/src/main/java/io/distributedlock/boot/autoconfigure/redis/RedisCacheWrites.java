@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockContext;
@@ -107,7 +108,9 @@ final class RedisCacheWrites implements BeanPostProcessor, Ordered {
 		}
 		switch (call.getMethod().getName()) {
 			case "get" -> {
-				return isOnCommonPool() ? read(writer, name, key, args) : call.proceed();
+				// Only the blocking method locks the cache during a load.
+				boolean blocks = !isOnCommonPool() || (hasLoader(args) && locksTheCache(writer, name, key));
+				return blocks ? call.proceed() : read(writer, name, key, args);
 			}
 			case "put" ->
 				Mono.fromFuture(writer.store(name, key, (byte[]) Objects.requireNonNull(args[2]), (Duration) args[3]))
@@ -127,10 +130,21 @@ final class RedisCacheWrites implements BeanPostProcessor, Ordered {
 		return ForkJoinTask.getPool() == ForkJoinPool.commonPool();
 	}
 
+	private static boolean hasLoader(@Nullable Object[] args) {
+		return args.length == 5;
+	}
+
+	// The writer has no accessor, but only a locking writer records a wait for its lock.
+	private static boolean locksTheCache(RedisCacheWriter writer, String name, byte[] key) {
+		CacheStatisticsCollector statistics = CacheStatisticsCollector.create();
+		Mono.fromFuture(writer.withStatisticsCollector(statistics).retrieve(name, key)).block(TIMEOUT);
+		return statistics.getCacheStatistics(name).getLockWaitDuration(TimeUnit.NANOSECONDS) > 0;
+	}
+
 	// The further arguments are none, a time to idle, or a loader with a ttl and a flag
 	// that makes this ttl a time to idle.
 	private static byte @Nullable [] read(RedisCacheWriter writer, String name, byte[] key, @Nullable Object[] args) {
-		boolean loads = args.length == 5;
+		boolean loads = hasLoader(args);
 		Object timeToIdle = (args.length == 3) ? args[2] : (loads && Boolean.TRUE.equals(args[4])) ? args[3] : null;
 		byte[] value = Mono.fromFuture(writer.retrieve(name, key, (Duration) timeToIdle)).block(TIMEOUT);
 		if (value == null && loads && args[2] instanceof Supplier<?> loader) {

@@ -126,6 +126,16 @@ class RedisCacheWritesTests {
 			});
 	}
 
+	@Test
+	void lockingWriterLocksTheCacheDuringALoadOnTheCommonPool() {
+		this.runner.withUserConfiguration(LockingManager.class).run((context) -> {
+			StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
+			assertThat(readOnCommonPool(context, (cache) -> cache.get(1, () -> template.hasKey("balances~lock"))))
+				.isEqualTo(true);
+			assertThat(template.keys("balances*")).containsExactly(ENTRY);
+		});
+	}
+
 	private static Object readOnCommonPool(ApplicationContext context, Function<Cache, Object> read) throws Exception {
 		return CompletableFuture
 			.supplyAsync(
@@ -223,6 +233,16 @@ class RedisCacheWritesTests {
 		@Bean
 		CacheManager cacheManager(RedisConnectionFactory connections) {
 			return RedisCacheManager.create(connections);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	static class LockingManager {
+
+		@Bean
+		CacheManager cacheManager(RedisConnectionFactory connections) {
+			return RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(connections)).build();
 		}
 
 	}
