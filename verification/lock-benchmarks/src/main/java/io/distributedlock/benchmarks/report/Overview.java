@@ -56,24 +56,26 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 	 */
 	static String latency(List<Comparison> comparisons) {
 		List<List<String>> rows = new ArrayList<>();
-		rows.add(List.of("scenario", "this library", "ShedLock"));
+		rows.add(List.of("scenario", "this library, median", "this library, p90", "ShedLock, median", "ShedLock, p90"));
 		for (Comparison comparison : comparisons) {
 			if (List.of("new-latency", "postgres-latency", "mysql-latency").contains(comparison.scenario())) {
-				rows.add(List.of(comparison.title(), latency(comparison, Library.OURS),
-						latency(comparison, Library.SHEDLOCK)));
+				List<String> row = new ArrayList<>(List.of(comparison.title()));
+				row.addAll(latency(comparison, Library.OURS));
+				row.addAll(latency(comparison, Library.SHEDLOCK));
+				rows.add(row);
 			}
 		}
 		return Report.markdown(rows, 1, false);
 	}
 
-	private static String latency(Comparison comparison, Library library) {
+	private static List<String> latency(Comparison comparison, Library library) {
 		return comparison.measurements()
 			.stream()
 			.filter((row) -> row.contender().library() == library && row.contender().client() != Client.JEDIS)
 			.findFirst()
-			.map((row) -> "%s and %s ms".formatted(Report.number(Quartiles.of(row.rounds()).median() / 1000),
-					Report.number(row.tailMicros() / 1000)))
-			.orElse("-");
+			.map((row) -> List.of(Report.number(Quartiles.of(row.rounds()).median() / 1000) + " ms",
+					Report.number(row.tailMicros() / 1000) + " ms"))
+			.orElse(List.of("-", "-"));
 	}
 
 	private void addRows(Comparison comparison, List<List<String>> rows) {

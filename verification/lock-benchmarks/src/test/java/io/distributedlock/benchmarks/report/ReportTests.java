@@ -141,7 +141,7 @@ class ReportTests {
 				new Measurement(Contender.of(Library.OURS, Client.LETTUCE), List.of(2000.0, 2700.0, 9000.0), 1, 1, 1, 1,
 						14_200, 0, 0, 0, 0));
 		assertThat(Overview.latency(List.of(new Comparison("new-latency", "Latency", "Redis 7", true, 1, 2, rows))))
-			.endsWith("| Latency | 2.7 and 14 ms | - |\n");
+			.endsWith("| Latency | 2.7 ms | 14 ms | - | - |\n");
 	}
 
 	@Test
