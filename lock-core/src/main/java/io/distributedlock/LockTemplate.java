@@ -98,8 +98,10 @@ public interface LockTemplate {
 	 * @throws E what the work threw; a lock that was lost meanwhile is suppressed in it
 	 * @throws LockLostException if the work ended normally but the lock was lost before;
 	 * or as with {@link #acquire}, and the work did not run
-	 * @throws LockNotAcquiredException as with {@link #acquire}; the work did not run
-	 * @throws LockStoreException as with {@link #acquire}; the work did not run
+	 * @throws LockNotAcquiredException as with {@link #acquire}; the work did not run,
+	 * unless a nested call threw the exception
+	 * @throws LockStoreException as with {@link #acquire}; the work did not run, unless a
+	 * nested call threw the exception
 	 */
 	<T, E extends Exception> T execute(LockRequest request, LockCallback<T, E> work) throws E;
 
@@ -155,8 +157,10 @@ public interface LockTemplate {
 	 * @throws E what the work threw; a lock that was lost meanwhile is suppressed in it
 	 * @throws LockLostException if the work ended normally but a lock was lost before; or
 	 * as with {@link #acquireAll}
-	 * @throws LockNotAcquiredException as with {@link #acquireAll}; the work did not run
-	 * @throws LockStoreException as with {@link #acquireAll}; the work did not run
+	 * @throws LockNotAcquiredException as with {@link #acquireAll}; the work did not run,
+	 * unless a nested call threw the exception
+	 * @throws LockStoreException as with {@link #acquireAll}; the work did not run,
+	 * unless a nested call threw the exception
 	 */
 	<T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work) throws E;
 

@@ -29,11 +29,11 @@ import org.springframework.core.annotation.AliasFor;
  * them.
  * <p>
  * A method with several annotations acquires all of their locks together, in the same
- * global order as {@link #lockAll}, and waits for the shortest of their wait times. The
- * exception is a lock that rejects duplicates: one with a wait time of zero and either
- * {@link #keepFor} or {@link #USER_AND_ARGUMENTS}. It is tried first, and does not limit
- * the wait for the others. An annotation on an overriding method replaces those on the
- * overridden method.
+ * global order as {@link #lockAll}, and waits for the shortest of their wait times,
+ * including default ones. The exception is a lock that rejects duplicates: one with a
+ * wait time of zero and either {@link #keepFor} or {@link #USER_AND_ARGUMENTS}. It is
+ * tried first, and does not limit the wait for the others. An annotation on an overriding
+ * method replaces those on the overridden method.
  * <p>
  * A method may also return a {@code CompletableFuture}, a {@code CompletionStage}, a
  * {@code Mono}, a {@code Flux} or another reactive type, or be a suspend function of
@@ -151,7 +151,9 @@ public @interface DistributedLock {
 	 * collection or an array gives as many. They are taken in the same order by all
 	 * callers, whatever order they are written in, so that calls of such methods cannot
 	 * wait for each other, and a key that comes twice is taken once. It does not go with
-	 * {@link #key}. A collection that is empty is an error of the call.
+	 * {@link #key}. A collection that is empty is an error of the call. Use ids as keys,
+	 * as in <code>#cart.lines.![sku]</code>, because the key of a whole line would
+	 * include its quantity.
 	 *
 	 * <pre class="code">
 	 * &#64;DistributedLock(name = "account", lockAll = { "#from", "#to" })
@@ -199,7 +201,8 @@ public @interface DistributedLock {
 	String minHold() default "";
 
 	/**
-	 * After this time renewal stops, so that a method that hangs loses the lock.
+	 * After this time renewal stops, so that a method that hangs loses the lock. The
+	 * method and its transaction continue, so also set read timeouts.
 	 * @return the duration, counted from acquisition
 	 */
 	String maxHold() default "";

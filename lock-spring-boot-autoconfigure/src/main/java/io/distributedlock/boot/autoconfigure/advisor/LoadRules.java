@@ -151,8 +151,9 @@ final class LoadRules {
 								+ " to a longer time on all instances (3650d for leader election). Otherwise, find"
 								+ " the holder's stack trace in the 'Possible leak' log entry, if leak detection is"
 								+ " enabled, or with jcmd " + ProcessHandle.current().pid()
-								+ " Thread.print. Only if the holder is stuck, restart this instance or force"
-								+ " release the lock, and add a timeout to the blocking call.");
+								+ " Thread.print. Only if the holder is stuck, force release the lock, and add a"
+								+ " timeout to the blocking call. If the holder has an open transaction, kill this"
+								+ " instance first, because a force release does not end that transaction.");
 			}
 		}
 	}

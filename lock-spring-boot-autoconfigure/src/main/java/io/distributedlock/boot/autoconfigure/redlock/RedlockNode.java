@@ -43,7 +43,8 @@ final class RedlockNode {
 		if (address == null) {
 			// Does not repeat the value: it may hold a password.
 			throw new IllegalArgumentException("distributed-lock.redlock.nodes contains an invalid entry."
-					+ " Use host:port, or redis://user:password@host:port/database (rediss:// for TLS).");
+					+ " Use host:port, or redis://host:port/database (rediss:// for TLS). Set the credentials in"
+					+ " distributed-lock.redlock.username and distributed-lock.redlock.password.");
 		}
 		return address;
 	}

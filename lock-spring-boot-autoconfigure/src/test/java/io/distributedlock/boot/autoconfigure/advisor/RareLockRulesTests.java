@@ -65,7 +65,8 @@ class RareLockRulesTests {
 		Findings findings = new Findings();
 		new LoadRules(this.properties, this.usage, findings).checkHolders(List.of(lock));
 		assertThat(findings.found().get(0).remedy()).containsSubsequence("report.leak-detection-threshold",
-				"leader election", "Only if the holder is stuck, restart");
+				"leader election", "Only if the holder is stuck, force release",
+				"open transaction, kill this instance first");
 	}
 
 	@Test

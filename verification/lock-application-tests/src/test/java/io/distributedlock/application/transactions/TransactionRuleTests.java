@@ -372,7 +372,7 @@ class TransactionRuleTests {
 					() -> bank.locks.execute(LockRequest.of("account", id), (lease) -> work.call()));
 			assertThat(joining).allSatisfy(
 					(call) -> assertThatExceptionOfType(IllegalTransactionStateException.class).isThrownBy(call::call)
-						.withMessageContainingAll("'account'", "READ_COMMITTED", "NOT_SUPPORTED")
+						.withMessageContainingAll("'account'", "READ_COMMITTED", "lockAll", "NOT_SUPPORTED")
 						.withMessageNotContaining("REQUIRES_NEW"));
 			assertThat(call(() -> bank.teller.audited("1", work))).isEqualTo("ran");
 			assertThat(call(() -> bank.teller.notSupported("2", work))).isEqualTo("ran");
