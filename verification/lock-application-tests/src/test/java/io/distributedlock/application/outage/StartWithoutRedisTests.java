@@ -115,6 +115,9 @@ class StartWithoutRedisTests {
 				redis.command("ACL", "SETUSER", "locks", "on", ">hidden-word", "+@all", "~*", "&*");
 				EVENTUALLY.untilAsserted(() -> assertThat(health(context)).contains("\"UP\""));
 				EVENTUALLY.until(() -> !shop.quoteHasLocalLock() && leaders(context) == 1);
+				// Netty can log an error if the client closes during a reconnect, so the
+				// application stops before Redis.
+				SpringApplication.exit(context);
 			}
 		}
 		assertThat(output.getAll().lines().filter((line) -> line.contains("ERROR"))).singleElement()
