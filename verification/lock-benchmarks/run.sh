@@ -38,6 +38,7 @@
 #
 #   --only NAME,...            scenarios, such as hot,hot-read-20
 #   --contenders NAME,...      ours, redisson, si or native
+#   --store NAME               redis (default), or postgres for locks on the application's pool
 #   --rounds N                 the measured rounds (default: 9)
 #   --turn MILLISECONDS        the time in which a contender begins new requests (default: 1000)
 #   --warm-up SECONDS          the warm-up of all contenders together (default: 180)

@@ -249,7 +249,7 @@ final class EngineDetachedLocks implements DetachedLocks {
 		}
 
 		<T> T await(CompletionStage<T> command) {
-			return Waits.get(command.handle((reply, thrown) -> {
+			return calls().await(command.handle((reply, thrown) -> {
 				if (reply == null) {
 					throw calls().failure(thrown);
 				}

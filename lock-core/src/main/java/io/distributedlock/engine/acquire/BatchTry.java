@@ -20,9 +20,11 @@ import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
+import io.distributedlock.engine.store.PoolWait;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +98,12 @@ final class BatchTry {
 	 * @return false if the thread was interrupted
 	 */
 	boolean await() {
-		try {
+		SharedPool pool = null;
+		for (Part part : this.parts) {
+			pool = (pool != null) ? pool : part.target.gates().calls().pool();
+		}
+		try (PoolWait wait = new PoolWait(pool)) {
+			wait.checkUntil(this.decided);
 			Futures.get(this.decided);
 			return true;
 		}

@@ -21,6 +21,7 @@ import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.engine.store.PoolWait;
 import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.Clock;
@@ -106,7 +107,7 @@ public final class BlockingAcquire {
 		if (lost != null) {
 			CompletableFuture<Boolean> given = lease.discard();
 			StoreBatch.flush();
-			Waits.get(given);
+			this.gates.calls().await(given);
 			throw notAcquired(lost);
 		}
 		lease.open();
@@ -144,7 +145,7 @@ public final class BlockingAcquire {
 		StoreBatch.flush();
 		this.gates.answerWait().yieldUntil(this::isDecided);
 		this.gates.waitBegan();
-		try {
+		try (PoolWait pool = new PoolWait(this.gates.calls().pool())) {
 			while (!this.waiter.settled()) {
 				if (this.waiter.isBusy() && !told) {
 					told = true;
@@ -164,7 +165,7 @@ public final class BlockingAcquire {
 					}
 					end = Math.max(this.waiter.limit(), now + MIN_PARK);
 				}
-				LockException failure = park(gate, Math.min(end, suspicious) - now, told);
+				LockException failure = park(gate, Math.min(Math.min(end, suspicious) - now, pool.check()), told);
 				if (failure != null) {
 					return failure;
 				}
@@ -228,7 +229,7 @@ public final class BlockingAcquire {
 			return;
 		}
 		try {
-			Waits.get(nested.lengthen(this.profile.storeTtl()));
+			this.gates.calls().await(nested.lengthen(this.profile.storeTtl()));
 		}
 		catch (RuntimeException ex) {
 			nested.cancelMinHold();

@@ -22,7 +22,6 @@ import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.engine.store.Waits;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
@@ -126,7 +125,7 @@ public final class EachAcquire {
 			RuntimeException failure = null;
 			if (extension != null) {
 				try {
-					Waits.get(extension);
+					batch.parts().get(failures.size()).target.gates().calls().await(extension);
 				}
 				catch (RuntimeException ex) {
 					failure = ex;
@@ -147,7 +146,7 @@ public final class EachAcquire {
 					lease.lost());
 		}
 		if (lease != null && failure != null) {
-			Waits.get(lease.discard());
+			lease.await(lease.discard());
 		}
 		else if (lease != null) {
 			lease.open();

@@ -18,7 +18,6 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.store.StoreBatch;
-import io.distributedlock.engine.store.Waits;
 
 /**
  * The leases that one caller has taken together.
@@ -100,7 +99,9 @@ public final class LeaseGroup implements MultiLease {
 			List<LeaseHandle> slice = slice(handles, from);
 			List<CompletableFuture<Boolean>> discarded = new ArrayList<>();
 			StoreBatch.collect(() -> slice.forEach((handle) -> discarded.add(handle.discard())));
-			discarded.forEach(Waits::get);
+			for (int i = 0; i < slice.size(); i++) {
+				slice.get(i).await(discarded.get(i));
+			}
 		}
 	}
 

@@ -51,7 +51,7 @@ public final class MultiAcquire {
 			return false;
 		}
 		for (LeaseHandle lease : this.plan.tooShort()) {
-			Waits.get(lease.lengthen(this.plan.storeTtl(lease)));
+			lease.await(lease.lengthen(this.plan.storeTtl(lease)));
 		}
 		LockLostException loss = this.plan.loss();
 		if (loss == null) {

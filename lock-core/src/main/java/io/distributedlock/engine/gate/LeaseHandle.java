@@ -20,10 +20,10 @@ import io.distributedlock.call.UnlockReporter;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreBatch;
-import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -95,6 +95,11 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 	/** Returns the gate at which it is held. */
 	public KeyGate gate() {
 		return this.hold.grant.gate;
+	}
+
+	/** Waits for a reply of this lease's store. */
+	public <T> T await(CompletableFuture<T> reply) {
+		return gate().calls().await(reply);
 	}
 
 	private EngineContext context() {
@@ -239,6 +244,12 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 			return "The lock was not released or renewed within its ttl of " + ttl
 					+ ", and the lock engine is stopped. Check the log for work that outlasted the shutdown.";
 		}
+		SharedPool pool = gate().calls().pool();
+		if (this.hold.terms().renew() && pool != null
+				&& pool.wasExhaustedWithin(Duration.ofNanos(now() - this.hold.startedAt))) {
+			return "The lock was not renewed within its ttl of " + ttl
+					+ ", and the store's pool had no free connection. " + SharedPool.ADVICE;
+		}
 		if (this.hold.terms().renew()) {
 			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl
 					+ ". With Spring Boot, a lock-loss report in the log gives the cause.";
@@ -333,7 +344,7 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 		}
 		assertHeld();
 		try {
-			Waits.get(LeaseExtension.of(this, duration.toNanos()));
+			await(LeaseExtension.of(this, duration.toNanos()));
 		}
 		catch (LockLostException ex) {
 			// With the caller's stack trace.
@@ -431,7 +442,7 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 		}
 		long start = now();
 		gate().gates().answerWait().yieldUntil(reply::isDone);
-		boolean held = Waits.get(reply);
+		boolean held = await(reply);
 		long end = now();
 		gate().gates().answerWait().ended(end - start);
 		finished(held, closing.last(), end);

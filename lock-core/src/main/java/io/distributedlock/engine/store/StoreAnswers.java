@@ -13,6 +13,7 @@ import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.BusyPoolException;
 import io.distributedlock.spi.internal.DeferringStore;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class StoreAnswers {
 
 	private static final long NOT_OUT = Long.MIN_VALUE;
+
+	/** A spike of requests can occupy a pool for this long without being an outage. */
+	private static final long BUSY_POOL = Duration.ofSeconds(5).toNanos();
 
 	private final Clock clock;
 
@@ -46,6 +50,8 @@ public final class StoreAnswers {
 	private final AtomicLong answeredFrom = new AtomicLong(Long.MIN_VALUE);
 
 	private volatile boolean probeFailed;
+
+	private volatile boolean poolBusy;
 
 	private volatile @Nullable StoreException lastFailure;
 
@@ -97,8 +103,16 @@ public final class StoreAnswers {
 		// The timeout of an old command is no news once a later one was answered.
 		if (failure.isRetryable() && sentAt >= this.answeredFrom.get()) {
 			this.lastFailure = failure;
+			classify(failure);
 			this.outSince.compareAndSet(NOT_OUT, sentAt);
 		}
+	}
+
+	/**
+	 * Records whether only a busy pool has caused the outage that begins or continues.
+	 */
+	void classify(StoreException failure) {
+		this.poolBusy = failure instanceof BusyPoolException && (this.poolBusy || this.outSince.get() == NOT_OUT);
 	}
 
 	void answering(long sentAt) {
@@ -137,9 +151,9 @@ public final class StoreAnswers {
 	public StoreActivity snapshot(String store) {
 		long since = this.outSince.get();
 		StoreException failure = this.startup.startupFailure();
+		boolean out = since != NOT_OUT && !(this.poolBusy && now() - since < BUSY_POOL);
 		return new StoreActivity(store, this.answered.sum(), Duration.ofNanos(this.time.sum()), this.failed.sum(),
-				(since != NOT_OUT) ? Duration.ofNanos(now() - since) : null,
-				(failure != null) ? failure.getMessage() : null);
+				out ? Duration.ofNanos(now() - since) : null, (failure != null) ? failure.getMessage() : null);
 	}
 
 }

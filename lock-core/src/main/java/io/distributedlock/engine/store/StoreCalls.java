@@ -33,7 +33,9 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DeferringStore;
+import io.distributedlock.spi.internal.PooledStore;
 import io.distributedlock.spi.internal.ResendingStore;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +61,18 @@ public final class StoreCalls {
 	/** Returns the store, to find out what it can do. */
 	public LockStore store() {
 		return this.store;
+	}
+
+	public @Nullable SharedPool pool() {
+		return (this.store instanceof PooledStore pooled) ? pooled.pool() : null;
+	}
+
+	/** Waits as {@link Waits#get} does, but keeps no connection that the store needs. */
+	public <T> T await(CompletableFuture<T> reply) {
+		try (PoolWait wait = new PoolWait(pool())) {
+			wait.checkUntil(reply);
+			return Waits.get(reply);
+		}
 	}
 
 	public StoreAnswers answers() {

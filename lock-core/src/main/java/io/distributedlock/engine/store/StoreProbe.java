@@ -64,6 +64,7 @@ public final class StoreProbe {
 				this.key = newKey();
 			}
 			else {
+				answers.classify(this.calls.failure(thrown));
 				answers.probeFailed(sentAt);
 				if (this.calls.failure(thrown).mayHaveExecuted()) {
 					abandon(command);

@@ -11,7 +11,8 @@ public final class BusyPoolException extends StoreException {
 	private static final long serialVersionUID = 1L;
 
 	public BusyPoolException(StoreException timeout) {
-		super(String.valueOf(timeout.getMessage()), false, true, timeout.getCause());
+		super(timeout.getMessage() + " The pool had no free connection. " + SharedPool.ADVICE, false, true,
+				timeout.getCause());
 	}
 
 }

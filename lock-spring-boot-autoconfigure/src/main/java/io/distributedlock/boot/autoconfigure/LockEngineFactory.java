@@ -13,11 +13,16 @@ import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionalExecutions;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.internal.PooledStore;
 import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.spring.persistence.EarlierReads;
 import io.distributedlock.spring.persistence.IdleConnections;
+import io.distributedlock.spring.persistence.SharedConnections;
+import io.distributedlock.spring.transaction.ThreadTransactions;
 import io.distributedlock.spring.transaction.TransactionRule;
 import org.jspecify.annotations.Nullable;
+
+import org.springframework.util.ClassUtils;
 
 /**
  * Makes the engine from properties, stores and listeners.
@@ -67,6 +72,7 @@ final class LockEngineFactory {
 		}
 		if (this.properties.transaction().releaseIdleConnection()) {
 			builder.beforeAcquire(IdleConnections.detect());
+			stores.forEach(LockEngineFactory::offerIdleConnections);
 		}
 		TransactionRule rule = TransactionRule.create(
 				this.properties.transaction().onActiveTransaction() == OnActiveTransaction.REJECT,
@@ -78,6 +84,13 @@ final class LockEngineFactory {
 		stores.forEach(builder::store);
 		listeners.forEach(builder::listener);
 		return builder.build();
+	}
+
+	private static void offerIdleConnections(LockStore store) {
+		if (store instanceof PooledStore pooled && ClassUtils.isPresent(
+				"org.springframework.jdbc.datasource.ConnectionHolder", LockEngineFactory.class.getClassLoader())) {
+			SharedConnections.offerTo(pooled.pool(), ThreadTransactions::isCompleted);
+		}
 	}
 
 	private String defaultStore(List<String> names) {

@@ -4,13 +4,17 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.function.Predicate;
 
+import javax.sql.DataSource;
+
 import org.hibernate.ConnectionAcquisitionMode;
+import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.jdbc.ReturningWork;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -88,20 +92,30 @@ public final class HibernateSessions {
 	 * has brought it.
 	 */
 	static void giveConnectionBack(@Nullable SessionImplementor session, boolean beforeWait) {
-		if (session == null || session.isTransactionInProgress()) {
-			return;
-		}
-		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
-		if (connection.isPhysicallyConnected() && !isReading(session)
-				&& connection.getConnectionHandlingMode().getAcquisitionMode() == ConnectionAcquisitionMode.AS_NEEDED
-				&& !isWorking()) {
+		if (session != null && isIdle(session)) {
 			RoutedSession routed = beforeWait ? RoutedSession.of(session) : null;
 			if (routed != null) {
 				routed.connection.beforeReturn();
 			}
 			endReading(session);
-			connection.manualDisconnect();
+			session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
 		}
+	}
+
+	static boolean isIdle(SessionImplementor session) {
+		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
+		return !session.isTransactionInProgress() && connection.isPhysicallyConnected() && !isReading(session)
+				&& connection.getConnectionHandlingMode().getAcquisitionMode() == ConnectionAcquisitionMode.AS_NEEDED
+				&& !isWorking();
+	}
+
+	/** With Hibernate's multi-tenancy, only Spring's factory knows the data source. */
+	static @Nullable DataSource dataSource(Object factory, SessionImplementor session) {
+		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
+		if (provider != null && provider.isUnwrappableAs(DataSource.class)) {
+			return provider.unwrap(DataSource.class);
+		}
+		return (factory instanceof EntityManagerFactoryInfo info) ? info.getDataSource() : null;
 	}
 
 	/**

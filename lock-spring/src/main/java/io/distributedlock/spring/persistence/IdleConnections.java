@@ -22,7 +22,7 @@ public final class IdleConnections implements Runnable {
 
 	private static final Logger logger = LoggerFactory.getLogger(IdleConnections.class);
 
-	private final boolean hibernate;
+	final boolean hibernate;
 
 	private IdleConnections(boolean hibernate) {
 		this.hibernate = hibernate;

@@ -17,6 +17,9 @@ import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.internal.PooledStore;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 
@@ -131,11 +134,17 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 	private Map<String, List<StoreServer>> checkStores(LockInspector inspector, Findings findings) {
 		StoreRules rules = new StoreRules(inspector, this.history, findings);
 		Map<String, List<StoreServer>> servers = new HashMap<>();
+		Map<String, SharedPool> shared = new HashMap<>();
+		for (LockStore store : this.beans.getBeansOfType(LockStore.class, false, false).values()) {
+			if (store instanceof PooledStore pooled) {
+				shared.put(store.name(), pooled.pool());
+			}
+		}
 		for (StoreActivity now : inspector.storeActivity()) {
 			servers.put(now.store(), rules.checkServers(now));
 			this.atPreviousPeriod.stream()
 				.filter((before) -> before.store().equals(now.store()))
-				.forEach((before) -> rules.checkLatency(now, before));
+				.forEach((before) -> rules.checkLatency(now, before, shared.get(now.store())));
 		}
 		return servers;
 	}

@@ -10,6 +10,8 @@ import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
+import io.distributedlock.spi.internal.SharedPool;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rules about a store and its servers.
@@ -33,14 +35,20 @@ final class StoreRules {
 		this.findings = findings;
 	}
 
-	void checkLatency(StoreActivity now, StoreActivity before) {
+	void checkLatency(StoreActivity now, StoreActivity before, @Nullable SharedPool pool) {
+		if (pool != null && pool.wasExhaustedWithin(Usage.PERIOD.multipliedBy(2))) {
+			this.findings.add(Rule.POOL_EXHAUSTED, now.store(),
+					"Lock commands had to wait, because the store's connection pool had no free connection.",
+					SharedPool.ADVICE);
+			return;
+		}
 		long commands = now.answered() - before.answered();
 		Duration mean = now.totalTime().minus(before.totalTime()).dividedBy(Math.max(1, commands));
 		if (commands >= ENOUGH && mean.compareTo(SLOW) > 0) {
 			this.findings.add(Rule.SLOW_STORE, now.store(),
 					"The last " + commands + " commands took " + Times.text(mean) + " on average.",
 					"Check the other load on the store's server (for Redis, with SLOWLOG"
-							+ " GET), the network, and the CPU of this instance."
+							+ " GET), the network, the connection pool, and the CPU of this instance."
 							+ " Use a dedicated server for locks in the same availability zone.");
 		}
 	}

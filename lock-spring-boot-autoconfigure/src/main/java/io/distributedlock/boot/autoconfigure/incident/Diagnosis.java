@@ -48,7 +48,7 @@ record Diagnosis(Cause cause, String explanation) {
 		}
 		if (outage) {
 			return "The lock could not be renewed because of an outage of the store."
-					+ " Check the availability of the store and of the network."
+					+ " Check the availability of the store and of the network, and its connection pool."
 					+ " A lock survives only an outage that is shorter than its remaining ttl.";
 		}
 		return "The lock was not renewed within its ttl. /actuator/locks/advice reports pauses"

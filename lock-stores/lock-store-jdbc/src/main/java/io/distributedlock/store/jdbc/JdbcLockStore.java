@@ -15,6 +15,8 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.internal.PooledStore;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.OwnThread;
@@ -57,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * Safe for use by many threads. Close it when done; the {@link DataSource} stays open.
  */
 public final class JdbcLockStore extends JdbcCommands
-		implements SignallingLockStore, MessagingLockStore, SuspendableLockStore {
+		implements SignallingLockStore, MessagingLockStore, SuspendableLockStore, PooledStore {
 
 	private final String name;
 
@@ -176,6 +178,14 @@ public final class JdbcLockStore extends JdbcCommands
 	@Override
 	public String instanceId() {
 		return this.options.instanceId();
+	}
+
+	/**
+	 * Internal: not for applications.
+	 */
+	@Override
+	public SharedPool pool() {
+		return this.sessions.pool();
 	}
 
 	@Override

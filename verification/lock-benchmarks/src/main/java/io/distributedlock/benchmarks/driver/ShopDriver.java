@@ -53,6 +53,8 @@ public final class ShopDriver {
 			CREATE EXTENSION pg_stat_statements;
 			CREATE TABLE product (id BIGINT PRIMARY KEY, sold BIGINT NOT NULL);
 			INSERT INTO product SELECT generate_series(1, %s + 10000), 0;
+			CREATE TABLE int_lock (lock_key CHAR(36), region VARCHAR(100), client_id CHAR(36),
+				created_date TIMESTAMP NOT NULL, expired_after TIMESTAMP NOT NULL, PRIMARY KEY (lock_key, region));
 			ANALYZE product
 			""".formatted(ShopScenario.PRODUCTS);
 
@@ -92,9 +94,9 @@ public final class ShopDriver {
 		cleanUp.push(toRedis::close);
 		Network toPostgres = new Network(postgres.port(), options.common().roundTrip());
 		cleanUp.push(toPostgres::close);
-		this.team = new Team(OURS, Group.REDIS, toRedis.port(), Group.POSTGRES.jdbcUrl(toPostgres.port()),
-				new ClassPath(System.getProperty("java.class.path"), null), options.common(), ShopWorker.class,
-				Team.newSharedFile());
+		this.team = new Team(OURS, options.database() ? Group.POSTGRES : Group.REDIS, toRedis.port(),
+				Group.POSTGRES.jdbcUrl(toPostgres.port()), new ClassPath(System.getProperty("java.class.path"), null),
+				options.common(), ShopWorker.class, Team.newSharedFile());
 		cleanUp.push(this.team::stop);
 		this.team.launch(INSTANCES);
 		this.team.awaitLaunched();
@@ -106,6 +108,8 @@ public final class ShopDriver {
 	 * @throws IllegalStateException if a request fails or a sale is lost
 	 */
 	public static void run(ShopOptions options, Consumer<Sample> results) throws IOException, InterruptedException {
+		// By default, the HTTP client reuses only five connections to each instance.
+		System.setProperty("http.maxConnections", "32");
 		Deque<Runnable> cleanUp = new ConcurrentLinkedDeque<>();
 		Runnable stop = () -> {
 			// Each step is removed first, so that the shutdown hook does not repeat it.
@@ -141,7 +145,9 @@ public final class ShopDriver {
 		List<ShopScenario> scenarios = this.options.scenarios();
 		for (int round = 0; round < this.options.rounds(); round++) {
 			System.out.println("Round " + (round + 1) + " of " + this.options.rounds());
-			for (ShopScenario scenario : scenarios.stream().filter(ShopScenario.COMPARED::contains).toList()) {
+			for (ShopScenario scenario : scenarios.stream()
+				.filter((each) -> !ShopScenario.GROWTH.contains(each))
+				.toList()) {
 				for (Contender contender : Driver.rotate(this.options.contenders(), round)) {
 					results.accept(turn(scenario, contender, this.options.common().turn()));
 				}

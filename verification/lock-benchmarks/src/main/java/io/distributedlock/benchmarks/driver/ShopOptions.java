@@ -16,15 +16,17 @@ import io.distributedlock.benchmarks.plan.ShopScenario;
 /**
  * The options of {@code run.sh shop}.
  *
+ * @param database whether the locks are in the database instead of Redis
  * @param scenarios the selected scenarios
  * @param contenders the selected contenders
  * @param rounds the measured rounds
  * @param common the options that all runs have
  */
-public record ShopOptions(List<ShopScenario> scenarios, List<Contender> contenders, int rounds, Options common) {
+public record ShopOptions(boolean database, List<ShopScenario> scenarios, List<Contender> contenders, int rounds,
+		Options common) {
 
 	private static final Set<String> NAMES = Set.of("--only", "--contenders", "--rounds", "--turn", "--warm-up",
-			"--round-trip", "--jvm", "--out");
+			"--round-trip", "--jvm", "--out", "--store");
 
 	/**
 	 * Reads options. If an option is repeated, the last value applies.
@@ -33,8 +35,12 @@ public record ShopOptions(List<ShopScenario> scenarios, List<Contender> contende
 	 */
 	public static ShopOptions parse(List<String> arguments, Path defaultOut) {
 		Map<String, String> values = Options.values(arguments, NAMES);
+		String store = values.getOrDefault("--store", "redis");
+		Options.requireKnown("store", List.of(store), List.of("redis", "postgres"));
+		boolean database = store.equals("postgres");
 		List<Contender> contenders = select("contender", Options.split(values, "--contenders", ","),
 				Stream.of(Library.OURS, Library.REDISSON, Library.SPRING_INTEGRATION, Library.NATIVE)
+					.filter((library) -> !database || library != Library.REDISSON)
 					.map((library) -> Contender.of(library, Client.DEFAULT))
 					.toList(),
 				Contender::id);
@@ -45,7 +51,9 @@ public record ShopOptions(List<ShopScenario> scenarios, List<Contender> contende
 				Duration.ofSeconds(Options.number(values, "--warm-up", 180, 0)), Options.roundTrip(values), null,
 				Options.split(values, "--jvm", " +"),
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
-		return new ShopOptions(select("scenario", Options.split(values, "--only", ","), available, ShopScenario::id),
+		return new ShopOptions(
+				database, select("scenario", Options.split(values, "--only", ","),
+						database ? ShopScenario.DATABASE : available, ShopScenario::id),
 				contenders, Options.number(values, "--rounds", 9, 1), common);
 	}
 

@@ -22,6 +22,11 @@ public record ShopScenario(String id, int products, int reads, int sales, boolea
 			new ShopScenario("hot-read-3", 1, 3, 1, false), new ShopScenario("hot-read-20", 1, 20, 1, false),
 			new ShopScenario("loop-200", PRODUCTS, 0, 200, false));
 
+	/** The scenarios with locks in the database, on the application's pool. */
+	public static final List<ShopScenario> DATABASE = List.of(
+			new ShopScenario("database-spread", PRODUCTS, 0, 1, false),
+			new ShopScenario("database-hot", 1, 0, 1, false));
+
 	/**
 	 * The scenarios that show how this library's cost grows with the length of a loop.
 	 */
@@ -45,6 +50,9 @@ public record ShopScenario(String id, int products, int reads, int sales, boolea
 	 * would lose another request's sale of a product that is already in the session.
 	 */
 	public int connections() {
+		if (DATABASE.contains(this)) {
+			return 64;
+		}
 		return (this.sales > 1) ? 1 : 8;
 	}
 

@@ -43,7 +43,9 @@ public record ShopResults(Environment environment, List<Sample> samples) {
 		List<List<String>> rows = new ArrayList<>();
 		rows.add(List.of("request", "requests/s of this library", "ratio of this library",
 				"ratio of `SELECT ... FOR UPDATE`"));
-		for (ShopScenario scenario : ShopScenario.COMPARED) {
+		boolean database = ShopScenario.DATABASE.stream()
+			.anyMatch((each) -> !rounds(each.id(), Library.OURS).isEmpty());
+		for (ShopScenario scenario : database ? ShopScenario.DATABASE : ShopScenario.COMPARED) {
 			List<Sample> ours = rounds(scenario.id(), Library.OURS);
 			List<Sample> rowLock = rounds(scenario.id(), Library.NATIVE);
 			if (!ours.isEmpty() && !rowLock.isEmpty()) {
@@ -51,10 +53,12 @@ public record ShopResults(Environment environment, List<Sample> samples) {
 						toFasterPeer(ours), toFasterPeer(rowLock)));
 			}
 		}
-		Files.writeString(page, DocsPage.replace(Files.readString(page), "shop", Report.markdown(rows, 1, false)));
+		Files.writeString(page, DocsPage.replace(Files.readString(page), database ? "database-shop" : "shop",
+				Report.markdown(rows, 1, false)));
 		DocsPage.writeSections(tables, DocsPage.TABLES_INTRODUCTION,
-				List.of("\n## A shop with JPA\n\n%s- Commit `%s`, warm-up of %d s\n".formatted(table(),
-						this.environment.commit(), this.environment.warmUpSeconds())));
+				List.of("\n## A shop with JPA%s\n\n%s- Commit `%s`, warm-up of %d s\n".formatted(
+						database ? " and the database store" : "", table(), this.environment.commit(),
+						this.environment.warmUpSeconds())));
 	}
 
 	/**

@@ -8,7 +8,8 @@ import io.distributedlock.benchmarks.plan.Library;
 import jakarta.persistence.LockModeType;
 import org.redisson.api.RedissonClient;
 
-import org.springframework.integration.redis.util.RedisLockRegistry;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
@@ -22,9 +23,9 @@ class SaleController {
 
 	private final RedissonClient redisson;
 
-	private final RedisLockRegistry registry;
+	private final ExpirableLockRegistry<?> registry;
 
-	SaleController(Sales service, RedissonClient redisson, RedisLockRegistry registry) {
+	SaleController(Sales service, RedissonClient redisson, @Qualifier("peer") ExpirableLockRegistry<?> registry) {
 		this.service = service;
 		this.redisson = redisson;
 		this.registry = registry;

@@ -2,6 +2,7 @@ package io.distributedlock.benchmarks.worker;
 
 import java.lang.management.ManagementFactory;
 
+import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.shop.SaleApplication;
 
 /**
@@ -24,7 +25,7 @@ public final class ShopWorker {
 	 */
 	public static void main(String[] args) {
 		Worker.serve(() -> {
-			int port = SaleApplication.start(Integer.parseInt(args[3]), args[4]);
+			int port = SaleApplication.start(Integer.parseInt(args[3]), args[4], Group.valueOf(args[0]).isDatabase());
 			return (line) -> Long.toString(
 					PORT.equals(line) ? port : ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
 		});

@@ -20,9 +20,16 @@ final class PoolExhaustion {
 	 */
 	static BooleanSupplier check(DataSource source, BooleanSupplier otherwise) {
 		Object pool = Wrappers.unwrap(source, "com.zaxxer.hikari.HikariDataSource");
-		return () -> (Wrappers.get(pool, "getHikariPoolMXBean", "getActiveConnections") instanceof Integer active
-				&& Wrappers.get(pool, "getMaximumPoolSize") instanceof Integer maximum) ? active >= maximum
-						: otherwise.getAsBoolean();
+		return () -> {
+			Object counts = Wrappers.get(pool, "getHikariPoolMXBean");
+			// A connection is not active while it is passed to a waiting thread.
+			boolean awaited = Wrappers.get(counts, "getThreadsAwaitingConnection") instanceof Integer threads
+					&& threads > 0;
+			return (Wrappers.get(counts,
+					awaited ? "getTotalConnections" : "getActiveConnections") instanceof Integer used
+					&& Wrappers.get(pool, "getMaximumPoolSize") instanceof Integer maximum) ? used >= maximum
+							: otherwise.getAsBoolean();
+		};
 	}
 
 }

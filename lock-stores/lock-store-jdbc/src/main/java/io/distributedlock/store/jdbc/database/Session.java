@@ -73,6 +73,7 @@ public final class Session implements AutoCloseable {
 		try {
 			networkTimeout = sessions.limit(connection, end);
 			before = settle(connection, sessions.hosts());
+			sessions.pool().endBorrowing();
 			if (sessions.isolationToSet()) {
 				isolation = connection.getTransactionIsolation();
 				connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);

@@ -14,6 +14,7 @@ import javax.sql.DataSource;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.BusyPoolException;
+import io.distributedlock.spi.internal.SharedPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,8 @@ public final class Sessions {
 
 	private final StalledCommits stalledCommits = new StalledCommits();
 
+	private final SharedPool pool;
+
 	private volatile boolean otherIsolation;
 
 	private volatile SessionSetup setup = SessionSetup.NONE;
@@ -62,6 +65,7 @@ public final class Sessions {
 		this.source = source;
 		this.dialect = dialect;
 		this.address = address;
+		this.pool = new SharedPool(source, () -> this.poolIsBusy.getAsBoolean());
 	}
 
 	/**
@@ -98,7 +102,13 @@ public final class Sessions {
 	 * Borrows a connection for statements that never wait for a replica.
 	 */
 	public Session openWithoutCommitCheck(boolean autoCommit, long deadline) throws SQLException {
-		return Session.open(this, autoCommit, () -> deadline);
+		this.pool.beginBorrowing();
+		try {
+			return Session.open(this, autoCommit, () -> deadline);
+		}
+		finally {
+			this.pool.endBorrowing();
+		}
 	}
 
 	/**
@@ -202,7 +212,11 @@ public final class Sessions {
 	 */
 	public StoreException timedOut(boolean sent) {
 		StoreException failure = JdbcErrors.timedOut(this.address, sent, this.failures.lately());
-		return (!sent && this.poolIsBusy.getAsBoolean()) ? new BusyPoolException(failure) : failure;
+		return (!sent && this.pool.checkExhausted()) ? new BusyPoolException(failure) : failure;
+	}
+
+	public SharedPool pool() {
+		return this.pool;
 	}
 
 	public DataSource source() {
