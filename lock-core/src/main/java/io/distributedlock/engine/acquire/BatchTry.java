@@ -22,9 +22,9 @@ import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.store.PoolWait;
 import io.distributedlock.engine.store.StoreBatch;
+import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.store.Waits;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.internal.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +70,14 @@ final class BatchTry {
 		return this.parts;
 	}
 
+	/** Returns the store to wait for, preferring one that has a connection pool. */
+	StoreCalls calls() {
+		return this.parts.stream()
+			.map((part) -> part.target.gates().calls())
+			.reduce((first, next) -> (first.pool() != null) ? first : next)
+			.orElseThrow();
+	}
+
 	/**
 	 * Enters the gates.
 	 * @return completes, never exceptionally, when each part is decided; perhaps on the
@@ -98,11 +106,7 @@ final class BatchTry {
 	 * @return false if the thread was interrupted
 	 */
 	boolean await() {
-		SharedPool pool = null;
-		for (Part part : this.parts) {
-			pool = (pool != null) ? pool : part.target.gates().calls().pool();
-		}
-		try (PoolWait wait = new PoolWait(pool)) {
+		try (PoolWait wait = new PoolWait(calls().pool())) {
 			wait.checkUntil(this.decided);
 			Futures.get(this.decided);
 			return true;

@@ -125,7 +125,7 @@ public final class EachAcquire {
 			RuntimeException failure = null;
 			if (extension != null) {
 				try {
-					batch.parts().get(failures.size()).target.gates().calls().await(extension);
+					batch.calls().await(extension);
 				}
 				catch (RuntimeException ex) {
 					failure = ex;

@@ -8,7 +8,6 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.gate.LeaseHandle;
-import io.distributedlock.engine.store.Waits;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,7 +120,7 @@ public final class MultiAcquire {
 		finally {
 			if (failed) {
 				// Nothing may be left when the caller learns of it.
-				discarded.forEach(Waits::get);
+				discarded.forEach(batch.calls()::await);
 			}
 		}
 		if (interrupted) {

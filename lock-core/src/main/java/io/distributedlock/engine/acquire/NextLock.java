@@ -62,7 +62,7 @@ final class NextLock implements Runnable {
 				// Between the two it may be put back in line.
 				if (this.waiter.settled()) {
 					if (this.waiter.state() == Waiter.State.TAKEN) {
-						Waits.get(this.waiter.lease().discard());
+						this.waiter.lease().await(this.waiter.lease().discard());
 					}
 					return;
 				}

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.engine.store.Waits;
+import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.RateLimit;
 
@@ -97,8 +97,8 @@ public final class BackgroundReleases {
 	}
 
 	/** Blocks until the current releases of a key have a reply or have failed. */
-	public void awaitReleases(LockKey key) {
-		Waits.get(this.inFlight.getOrDefault(key, CompletableFuture.completedFuture(null)));
+	public void awaitReleases(LockKey key, StoreCalls calls) {
+		calls.await(this.inFlight.getOrDefault(key, CompletableFuture.completedFuture(null)));
 	}
 
 	/**

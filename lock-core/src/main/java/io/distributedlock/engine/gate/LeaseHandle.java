@@ -16,6 +16,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
+import io.distributedlock.call.SharedPool;
 import io.distributedlock.call.UnlockReporter;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
@@ -23,7 +24,6 @@ import io.distributedlock.engine.store.StoreBatch;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -248,7 +248,7 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 		if (this.hold.terms().renew() && pool != null
 				&& pool.wasExhaustedWithin(Duration.ofNanos(now() - this.hold.startedAt))) {
 			return "The lock was not renewed within its ttl of " + ttl
-					+ ", and the store's pool had no free connection. " + SharedPool.ADVICE;
+					+ ", and the store had to wait for a connection. " + SharedPool.ADVICE;
 		}
 		if (this.hold.terms().renew()) {
 			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-import io.distributedlock.spi.internal.SharedPool;
+import io.distributedlock.call.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * if the store needs it. Confined to that thread.
  */
 public final class PoolWait implements AutoCloseable {
+
+	private static final long CHECK_INTERVAL = 2_000_000;
 
 	private final @Nullable SharedPool pool;
 
@@ -30,7 +32,7 @@ public final class PoolWait implements AutoCloseable {
 			this.afterWait = this.idle.giveUp();
 			this.idle = null;
 		}
-		return (this.idle != null) ? SharedPool.CHECK_INTERVAL : Long.MAX_VALUE;
+		return (this.idle != null) ? CHECK_INTERVAL : Long.MAX_VALUE;
 	}
 
 	/**
@@ -47,7 +49,7 @@ public final class PoolWait implements AutoCloseable {
 		boolean interrupted = false;
 		while (!reply.isDone() && check() != Long.MAX_VALUE) {
 			try {
-				done.await(SharedPool.CHECK_INTERVAL, TimeUnit.NANOSECONDS);
+				done.await(CHECK_INTERVAL, TimeUnit.NANOSECONDS);
 			}
 			catch (InterruptedException ex) {
 				interrupted = true;

@@ -1,5 +1,6 @@
 package io.distributedlock.spi.internal;
 
+import io.distributedlock.call.SharedPool;
 import io.distributedlock.spi.StoreException;
 
 /**
@@ -11,8 +12,7 @@ public final class BusyPoolException extends StoreException {
 	private static final long serialVersionUID = 1L;
 
 	public BusyPoolException(StoreException timeout) {
-		super(timeout.getMessage() + " The pool had no free connection. " + SharedPool.ADVICE, false, true,
-				timeout.getCause());
+		super(timeout.getMessage() + " " + SharedPool.ADVICE, false, true, timeout.getCause());
 	}
 
 }

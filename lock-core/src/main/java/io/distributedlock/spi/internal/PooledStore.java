@@ -1,5 +1,7 @@
 package io.distributedlock.spi.internal;
 
+import io.distributedlock.call.SharedPool;
+
 /**
  * A store that borrows its connections from a pool, which the application may also use.
  */

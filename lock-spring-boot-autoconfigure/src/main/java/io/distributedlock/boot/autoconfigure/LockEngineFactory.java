@@ -13,6 +13,7 @@ import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionalExecutions;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.PooledStore;
 import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.spring.persistence.EarlierReads;
@@ -89,7 +90,8 @@ final class LockEngineFactory {
 	private static void offerIdleConnections(LockStore store) {
 		if (store instanceof PooledStore pooled && ClassUtils.isPresent(
 				"org.springframework.jdbc.datasource.ConnectionHolder", LockEngineFactory.class.getClassLoader())) {
-			SharedConnections.offerTo(pooled.pool(), ThreadTransactions::isCompleted);
+			SharedConnections.offerTo(pooled.pool(), ThreadTransactions::isCompleted,
+					(task) -> DaemonThreads.create(task, "distributed-lock-pool-check").start());
 		}
 	}
 

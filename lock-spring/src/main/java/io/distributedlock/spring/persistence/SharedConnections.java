@@ -5,18 +5,20 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
 import io.distributedlock.call.Futures;
-import io.distributedlock.spi.internal.DaemonThreads;
-import io.distributedlock.spi.internal.SharedPool;
-import io.distributedlock.spi.internal.SharedPool.IdleConnection;
+import io.distributedlock.call.SharedPool;
+import io.distributedlock.call.SharedPool.IdleConnection;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.hibernate.resource.transaction.spi.TransactionStatus;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +40,7 @@ public final class SharedConnections {
 
 	private final boolean hibernate = IdleConnections.detect().hibernate;
 
-	private final AtomicBoolean warned = new AtomicBoolean();
+	private final AtomicLong nextWarning = new AtomicLong(System.nanoTime());
 
 	private final Predicate<Object> completed;
 
@@ -62,13 +64,12 @@ public final class SharedConnections {
 	 * Lets the store of the pool use the idle connections of its callers.
 	 * @param completed whether a resource belongs to a transaction that has completed
 	 */
-	public static void offerTo(SharedPool pool, Predicate<Object> completed) {
+	public static void offerTo(SharedPool pool, Predicate<Object> completed, Executor newThread) {
 		ThrowingSupplier<SharedConnections> inspection = () -> new SharedConnections((DataSource) pool.source(),
 				completed);
 		try {
 			// Like the store's threads, a new thread has no routing key or transaction.
-			pool.setFinder(Futures.join(CompletableFuture.supplyAsync(inspection,
-					(task) -> DaemonThreads.create(task, "distributed-lock-pool-check").start()))::find);
+			pool.setFinder(Futures.join(CompletableFuture.supplyAsync(inspection, newThread))::find);
 		}
 		catch (RuntimeException ex) {
 			logger.warn("The lock store's pool could not be inspected, so callers can exhaust it. {}",
@@ -90,7 +91,9 @@ public final class SharedConnections {
 		IdleConnection found = null;
 		for (Map.Entry<Object, Object> resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {
 			SessionImplementor session = this.hibernate ? HibernateSessions.find(resource.getValue()) : null;
-			if (session != null && !session.isTransactionInProgress()
+			if (session != null
+					&& (!TransactionSynchronizationManager.isActualTransactionActive()
+							|| this.completed.test(resource.getValue()))
 					&& session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()) {
 				DataSource source = HibernateSessions.dataSource(resource.getKey(), session);
 				found = (source != null && poolOf(source) == this.pool) ? guarded(() -> giveUp(session, source))
@@ -107,8 +110,12 @@ public final class SharedConnections {
 
 	private @Nullable Runnable giveUp(SessionImplementor session, DataSource source) throws SQLException {
 		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
-		Settings settings = HibernateSessions.isIdle(session) ? reset(connection.getPhysicalConnection(), source)
-				: null;
+		boolean idle = HibernateSessions.isIdle(session) && connection.getPhysicalJdbcTransaction()
+			.getStatus()
+			.isNotOneOf(TransactionStatus.FAILED_COMMIT, TransactionStatus.FAILED_ROLLBACK);
+		// Hibernate selects the tenant's database for each new connection.
+		boolean anyDatabase = session.getFactory().getSessionFactoryOptions().isMultiTenancyEnabled();
+		Settings settings = idle ? reset(connection.getPhysicalConnection(), source, anyDatabase) : null;
 		if (settings == null) {
 			return null;
 		}
@@ -123,7 +130,7 @@ public final class SharedConnections {
 		Method setConnection = ConnectionHolder.class.getDeclaredMethod("setConnection", Connection.class);
 		setConnection.setAccessible(true);
 		Connection connection = holder.getConnection();
-		Settings settings = reset(connection, source);
+		Settings settings = reset(connection, source, false);
 		if (settings == null) {
 			return null;
 		}
@@ -142,10 +149,11 @@ public final class SharedConnections {
 	 * Prepares a connection for its return to the pool.
 	 * @return its previous settings, or {@code null} if the thread must keep it
 	 */
-	private @Nullable Settings reset(Connection connection, DataSource source) throws SQLException {
+	private @Nullable Settings reset(Connection connection, DataSource source, boolean anyDatabase)
+			throws SQLException {
 		if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder && holder.isOpen()
 				|| !IdleConnections.isFetched(connection)
-				|| !Database.isSingle(source, false) && !Database.of(connection, true).equals(this.database)) {
+				|| !anyDatabase && !Database.of(connection, true).equals(this.database)) {
 			return null;
 		}
 		// Reading the isolation level can cost a round trip.
@@ -157,11 +165,13 @@ public final class SharedConnections {
 		}
 		commit(connection);
 		this.defaults.applyTo(connection, settings);
-		if (this.warned.compareAndSet(false, true)) {
+		long due = this.nextWarning.get();
+		long now = System.nanoTime();
+		if (now - due >= 0 && this.nextWarning.compareAndSet(due, now + TimeUnit.MINUTES.toNanos(1))) {
 			logger.warn("The connection pool is exhausted, so callers return their idle connections while they wait"
 					+ " for the lock store. State on these connections, such as a session variable, is lost. If"
 					+ " requests depend on such state, give the lock store a dedicated pool with a @LockDataSource"
-					+ " bean. This warning is logged only once.");
+					+ " bean. This warning is logged at most once per minute.");
 		}
 		return settings;
 	}

@@ -17,9 +17,9 @@ import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.call.SharedPool;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.internal.PooledStore;
-import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 

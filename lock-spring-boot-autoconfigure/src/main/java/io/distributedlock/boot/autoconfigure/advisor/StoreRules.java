@@ -10,7 +10,7 @@ import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
-import io.distributedlock.spi.internal.SharedPool;
+import io.distributedlock.call.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +38,7 @@ final class StoreRules {
 	void checkLatency(StoreActivity now, StoreActivity before, @Nullable SharedPool pool) {
 		if (pool != null && pool.wasExhaustedWithin(Usage.PERIOD.multipliedBy(2))) {
 			this.findings.add(Rule.POOL_EXHAUSTED, now.store(),
-					"Lock commands had to wait, because the store's connection pool had no free connection.",
-					SharedPool.ADVICE);
+					"Lock commands had to wait for a connection of the store's pool.", SharedPool.ADVICE);
 			return;
 		}
 		long commands = now.answered() - before.answered();

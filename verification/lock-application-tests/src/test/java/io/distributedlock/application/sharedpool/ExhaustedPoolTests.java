@@ -66,6 +66,16 @@ class ExhaustedPoolTests {
 	}
 
 	@Test
+	void requestKeepsAConnectionWithAnotherSchema() {
+		underLock("spring.datasource.hikari.schema=public", (lease) -> {
+			this.application.entities.unwrap(Session.class).doWork((connection) -> connection.setSchema("pg_catalog"));
+			Object connection = connection();
+			closeWhileOccupied(lease, "dataSource", ALL - 1);
+			assertThat(connection()).isSameAs(connection);
+		});
+	}
+
+	@Test
 	void openStreamKeepsItsConnection() {
 		underLock("distributed-lock.enabled=true", (lease) -> {
 			try (Stream<Article> articles = this.application.entities.unwrap(Session.class)

@@ -1,4 +1,4 @@
-package io.distributedlock.spi.internal;
+package io.distributedlock.call;
 
 import java.time.Duration;
 import java.util.Map;
@@ -16,15 +16,12 @@ import org.jspecify.annotations.Nullable;
 public final class SharedPool {
 
 	/** The remedy for an exhausted pool. */
-	public static final String ADVICE = "Acquire locks outside of transactions, and give the lock store a dedicated"
-			+ " pool (with Spring Boot, a @LockDataSource bean), or enlarge its pool.";
-
-	/** The nanoseconds between two checks of a caller that has an idle connection. */
-	public static final long CHECK_INTERVAL = 2_000_000;
+	public static final String ADVICE = "If the pool is exhausted, give the lock store a dedicated pool (with Spring"
+			+ " Boot, a @LockDataSource bean). If it already has one, enlarge that pool.";
 
 	private static final long TOLERATED_WAIT = 200_000_000;
 
-	/** For this long after an exhaustion, a full pool is not tolerated. */
+	/** For this long after an exhaustion, no wait of the store is tolerated. */
 	private static final Duration OVERLOAD = Duration.ofSeconds(10);
 
 	/** The store's threads that are waiting for a connection, and since when. */
@@ -65,10 +62,11 @@ public final class SharedPool {
 	}
 
 	public boolean needsConnection() {
-		boolean overloaded = wasExhaustedWithin(OVERLOAD);
-		long limit = System.nanoTime() - (overloaded ? CHECK_INTERVAL : TOLERATED_WAIT);
-		boolean waiting = this.borrowers.values().stream().anyMatch((since) -> since - limit < 0);
-		return waiting ? checkExhausted() : overloaded && this.full.getAsBoolean();
+		long limit = System.nanoTime() - TOLERATED_WAIT;
+		if (this.borrowers.values().stream().anyMatch((since) -> since - limit < 0)) {
+			return checkExhausted();
+		}
+		return !this.borrowers.isEmpty() && wasExhaustedWithin(OVERLOAD) && this.full.getAsBoolean();
 	}
 
 	/** Returns whether all connections are in use, and records that. */
