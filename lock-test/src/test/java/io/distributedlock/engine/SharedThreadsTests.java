@@ -8,10 +8,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.stream.IntStream;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
@@ -24,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -97,33 +92,6 @@ class SharedThreadsTests extends EngineFixture {
 	}
 
 	@Test
-	void reentryOnTheCommonPoolIsReportedOnceForEachName() throws Exception {
-		Logger logger = (Logger) LoggerFactory.getLogger(LockEngine.class);
-		Level level = logger.getLevel();
-		ListAppender<ILoggingEvent> log = new ListAppender<>();
-		log.start();
-		logger.addAppender(log);
-		logger.setLevel(Level.WARN);
-		try {
-			reenter(LockRequest.of("elsewhere"));
-			CompletableFuture.runAsync(() -> {
-				this.engine.execute(LockRequest.of("single"), Lease::isHeld);
-				reenter(LockRequest.of("order", 1));
-				reenter(LockRequest.of("order", 2));
-			}, ForkJoinPool.commonPool()::execute).get();
-		}
-		finally {
-			logger.detachAppender(log);
-			logger.setLevel(level);
-		}
-		assertThat(log.list).extracting(ILoggingEvent::getFormattedMessage)
-			.filteredOn((message) -> message.contains("ForkJoinPool"))
-			.singleElement()
-			.asString()
-			.contains("'order:1'", "nested call is harmless", "executor");
-	}
-
-	@Test
 	void callbackThreadDoesNotKeepTheValuesOfItsCreator() throws Exception {
 		FutureTask<String> seen = new FutureTask<>(this.tenant::get);
 		onThread(() -> {
@@ -147,10 +115,6 @@ class SharedThreadsTests extends EngineFixture {
 			}
 			return null;
 		}).get();
-	}
-
-	private void reenter(LockRequest request) {
-		this.engine.execute(request, (outer) -> this.engine.execute(request, Lease::isHeld));
 	}
 
 }

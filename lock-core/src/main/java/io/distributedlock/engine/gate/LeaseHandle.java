@@ -81,6 +81,9 @@ public sealed class LeaseHandle implements Lease, CancellableMinHold, UnlockRepo
 	/** See {@link Waiter#key}. Written before the caller receives this lease. */
 	@Nullable LockKey key;
 
+	/** See {@link Waiter#task}. Written before the caller receives this lease. */
+	@Nullable PoolTask task;
+
 	LeaseHandle(Hold hold, boolean reads, HoldTerms asked) {
 		this.hold = hold;
 		this.reads = reads;

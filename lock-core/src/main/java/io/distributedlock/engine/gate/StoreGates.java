@@ -8,8 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -17,10 +15,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
+import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.store.AnswerWait;
@@ -69,8 +67,6 @@ public final class StoreGates implements SignalReceiver {
 	private final AtomicBoolean warnedOfFairQueue = new AtomicBoolean();
 
 	private final Set<String> warnedOfPassedLease = ConcurrentHashMap.newKeySet();
-
-	private final Set<String> warnedOfCommonPool = ConcurrentHashMap.newKeySet();
 
 	final RateLimit unlockWarnings;
 
@@ -217,10 +213,16 @@ public final class StoreGates implements SignalReceiver {
 	 * A caller whose owner has lost the lock and not closed all its leases is refused
 	 * (rule E11).
 	 * @throws IllegalStateException if the owner reads and wants to write, or has a
-	 * permit and wants more
+	 * permit and wants more, or if the caller runs inside the holder's wait
 	 */
 	public KeyGate enter(LockKey key, Waiter waiter) {
+		return enter(key, waiter, PoolTask.current());
+	}
+
+	/** Does the same for a caller whose task is already known. */
+	public KeyGate enter(LockKey key, Waiter waiter, @Nullable PoolTask task) {
 		waiter.key = key;
+		waiter.task = task;
 		LeaseHandle open = openLease(key, waiter.owner);
 		if (open != null && open.isOpenAfterLoss()) {
 			waiter.refuse(open.stillOpen());
@@ -231,9 +233,6 @@ public final class StoreGates implements SignalReceiver {
 		if (gate == null) {
 			waiter.overLimit = waiter.profile.waits() && this.waiters.get() >= this.context.options().maxWaiters();
 			gate = waiter.profile.isAlone() ? enterAlone(key, waiter) : enterSideGate(key, waiter);
-		}
-		else if (ForkJoinTask.getPool() == ForkJoinPool.commonPool() && !LockContext.owner().leases(key).isEmpty()) {
-			warnOfCommonPool(key);
 		}
 		if (open != null && waiter.isWaiting() && open.isOpenAfterLoss()) {
 			// It was lost just now, and the caller would wait for what it must not have.
@@ -260,18 +259,6 @@ public final class StoreGates implements SignalReceiver {
 						+ " later callers of other instances can overtake those beyond that number. If that order"
 						+ " matters, limit the number of concurrent calls. This warning is logged once.",
 						AskSchedule.PLACES, key.toDisplayString());
-		}
-	}
-
-	private void warnOfCommonPool(LockKey key) {
-		if (this.warnedOfCommonPool.size() < MAX_WARNINGS && this.warnedOfCommonPool.add(key.name())) {
-			EngineLog.logger.atWarn()
-				.addKeyValue("lock.key", key.id())
-				.log("Lock '{}' was re-entered on a thread of the common ForkJoinPool. A nested call is harmless."
-						+ " But while such a thread waits, for example in join() or in a RedisTemplate call, it runs"
-						+ " other tasks, which re-enter its locks instead of being excluded. Pass an executor to"
-						+ " runAsync, supplyAsync and similar methods. This warning is logged once for each lock name.",
-						key.toDisplayString());
 		}
 	}
 
@@ -373,6 +360,7 @@ public final class StoreGates implements SignalReceiver {
 	 */
 	private @Nullable KeyGate reenter(LockKey key, Waiter waiter) {
 		List<LeaseHandle> open = openLeases(key, waiter.owner);
+		open.forEach((held) -> rejectOtherTask(held, waiter));
 		Effects effects = new Effects(key);
 		KeyGate deciding = null;
 		mutex(key).lock();
@@ -389,6 +377,17 @@ public final class StoreGates implements SignalReceiver {
 		}
 		effects.run();
 		return deciding;
+	}
+
+	/** Such a task cannot wait either, because the holder resumes only after it. */
+	private static void rejectOtherTask(LeaseHandle held, Waiter waiter) {
+		if (waiter.task != null && waiter.task.runsInsideWaitOf(held) && held.isHeld()
+				&& (held.mode() == LockMode.WRITE || !waiter.profile.reads())) {
+			throw new IllegalStateException("Lock '" + held.key().toDisplayString()
+					+ "' is held by another task on this thread. While that task waits, its ForkJoinPool runs this"
+					+ " task, which would not be excluded. Pass an executor that is not a ForkJoinPool to runAsync"
+					+ " and supplyAsync, and use that executor instead of a parallel stream.");
+		}
 	}
 
 	/**

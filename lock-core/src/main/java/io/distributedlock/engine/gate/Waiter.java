@@ -101,6 +101,9 @@ public final class Waiter {
 	/** The key with all its parts. Set before the caller enters a gate. */
 	@Nullable LockKey key;
 
+	/** Null outside a {@code ForkJoinPool}. Set before the caller enters a gate. */
+	@Nullable PoolTask task;
+
 	private Waiter(LockOwner owner, boolean sharesOwner, Profile profile, long now, long commandTimeout,
 			@Nullable Thread thread, @Nullable CompletableFuture<LeaseHandle> future, @Nullable Runnable ahead) {
 		this.owner = owner;
@@ -222,6 +225,7 @@ public final class Waiter {
 		}
 		granted.waitedFor = this.waitedFor;
 		granted.key = this.key;
+		granted.task = this.task;
 		this.lease = granted;
 		if (STATE.compareAndSet(this, State.WAITING, State.GRANTED)) {
 			return true;

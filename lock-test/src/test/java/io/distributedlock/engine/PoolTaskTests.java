@@ -1,0 +1,189 @@
+package io.distributedlock.engine;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
+import io.distributedlock.LockMode;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+/**
+ * Tests the tasks that a {@code ForkJoinPool} runs inside a holder's wait. They fail if a
+ * JDK renames the methods by which the engine recognizes such a task.
+ */
+@Timeout(60)
+class PoolTaskTests extends EngineFixture {
+
+	private final ForkJoinPool pool = new ForkJoinPool(1);
+
+	@AfterEach
+	void stopPool() {
+		this.pool.shutdownNow();
+	}
+
+	static Stream<Arguments> conflicts() {
+		LockRequest read = stock().withMode(LockMode.READ);
+		return Stream.of(Arguments.of(stock(), stock()), Arguments.of(stock(), read), Arguments.of(read, stock()),
+				Arguments.of(stock().withPermits(2), stock().withPermits(2)));
+	}
+
+	@ParameterizedTest
+	@MethodSource("conflicts")
+	void taskInsideTheWaitIsRejected(LockRequest held, LockRequest wanted) throws Exception {
+		holding(held, () -> {
+			insideWait(() -> assertRejected(() -> this.engine.acquire(wanted)));
+			enter(held);
+		});
+		assertThat(storeIsEmpty()).isTrue();
+	}
+
+	@Test
+	void everyFormOfAcquisitionIsRejected() throws Exception {
+		List<LockRequest> batch = List.of(LockRequest.of("order"), stock());
+		holding(stock(), () -> insideWait(() -> {
+			assertRejected(() -> this.engine.acquireAll(batch));
+			assertRejected(() -> this.engine.tryAcquireEach(batch));
+			assertRejected(() -> this.engine.asLock(stock()).tryLock());
+			assertRejected(() -> this.engine.acquireAsync(stock().withOwner(LockContext.owner().forCall("method"))));
+		}));
+		assertThat(storeIsEmpty()).isTrue();
+	}
+
+	@Test
+	void taskInsideAWaitReentersItsOwnLockAndExcludesFurtherTasks() throws Exception {
+		holding(LockRequest.of("order"), () -> insideWait(() -> {
+			Lease lease = this.engine.acquire(stock());
+			enter(stock());
+			insideWait(() -> assertRejected(() -> enter(stock())));
+			lease.close();
+		}));
+	}
+
+	@Test
+	void readersShareTheLock() throws Exception {
+		LockRequest read = stock().withMode(LockMode.READ);
+		holding(read, () -> insideWait(() -> enter(read)));
+	}
+
+	@Test
+	void taskThatWasGivenAnOwnerReenters() throws Exception {
+		LockRequest shared = stock().withOwner(LockOwner.create("shared"));
+		holding(shared, () -> insideWait(() -> enter(shared)));
+		holding(stock(), () -> {
+			LockOwner task = LockContext.owner().forTask();
+			insideWait(() -> {
+				LockContext.Scope scope = LockContext.resume(task);
+				try (scope) {
+					enter(stock());
+				}
+			});
+		});
+	}
+
+	@Test
+	void subtasksOfTheHolderReenter() throws Exception {
+		holding(stock(), () -> {
+			ForkJoinTask.adapt(() -> enter(stock())).fork().join();
+			IntStream.range(0, 8).parallel().forEach((item) -> enter(stock()));
+		});
+	}
+
+	@Test
+	void taskInsideAWaitForAnIdlePoolIsRejected() throws Exception {
+		holding(stock(), () -> {
+			ForkJoinTask<?> other = ForkJoinTask.adapt(() -> assertRejected(() -> enter(stock()))).fork();
+			ForkJoinTask.helpQuiesce();
+			other.join();
+		});
+	}
+
+	@Test
+	void taskInsideTheJoinOfAStolenTaskIsRejected() throws Exception {
+		ForkJoinPool two = new ForkJoinPool(2);
+		AtomicBoolean stolen = new AtomicBoolean();
+		ForkJoinTask<?> other = ForkJoinTask.adapt(() -> assertRejected(() -> enter(stock())));
+		ForkJoinTask<?> awaited = ForkJoinTask.adapt(() -> {
+			other.fork();
+			stolen.set(true);
+			eventually().until(other::isDone);
+		});
+		try {
+			CompletableFuture.runAsync(() -> this.engine.execute(stock(), (lease) -> {
+				awaited.fork();
+				eventually().untilTrue(stolen);
+				awaited.join();
+				return other.join();
+			}), two).get();
+		}
+		finally {
+			two.shutdownNow();
+		}
+	}
+
+	@Test
+	void parallelStreamOfLockedCallsLosesNoUpdate() {
+		AtomicInteger counter = new AtomicInteger();
+		IntStream.range(0, 50)
+			.parallel()
+			.forEach((item) -> this.engine.execute(stock().withWaitTime(Duration.ofSeconds(30)), (lease) -> {
+				int before = counter.get();
+				new CompletableFuture<>().completeOnTimeout(item, 1, TimeUnit.MILLISECONDS).join();
+				enter(stock());
+				return counter.getAndSet(before + 1);
+			}));
+		assertThat(counter).hasValue(50);
+	}
+
+	private void holding(LockRequest request, Runnable work) throws Exception {
+		CompletableFuture.runAsync(() -> this.engine.execute(request, (lease) -> {
+			work.run();
+			return true;
+		}), this.pool).get();
+	}
+
+	private void insideWait(Runnable task) {
+		Thread waiting = Thread.currentThread();
+		// On JDK 17, a future runs the tasks of its default executor.
+		new CompletableFuture<Boolean>() {
+
+			@Override
+			public ForkJoinPool defaultExecutor() {
+				return PoolTaskTests.this.pool;
+			}
+
+		}.completeAsync(() -> {
+			assertThat(Thread.currentThread()).isSameAs(waiting);
+			task.run();
+			return true;
+		}).join();
+	}
+
+	private void enter(LockRequest request) {
+		this.engine.acquire(request).close();
+	}
+
+	private static void assertRejected(ThrowingCallable call) {
+		assertThatIllegalStateException().isThrownBy(call).withMessageContainingAll("'stock:42'", "Pass an executor");
+	}
+
+}
