@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.time.LocalDateTime;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TimeZone;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,22 +39,24 @@ public final class ScheduledJobs {
 			.collect(Collectors.groupingBy((lock) -> lock.operation().method()))
 			.values()) {
 			if (job.stream().allMatch(ScheduledJobs::isPlain)) {
-				warn(job.get(0).operation(), new EmbeddedValueResolver(beans));
+				warn(job.get(0).operation(), job.stream().anyMatch(MethodLock::explicitWaitTime),
+						new EmbeddedValueResolver(beans));
 			}
 		}
 	}
 
 	private static boolean isPlain(MethodLock lock) {
 		LockSettings settings = lock.operation().settings();
-		return lock.operation().scheduled() && !lock.explicitWaitTime() && !lock.operation().keeps()
-				&& Duration.ZERO.equals(settings.minHold()) && lock.operation().mode() == LockMode.WRITE
-				&& Objects.equals(settings.permits(), 1);
+		return lock.operation().scheduled() && (!lock.explicitWaitTime() || Duration.ZERO.equals(settings.waitTime()))
+				&& !lock.operation().keeps() && Duration.ZERO.equals(settings.minHold())
+				&& lock.operation().mode() == LockMode.WRITE && Objects.equals(settings.permits(), 1);
 	}
 
-	private static void warn(LockOperation job, StringValueResolver values) {
-		long minHold = AnnotatedElementUtils.findMergedRepeatableAnnotations(job.method(), Scheduled.class)
-			.stream()
-			.flatMap((schedule) -> intervals(schedule, values))
+	// A poller with a fixed rate or delay may omit the wait only to prevent overlaps.
+	private static void warn(LockOperation job, boolean onlyCron, StringValueResolver values) {
+		Set<Scheduled> schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(job.method(), Scheduled.class);
+		long minHold = schedules.stream()
+			.flatMap((schedule) -> intervals(schedule, onlyCron, values))
 			.mapToLong((interval) -> interval.toMillis() * 9 / 10)
 			.min()
 			.orElse(0);
@@ -60,26 +64,48 @@ public final class ScheduledJobs {
 			String text = (minHold % 1000 == 0) ? minHold / 1000 + "s" : minHold + "ms";
 			LoggerFactory.getLogger(ScheduledJobs.class)
 				.warn("{} is scheduled on every instance, and the lock '{}' only makes the instances run it in turn."
-						+ " To run it on one instance, set these attributes of @DistributedLock: waitTime = \"0s\", minHold = \"{}\"{}, onFailure = OnFailure.SKIP.{}"
-						+ " If every instance should run it, set only waitTime, for example to \"3s\", which silences this warning.",
+						+ " To run it on one instance, set these attributes of @DistributedLock: waitTime = \"0s\", minHold = \"{}\"{}, onFailure = OnFailure.SKIP.{}{}"
+						+ " If every instance should run it, set only a waitTime above zero, such as \"3s\", which silences this warning.",
 						job.location(), Printable.of(job.name()), text,
 						(minHold > Objects.requireNonNull(job.settings().maxHold()).toMillis())
 								? ", maxHold = \"" + text + "\"" : "",
 						(job.returnType().isPrimitive() && job.returnType() != void.class)
-								? " Also change the return type to void." : "");
+								? " Also change the return type to void." : "",
+						(schedules.size() == 1 && job.key().isEmpty() && !job.locksSeveral())
+								? dateAdvice(schedules.iterator().next(), values) : "");
 		}
 	}
 
-	private static Stream<Duration> intervals(Scheduled schedule, StringValueResolver values) {
+	private static String dateAdvice(Scheduled schedule, StringValueResolver values) {
+		try {
+			String zone = Objects.toString(values.resolveStringValue(schedule.zone()), "");
+			return intervals(Objects.toString(values.resolveStringValue(schedule.cron()), ""))
+				.anyMatch((interval) -> interval.toDays() == 0)
+						? ""
+						: " An instance that is delayed for longer repeats the run. Unless other methods share this lock,"
+								+ " prevent that by replacing minHold with key = \"T(java.time.LocalDate).now("
+								+ (zone.isEmpty() ? ""
+										: "T(java.time.ZoneId).of('" + TimeZone.getTimeZone(zone).toZoneId() + "')")
+								+ ")\", keepFor = \"36h\".";
+		}
+		catch (IllegalArgumentException | BeansException ex) {
+			// The schedule has no cron expression, or its zone cannot be resolved.
+			return "";
+		}
+	}
+
+	private static Stream<Duration> intervals(Scheduled schedule, boolean onlyCron, StringValueResolver values) {
 		try {
 			String cron = Objects.toString(values.resolveStringValue(schedule.cron()), "");
 			String text = Objects
 				.toString(values.resolveStringValue(schedule.fixedRateString() + schedule.fixedDelayString()), "");
 			long amount = text.matches("\\d+") ? Long.parseLong(text)
 					: Math.max(schedule.fixedRate(), schedule.fixedDelay());
-			// Cron triggers fire together on all instances, so a short period is
-			// sufficient.
-			return !cron.isEmpty() ? Stream.concat(intervals(cron), Stream.of(Duration.ofMinutes(1))) : Stream
+			if (!cron.isEmpty()) {
+				// Another job can delay a trigger. One hour is the default maxHold.
+				return Stream.concat(intervals(cron), Stream.of(Duration.ofHours(1)));
+			}
+			return onlyCron ? Stream.empty() : Stream
 				.of((amount >= 0) ? Duration.of(amount, schedule.timeUnit().toChronoUnit()) : DurationText.parse(text));
 		}
 		catch (IllegalArgumentException | BeansException ex) {

@@ -30,7 +30,8 @@ class ScheduledJobWarningTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			cron=0 0 2 * * *    | minHold = "54s"
+			cron=0 0 2 * * *    | minHold = "3240s"
+			cron=0 */5 * * * *  | minHold = "270s"
 			cron=*/10 * * * * * | minHold = "9s"
 			rate=2              | minHold = "1800ms"
 			rate=#{5 * 2}       | minHold = "9s"
@@ -42,6 +43,28 @@ class ScheduledJobWarningTests {
 			assertThat(warnings(output)).singleElement()
 				.asString()
 				.contains("Plain.run()", "'job'", "waitTime = \"0s\", " + period + ", onFailure = OnFailure.SKIP.");
+		});
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "cron=0 * * * * *, 1", "rate=60, 0" })
+	void zeroWaitTimeIsReportedOnlyForACronJob(String schedule, int expected, CapturedOutput output) {
+		this.runner.withBean(Plain.class)
+			.withPropertyValues("job." + schedule, "distributed-lock.locks.job.wait-time=0s")
+			.run((context) -> {
+				assertThat(context).hasNotFailed();
+				assertThat(warnings(output)).hasSize(expected).noneMatch((line) -> line.contains("LocalDate"));
+			});
+	}
+
+	@Test
+	void suggestedKeyOfADailyJobSkipsASecondRun(CapturedOutput output) {
+		this.runner.withBean(Daily.class).run((context) -> {
+			assertThat(warnings(output)).singleElement()
+				.asString()
+				.contains("key = \"" + Daily.KEY + "\", keepFor = \"36h\"");
+			Daily job = context.getBean(Daily.class);
+			assertThat(job.corrected()).matches("corrected:\\d{4}-\\d\\d-\\d\\d").isNotEqualTo(job.corrected());
 		});
 	}
 
@@ -93,6 +116,23 @@ class ScheduledJobWarningTests {
 				onFailure = OnFailure.SKIP)
 		public String run() {
 			return "ran";
+		}
+
+	}
+
+	static class Daily {
+
+		static final String KEY = "T(java.time.LocalDate).now(T(java.time.ZoneId).of('Asia/Tokyo'))";
+
+		@Scheduled(cron = "0 0 2 * * *", zone = "Asia/Tokyo")
+		@DistributedLock(name = "plain", waitTime = "0s", onFailure = OnFailure.SKIP)
+		public void plain() {
+		}
+
+		@Scheduled(cron = "0 0 2 * * *", zone = "Asia/Tokyo")
+		@DistributedLock(name = "corrected", waitTime = "0s", key = KEY, keepFor = "36h", onFailure = OnFailure.SKIP)
+		public String corrected() {
+			return AuditedApplications.heldLocks().get(0);
 		}
 
 	}
