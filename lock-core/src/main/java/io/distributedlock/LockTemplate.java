@@ -130,9 +130,9 @@ public interface LockTemplate {
 	 * @throws LockStoreException if a store could not be asked; nothing is held
 	 * @throws LockLostException if a lock was lost before all were held, and there is no
 	 * wait time left to begin again; or as with {@link #acquire}; nothing is held
-	 * @throws IllegalArgumentException if there are no requests or more than 100,000, two
-	 * ask for one lock with different settings, they have different owners, or as with
-	 * {@link #acquire}
+	 * @throws IllegalArgumentException if there are no requests or more than 100,000
+	 * distinct keys, two ask for one lock with different settings, they have different
+	 * owners, or as with {@link #acquire}
 	 */
 	MultiLease acquireAll(Collection<LockRequest> requests);
 
@@ -176,8 +176,8 @@ public interface LockTemplate {
 	 * nothing is held then
 	 * @throws LockLostException as with {@link #acquire}, for any of the locks; nothing
 	 * is held then
-	 * @throws IllegalArgumentException if there are more than 100,000 requests, if they
-	 * have different owners or contradict each other for the same lock, or as with
+	 * @throws IllegalArgumentException if there are more than 100,000 distinct keys, if
+	 * they have different owners or contradict each other for the same lock, or as with
 	 * {@link #acquire}
 	 */
 	List<LockOutcome> tryAcquireEach(Collection<LockRequest> requests);

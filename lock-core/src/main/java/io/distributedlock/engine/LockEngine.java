@@ -217,7 +217,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private Collection<LockRequest> scope(Collection<LockRequest> requests) {
-		BatchLimit.check(requests.size(), () -> requests.iterator().next().key().name());
+		BatchLimit.check(requests, LockRequest::key, () -> requests.iterator().next().key().name());
 		LockTenantResolver resolver = this.tenantResolver;
 		return (resolver != null) ? TenantKeys.scope(resolver, requests, resolver::currentTenant) : requests;
 	}

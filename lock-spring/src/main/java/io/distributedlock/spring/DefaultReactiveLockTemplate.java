@@ -93,7 +93,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	}
 
 	private static List<LockRequest> atLeastOne(Collection<LockRequest> requests) {
-		BatchLimit.check(requests.size(), () -> requests.iterator().next().key().name());
+		BatchLimit.check(requests, LockRequest::key, () -> requests.iterator().next().key().name());
 		List<LockRequest> asked = List.copyOf(requests);
 		if (asked.isEmpty()) {
 			throw new IllegalArgumentException("There are no lock requests. Pass at least one request.");

@@ -119,8 +119,15 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 	}
 
 	@Test
-	void tooManyKeysAreRejectedBeforeTheyAreConverted() {
-		assertThat(this.bank.futureOnce(Collections.nCopies(1_000_000, " "))).failsWithin(PATIENCE)
+	void repeatedKeysCountOnce() {
+		this.target.work.complete("done");
+		assertThat(this.bank.futureOnce(Collections.nCopies(120_000, "a"))).succeedsWithin(PATIENCE);
+	}
+
+	@Test
+	void tooManyKeysAreRejectedBeforeTheRestIsConverted() {
+		List<String> ids = IntStream.range(0, 1_000_000).mapToObj((id) -> (id <= 100_000) ? "id" + id : " ").toList();
+		assertThat(this.bank.futureOnce(ids)).failsWithin(PATIENCE)
 			.withThrowableThat()
 			.withCauseInstanceOf(IllegalArgumentException.class)
 			.withMessageContaining("more than 100000 keys");

@@ -18,6 +18,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
+import io.distributedlock.call.BatchLimit;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;
@@ -173,12 +174,17 @@ class LargeBatchTests extends VirtualTimeFixture {
 
 	@Test
 	void tooManyKeysAreRejected() {
-		List<LockRequest> requests = Collections.nCopies(100_001, stock());
+		List<LockRequest> requests = IntStream.range(0, 100_001).mapToObj((id) -> LockRequest.of("stock", id)).toList();
 		assertThatIllegalArgumentException().isThrownBy(() -> this.engine.acquireAll(requests))
 			.withMessageContainingAll("'stock'", "100000");
 		assertThatIllegalArgumentException().isThrownBy(() -> this.engine.acquireAllAsync(requests));
 		assertThatIllegalArgumentException().isThrownBy(() -> this.engine.tryAcquireEach(requests));
-		assertThat(this.engine.acquireAll(requests.subList(0, 100_000)).release()).isTrue();
+		BatchLimit.check(IntStream.range(0, 200_000).boxed().toList(), (id) -> id / 2, () -> "exactly at the limit");
+	}
+
+	@Test
+	void repeatedKeysCountOnce() {
+		assertThat(this.engine.acquireAll(Collections.nCopies(120_000, stock())).release()).isTrue();
 	}
 
 	private static List<LockRequest> requests(int count, LockRequest kind) {

@@ -3,14 +3,14 @@ package io.distributedlock.spring.method;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 import io.distributedlock.LockException;
@@ -192,8 +192,7 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 		if (!this.parts.isEmpty()) {
 			return requestsOfParts(target, arguments);
 		}
-		List<@Nullable Object> keys = new ArrayList<>();
-		List<LockExpression> origins = new ArrayList<>();
+		Set<LockKey> keys = new LinkedHashSet<>();
 		for (LockExpression expression : this.lockAll) {
 			Object value = ObjectUtils.unwrapOptional(evaluate(expression, target, arguments));
 			if (value instanceof Map) {
@@ -201,19 +200,16 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 						+ expression + "\" is a map, not a collection of keys. Append .keySet() to the expression.");
 			}
 			if (value instanceof Iterable<?> several) {
-				for (Object each : several) {
-					keys.add(each);
-					BatchLimit.check(keys.size(), this::name);
-				}
+				several.forEach((each) -> addKey(keys, expression, each));
 			}
 			else if (ObjectUtils.isArray(value)) {
-				BatchLimit.check(keys.size() + Array.getLength(value), this::name);
-				keys.addAll(Arrays.asList(ObjectUtils.toObjectArray(value)));
+				for (int i = 0; i < Array.getLength(value); i++) {
+					addKey(keys, expression, Array.get(value, i));
+				}
 			}
 			else {
-				keys.add(value);
+				addKey(keys, expression, value);
 			}
-			origins.addAll(Collections.nCopies(keys.size() - origins.size(), expression));
 		}
 		if (keys.isEmpty()) {
 			throw new IllegalArgumentException("No keys for @DistributedLock on " + this.location + " (lockAll = "
@@ -225,17 +221,18 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 						.collect(Collectors.joining(" or "))
 					+ "\".");
 		}
-		List<LockRequest> requests = new ArrayList<>(keys.size());
-		for (int i = 0; i < keys.size(); i++) {
-			try {
-				requests.add(request(LockKey.of(this.name, origins.get(i).toKeyPart(keys.get(i)))));
-			}
-			catch (IllegalArgumentException ex) {
-				throw new IllegalArgumentException("No key for @DistributedLock on " + this.location + " (lockAll = "
-						+ this.lockAll + "): " + ex.getMessage(), ex);
-			}
+		return keys.stream().map(this::request).toList();
+	}
+
+	private void addKey(Set<LockKey> keys, LockExpression origin, @Nullable Object value) {
+		try {
+			keys.add(LockKey.of(this.name, origin.toKeyPart(value)));
 		}
-		return requests;
+		catch (IllegalArgumentException ex) {
+			throw new IllegalArgumentException("No key for @DistributedLock on " + this.location + " (lockAll = "
+					+ this.lockAll + "): " + ex.getMessage(), ex);
+		}
+		BatchLimit.check(keys.size(), this::name);
 	}
 
 	// If two annotations yield the same lock, the stronger request is used.
