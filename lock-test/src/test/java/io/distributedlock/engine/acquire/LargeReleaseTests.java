@@ -13,6 +13,7 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,12 +50,12 @@ class LargeReleaseTests extends VirtualTimeFixture {
 		assertThat(leases.leases()).extracting(Lease::state).containsOnly(LeaseState.RELEASED);
 	}
 
-	@ParameterizedTest(name = "asynchronous: {0}")
-	@ValueSource(booleans = { false, true })
-	void lossInALaterSliceIsReported(boolean asynchronous) throws Exception {
+	@ParameterizedTest(name = "asynchronous: {0}, lost lease: {1}")
+	@CsvSource({ "false, 0", "true, 0", "false, 1500", "true, 1500" })
+	void lossInALaterSliceIsReported(boolean asynchronous, int index) throws Exception {
 		MultiLease leases = acquire();
-		Lease releasedLast = leases.leases().get(0);
-		this.engine.forceRelease(releasedLast.key(), null, releasedLast.fencingToken());
+		Lease lost = leases.leases().get(index);
+		this.engine.forceRelease(lost.key(), null, lost.fencingToken());
 		assertThat(release(leases, asynchronous)).isFalse();
 		assertThat(storeIsEmpty()).isTrue();
 	}
