@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 
 import io.distributedlock.LockOwner;
 import io.distributedlock.LossReason;
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.store.StoreCalls;
@@ -67,7 +68,8 @@ public final class Watchdog implements Runnable {
 		this.listeners = listeners;
 		this.callbacks = callbacks;
 		this.wheel = new TimerWheel(TICK, clock.now());
-		this.thread = DaemonThreads.create(clock.scheduler().track(this), name);
+		this.thread = DaemonThreads.create(clock.scheduler().track(ThreadRecovery.restarting(this, () -> this.closed)),
+				name);
 	}
 
 	public void start() {

@@ -3,6 +3,7 @@ package io.distributedlock.engine.time;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.locks.LockSupport;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spi.internal.DaemonThreads;
 
@@ -18,7 +19,7 @@ public class Scheduler implements Ticker {
 	}
 
 	public ScheduledThreadPoolExecutor newTimer(String name) {
-		return new ScheduledThreadPoolExecutor(1, DaemonThreads.withCurrentValues(() -> name));
+		return ThreadRecovery.scheduler(DaemonThreads.withCurrentValues(() -> name));
 	}
 
 	public void park(Object blocker, long nanos) {

@@ -1,13 +1,15 @@
 package io.distributedlock.spi.internal;
 
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-import io.distributedlock.call.Futures;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the threads of the engine and the stores. None of them keeps a JVM alive.
@@ -48,9 +50,9 @@ public final class DaemonThreads {
 
 	/**
 	 * A thread copies the values when it is constructed. An unstarted parent therefore
-	 * preserves them, and runs only to construct one thread and the next parent. The
-	 * mutex admits one request at a time, and the start and the future publish the
-	 * fields.
+	 * preserves them, and runs only to construct one thread and the next parent. A parent
+	 * that fails to construct the next one stays for the next request. The mutex admits
+	 * one request at a time.
 	 */
 	private static final class CapturedValues implements ThreadFactory {
 
@@ -58,28 +60,62 @@ public final class DaemonThreads {
 
 		private final Supplier<String> names;
 
-		private final AtomicReference<Runnable> request = new AtomicReference<>();
+		private final AtomicReference<@Nullable Runnable> request = new AtomicReference<>();
 
-		private Thread parent = newParent();
+		private volatile Thread parent = newParent();
 
 		CapturedValues(Supplier<String> names) {
 			this.names = names;
 		}
 
 		private Thread newParent() {
-			return create(() -> this.request.get().run(), "lock-thread-factory");
+			return create(this::serve, "lock-thread-factory");
+		}
+
+		private void serve() {
+			while (this.parent == Thread.currentThread()) {
+				Runnable next = this.request.getAndSet(null);
+				if (next != null) {
+					next.run();
+				}
+				else {
+					LockSupport.park(this);
+				}
+			}
 		}
 
 		@Override
 		public Thread newThread(Runnable task) {
+			// Neither the failure of this future nor the wait below needs memory.
+			FutureTask<Thread> thread = new FutureTask<>(() -> {
+				this.parent = newParent();
+				return create(task, this.names.get());
+			});
+			Thread caller = Thread.currentThread();
 			this.mutex.lock();
 			try {
-				CompletableFuture<Thread> thread = CompletableFuture.supplyAsync(() -> {
-					this.parent = newParent();
-					return create(task, this.names.get());
-				}, this.request::set);
-				this.parent.start();
-				return Futures.join(thread);
+				Thread current = this.parent;
+				this.request.set(() -> {
+					thread.run();
+					LockSupport.unpark(caller);
+				});
+				if (current.getState() == Thread.State.NEW) {
+					current.start();
+				}
+				LockSupport.unpark(current);
+				boolean interrupted = false;
+				while (!thread.isDone()) {
+					LockSupport.park(this);
+					interrupted |= Thread.interrupted();
+				}
+				if (interrupted) {
+					caller.interrupt();
+				}
+				return thread.get();
+			}
+			catch (ExecutionException | InterruptedException ex) {
+				// A future that is done does not react to an interrupt.
+				throw new IllegalStateException("A thread for distributed locks could not be created", ex);
 			}
 			finally {
 				this.mutex.unlock();

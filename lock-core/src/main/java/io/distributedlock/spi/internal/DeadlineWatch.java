@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.PendingCommand.NoReply;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +57,7 @@ public final class DeadlineWatch implements AutoCloseable {
 		this.onTimeout = onTimeout;
 		this.onClose = onClose;
 		this.periodicTask = periodicTask;
-		this.thread = DaemonThreads.create(this::run, threadName);
+		this.thread = DaemonThreads.create(ThreadRecovery.restarting(this::run, () -> this.closed), threadName);
 	}
 
 	public void start() {
@@ -110,6 +111,10 @@ public final class DeadlineWatch implements AutoCloseable {
 				.log("The deadline of a lock command could not be enforced");
 			return TICK;
 		}
+	}
+
+	public boolean isClosed() {
+		return this.closed;
 	}
 
 	/** Fails all commands that have not ended, and stops the thread. */

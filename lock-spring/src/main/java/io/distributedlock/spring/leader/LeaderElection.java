@@ -22,6 +22,7 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.call.Futures;
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.ttl.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -192,7 +193,8 @@ public class LeaderElection implements SmartLifecycle, DisposableBean, BeanNameA
 		if (!isRunning()) {
 			CompletableFuture<Boolean> stop = new CompletableFuture<>();
 			this.stopRequest = stop;
-			this.latestRun = this.latestRun.whenCompleteAsync((result, failure) -> run(stop, decided),
+			this.latestRun = this.latestRun.whenCompleteAsync(
+					(result, failure) -> ThreadRecovery.restarting(() -> run(stop, decided), stop::isDone).run(),
 					this::startThread);
 		}
 		return decided;

@@ -7,6 +7,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +25,8 @@ public final class Background implements AutoCloseable {
 
 	public Background(String name) {
 		ThreadFactory threads = DaemonThreads.withCurrentValues(() -> "distributed-lock-" + name + "-1");
-		this.executor = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
+		this.executor = ThreadRecovery.scheduler(threads);
+		this.executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
 		this.executor.setRemoveOnCancelPolicy(true);
 	}
 

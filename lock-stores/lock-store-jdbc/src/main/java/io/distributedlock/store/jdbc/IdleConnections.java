@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.Session;
@@ -60,7 +61,8 @@ final class IdleConnections implements AutoCloseable {
 	IdleConnections(Sessions sessions, Duration after, String store) {
 		this.sessions = sessions;
 		this.after = after;
-		this.thread = DaemonThreads.create(this::run, "distributed-lock-" + store + "-idle");
+		this.thread = DaemonThreads.create(ThreadRecovery.restarting(this::run, () -> this.closed),
+				"distributed-lock-" + store + "-idle");
 	}
 
 	void start() {

@@ -7,6 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +23,7 @@ public final class Timers {
 	private final ScheduledThreadPoolExecutor executor;
 
 	public Timers(String name) {
-		this.executor = new ScheduledThreadPoolExecutor(1, (task) -> DaemonThreads.withoutValues(task, name));
+		this.executor = ThreadRecovery.scheduler((task) -> DaemonThreads.withoutValues(task, name));
 		this.executor.setRemoveOnCancelPolicy(true);
 		this.executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
 		this.executor.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);

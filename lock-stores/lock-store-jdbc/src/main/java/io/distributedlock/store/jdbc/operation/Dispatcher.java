@@ -10,10 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -24,6 +21,9 @@ import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
 import io.distributedlock.store.jdbc.operation.WaitingOperations.Batch;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs operations on threads of its own, each with a connection of its own for as long as
@@ -82,7 +82,8 @@ public final class Dispatcher implements AutoCloseable {
 	public void start() {
 		this.deadlines.start();
 		for (int i = 1; i <= this.parallelism; i++) {
-			this.workers.add(OwnThread.start(this.name + "-" + i, this::work));
+			this.workers.add(OwnThread.start(this.name + "-" + i,
+					ThreadRecovery.restarting(this::work, this.deadlines::isClosed)));
 		}
 	}
 
@@ -122,7 +123,8 @@ public final class Dispatcher implements AutoCloseable {
 					serve(batch);
 					continue;
 				}
-				Thread relief = OwnThread.relieve(self.getName(), this::work);
+				Thread relief = OwnThread.relieve(self.getName(),
+						ThreadRecovery.restarting(this::work, this.deadlines::isClosed));
 				if (relief != null) {
 					this.workers.add(relief);
 					this.workers.remove(self);
@@ -144,7 +146,9 @@ public final class Dispatcher implements AutoCloseable {
 			// Also an Error: the callers have to be answered.
 			fail(batch.operations(), StoreFailures.outcomeUnknown("The lock store failed: " + ex, ex));
 		}
-		this.waiting.ended(batch);
+		finally {
+			this.waiting.ended(batch);
+		}
 		if (!left.isEmpty()) {
 			this.waiting.add(Lane.LOOK, left);
 		}

@@ -13,10 +13,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
@@ -28,6 +25,9 @@ import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.MessageTable;
 import io.distributedlock.store.jdbc.sql.MessageTable.Mail;
 import io.distributedlock.store.jdbc.sql.MessageTable.Message;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Messages from JVM to JVM, by which deadlocks are found. PostgreSQL notifies; for the
@@ -97,7 +97,7 @@ public final class Messages implements AutoCloseable {
 	/** Null while there is nothing to do. */
 	private @Nullable Thread thread;
 
-	private boolean closed;
+	private volatile boolean closed;
 
 	/** Something has happened since the thread last looked. */
 	private boolean news;
@@ -160,7 +160,8 @@ public final class Messages implements AutoCloseable {
 			this.news = true;
 			this.pause = SHORTEST;
 			if (this.thread == null) {
-				this.thread = OwnThread.start("distributed-lock-" + this.store + "-messages", this::run);
+				this.thread = OwnThread.start("distributed-lock-" + this.store + "-messages",
+						ThreadRecovery.restarting(this::run, () -> this.closed));
 			}
 			this.wake.signal();
 		}

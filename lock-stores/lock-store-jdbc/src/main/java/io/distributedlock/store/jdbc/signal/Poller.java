@@ -10,10 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.PollingSessions;
@@ -21,6 +18,9 @@ import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.store.jdbc.sql.LockTables.Reservation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks, in one query for all keys that this JVM waits for, which of them are reserved for
@@ -84,6 +84,8 @@ public final class Poller implements AutoCloseable {
 
 	private volatile boolean closed;
 
+	private final Runnable loop = ThreadRecovery.restarting(this::poll, () -> this.closed);
+
 	/**
 	 * Makes the poller.
 	 * @param store name of the store
@@ -104,7 +106,7 @@ public final class Poller implements AutoCloseable {
 	}
 
 	public void start() {
-		this.thread = OwnThread.start(this.name, this::poll);
+		this.thread = OwnThread.start(this.name, this.loop);
 	}
 
 	/** There is something new to wait for. */
@@ -143,7 +145,7 @@ public final class Poller implements AutoCloseable {
 				this.queued = List.of();
 				rest();
 				if (askedAt != 0 && System.nanoTime() - askedAt > this.idle
-						&& OwnThread.relieve(this.name, this::poll) != null) {
+						&& OwnThread.relieve(this.name, this.loop) != null) {
 					return;
 				}
 			}

@@ -12,13 +12,10 @@ import java.util.concurrent.locks.LockSupport;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.DaemonThreads;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.store.jdbc.database.AbortGuard;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
@@ -27,6 +24,9 @@ import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.TableNames;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Listens on the channel of this JVM, on one connection that it keeps. When that breaks
@@ -109,7 +109,8 @@ public final class PostgresListener implements AutoCloseable {
 		this.timeout = options.commandTimeout();
 		this.intervals = intervals;
 		this.turn = turn;
-		this.thread = DaemonThreads.create(this::run, "distributed-lock-" + store + "-listen");
+		this.thread = DaemonThreads.create(ThreadRecovery.restarting(this::run, () -> this.closed),
+				"distributed-lock-" + store + "-listen");
 		this.server = new ListenerServerCheck(sessions, this.timeout, this.thread.getName() + "-other");
 	}
 
@@ -200,6 +201,11 @@ public final class PostgresListener implements AutoCloseable {
 				return refused("A SQL firewall rejects LISTEN at " + this.address + ", so this instance polls for"
 						+ " released locks. Set distributed-lock.jdbc.listen=false to accept that.");
 			}
+			throw ex;
+		}
+		catch (VirtualMachineError ex) {
+			// The connection may still listen, or have an incomplete reply.
+			this.sessions.discard(connection);
 			throw ex;
 		}
 		finally {

@@ -11,6 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
@@ -59,7 +60,8 @@ public final class CleanUp implements AutoCloseable {
 		this.tables = tables;
 		this.after = after;
 		this.timeout = timeout;
-		this.thread = DaemonThreads.create(this::run, "distributed-lock-" + store + "-clean-up");
+		this.thread = DaemonThreads.create(ThreadRecovery.restarting(this::run, () -> this.closed),
+				"distributed-lock-" + store + "-clean-up");
 	}
 
 	public void start() {

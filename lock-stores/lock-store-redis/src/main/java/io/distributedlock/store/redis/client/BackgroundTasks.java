@@ -13,6 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
 
@@ -53,8 +54,8 @@ final class BackgroundTasks {
 	}
 
 	static ScheduledThreadPoolExecutor executor(String name) {
-		ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1,
-				DaemonThreads.withCurrentValues(() -> "distributed-lock-redis-" + name));
+		ScheduledThreadPoolExecutor executor = ThreadRecovery
+			.scheduler(DaemonThreads.withCurrentValues(() -> "distributed-lock-redis-" + name));
 		executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
 		executor.setKeepAliveTime(1, TimeUnit.SECONDS);
 		executor.allowCoreThreadTimeOut(true);

@@ -1,8 +1,9 @@
 package io.distributedlock.store.redis.client;
 
-import io.distributedlock.spi.internal.DaemonThreads;
-
 import java.time.Duration;
+
+import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.spi.internal.DaemonThreads;
 
 /**
  * Listens for the messages of this instance on a thread of its own, and begins anew
@@ -32,7 +33,7 @@ final class BlockingSubscription implements AutoCloseable {
 
 	private void run() {
 		try (this.listening) {
-			listen();
+			ThreadRecovery.restarting(this::listen, () -> this.closed).run();
 		}
 	}
 

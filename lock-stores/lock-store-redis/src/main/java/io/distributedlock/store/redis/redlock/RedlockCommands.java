@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
@@ -74,8 +74,7 @@ public final class RedlockCommands implements AutoCloseable {
 	}
 
 	private static ScheduledExecutorService executor(String purpose) {
-		return Executors.newSingleThreadScheduledExecutor(
-				DaemonThreads.withCurrentValues(() -> "distributed-lock-redlock-" + purpose));
+		return ThreadRecovery.scheduler(DaemonThreads.withCurrentValues(() -> "distributed-lock-redlock-" + purpose));
 	}
 
 	/**

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Sentinel;
@@ -59,6 +60,10 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 
 	@Override
 	public void run() {
+		ThreadRecovery.restarting(this::monitor, () -> this.stopped).run();
+	}
+
+	private void monitor() {
 		try {
 			while (!this.stopped) {
 				Duration delay = check();

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -119,7 +120,8 @@ public final class Connector {
 
 	private synchronized void startWorker() {
 		if (this.connection == null && this.worker == null && !this.closed) {
-			this.worker = DaemonThreads.create(this::retry, "distributed-lock-redis-startup");
+			this.worker = DaemonThreads.create(ThreadRecovery.restarting(this::retry, () -> !isWorker()),
+					"distributed-lock-redis-startup");
 			this.worker.start();
 		}
 	}

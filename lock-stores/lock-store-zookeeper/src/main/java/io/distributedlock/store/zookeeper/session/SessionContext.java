@@ -3,6 +3,7 @@ package io.distributedlock.store.zookeeper.session;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
+import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.store.zookeeper.node.Layout;
 import org.apache.zookeeper.ZooDefs;
@@ -27,7 +28,7 @@ public final class SessionContext {
 		this.failures = new Failures(settings.connectString());
 		Id whose = (settings.scheme() != null) ? new Id("auth", "") : new Id("world", "anyone");
 		this.acl = List.of(new ACL(ZooDefs.Perms.ALL, whose));
-		this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.numbered("lock-zookeeper-timer"));
+		this.timer = ThreadRecovery.scheduler(DaemonThreads.numbered("lock-zookeeper-timer"));
 		this.timer.setRemoveOnCancelPolicy(true);
 		this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
 		this.timer.setRejectedExecutionHandler((task, executor) -> {
