@@ -35,6 +35,8 @@ class GuideTests {
 
 	private static final String GUIDE = "docs/guide/annotation.md";
 
+	private static final String JOBS = "docs/reference/jobs.md";
+
 	private static final String TIMEOUT = "--distributed-lock.command-timeout=10s";
 
 	private static final String SERVICE = """
@@ -210,11 +212,11 @@ class GuideTests {
 	}
 
 	@Test
-	@Example(page = GUIDE, classes = {})
+	@Example(page = JOBS, classes = {})
 	void frequentJobRunsOnOnlyOneInstance(ExampleProject project) throws IOException {
 		project.database().execute("CREATE TABLE run (id int)");
 		// Both schedulers fire every second, like instances whose clocks differ.
-		project.add("Guide", SERVICE.formatted(methods("void cleanUp(", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
+		project.add("Guide", SERVICE.formatted(block(JOBS, "void cleanUp(").replace("...", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
 			.replace("0 */5 * * * *", "* * * * * *")));
 		List<ExampleInstance> instances = List.of(project.start(WebApplicationType.NONE),
 				project.start(WebApplicationType.NONE));
