@@ -137,6 +137,8 @@
 		<surefire.tmpdir.arg/>
 		<!-- JUnit's tag expression for the quick tests. A module without quick tests sets it to "never". -->
 		<quick.tags>!gate &amp; !all &amp; !slow &amp; !timing</quick.tags>
+		<!-- The tests of gate classes that belong to the full run. -->
+		<long.tags>long</long.tags>
 		<test.tags>${quick.tags}</test.tags>
 		<!-- The output of each test class is in target/surefire-reports. -->
 		<maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -665,7 +667,7 @@
 				<kotlin-tests.phase>process-test-sources</kotlin-tests.phase>
 				<excluded.test-sources>none</excluded.test-sources>
 				<maven.source.skip>false</maven.source.skip>
-				<test.tags>(gate | !all) &amp; !long</test.tags>
+				<test.tags>(gate | !all) &amp; !(${long.tags})</test.tags>
 			</properties>
 		</profile>
 		<!-- The tests of all levels, and the Javadoc. -->

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs tests on servers that Maven Central does not provide: the store contract and the transaction tests on MySQL, and the
-# store contract on Redis and Valkey. The servers are installed from conda-forge into a temporary directory.
+# Runs tests on servers that Maven Central does not provide: the store contract and the transaction tests on MySQL or, with
+# "redis", the store contract on Redis and Valkey. The servers are installed from conda-forge into a temporary directory.
 
 # On the disk, micromamba can link the files of its cache instead of copying them.
 unset CI_TEST_TMPDIR
@@ -87,12 +87,14 @@ test_redis() {
 }
 
 command -v micromamba >/dev/null || skip "the tests on MySQL, Redis 8 and Valkey 9 need micromamba on the PATH"
+if [[ ${1:-} == redis ]]; then
+  test_redis redis "$REDIS"
+  test_redis valkey "$VALKEY"
+  exit
+fi
 require_history
 install_server mysql "$MYSQL"
 export LOCK_TEST_MYSQLD=$work/mysql/bin/mysqld
 start_mysql || { tail -n 20 "$work/mysql.log"; fail "MySQL could not be started"; }
 test_server "$(installed mysql "$MYSQL")" "$MYSQL_MODULES" "-Dlock.test.mysql.port=$mysql_port" "${MYSQL_TESTS[@]}"
 test_mysql_upgrade
-stop_servers
-test_redis redis "$REDIS"
-test_redis valkey "$VALKEY"

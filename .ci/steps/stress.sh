@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
-# Runs the failover drills of Redis, and the stress tests on real servers, with the default JIT compilers.
+# Runs the stress tests on real servers with the default JIT compilers. With "failover", it runs the failover drills of Redis.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
-run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd \
-  '*FailoverDrill,RollingRestartDrill,EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g
-require_classes stress {SentinelFailover,ClusterFailover,RollingRestart}Drill EngineOn{Redis,Postgres}Tests
+if [[ ${1:-} == failover ]]; then
+  run_named_tests failover :lock-store-redis '*FailoverDrill,RollingRestartDrill' -Dsurefire.jvm.args=-Xmx1g
+  require_classes failover {SentinelFailover,ClusterFailover,RollingRestart}Drill
+else
+  run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd 'EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g
+  require_classes stress EngineOn{Redis,Postgres}Tests RedlockEngineTests
+fi

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Runs the test command of README.md. With "gate" or "all", it runs only the tests that this level adds to the one below.
 # With "release", it runs those of the level "all" in the sample, on message brokers, and in applications on Spring Boot 3.
+# With "variants", it runs the tests that "all" omits because they have the tag "release".
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
-readonly FULL_TAGS='-Dtest.tags=(all & !gate) | long | timing'
+readonly FULL_TAGS='-Dtest.tags=((all & !gate) | ${long.tags} | timing)'
 
 kotlin_daemons() { grep -las 'KotlinCompile[D]aemon' /proc/[0-9]*/cmdline; }
 
@@ -18,15 +19,18 @@ case ${1:-} in
   gate)
     # The quick tests do not compile Kotlin, so a Kotlin test without the tag would never run.
     [[ -z $(git grep -L '@Tag("gate")' -- '*Tests.kt') ]] || fail 'add @Tag("gate") to each Kotlin test class'
-    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !long & !(${quick.tags})'
+    run_tests gate "${MVN[@]}" verify '-Dtest.tags=(gate | !all) & !(${long.tags}) & !(${quick.tags})'
     ;;
   all)
-    run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.release-tests -Dmaven.javadoc.skip
+    run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS & !release" -Dskip.release-tests -Dmaven.javadoc.skip
+    ;;
+  variants)
+    run_tests variants "${MVN[@]}" verify -Pall "$FULL_TAGS & release" -Dskip.release-tests -Dmaven.javadoc.skip
     ;;
   release)
     run_tests release "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
-  *) fail "usage: tests.sh [gate | all | release]" ;;
+  *) fail "usage: tests.sh [gate | all | variants | release]" ;;
 esac
 [[ -z $(kotlin_daemons | grep -vxFf "$work/daemons") ]] || fail "the build left a Kotlin daemon running"

@@ -18,6 +18,7 @@
 		<module.name>lock.store.zookeeper</module.name>
 		<quick.tags>never</quick.tags>
 		<gate.test-sources>**</gate.test-sources>
+		<long.tags>long | slow</long.tags>
 	</properties>
 
 	<dependencies>

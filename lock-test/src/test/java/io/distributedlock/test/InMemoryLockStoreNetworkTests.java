@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
  * The contract over an imitated network: replies come late and on other threads.
  */
 @Tag("all")
+@Tag("release")
 class InMemoryLockStoreNetworkTests extends LockStoreContractTests
 		implements SignalContractTests, MessageContractTests, InspectQueueContractTests, SharedContractTests,
 		DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

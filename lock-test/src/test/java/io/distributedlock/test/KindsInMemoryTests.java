@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over the memory.
  */
-@Tag("gate")
+@Tag("all")
 class KindsInMemoryTests extends KindsContractTests {
 
 	private final InMemoryLockServer server = InMemoryLockServer.builder()

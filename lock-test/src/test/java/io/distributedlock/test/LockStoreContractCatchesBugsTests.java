@@ -28,6 +28,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMetho
  * there for it.
  */
 @Tag("all")
+@Tag("release")
 class LockStoreContractCatchesBugsTests {
 
 	@BeforeEach

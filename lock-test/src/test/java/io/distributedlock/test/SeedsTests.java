@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
  * Tests for {@link Seeds}.
  */
 @Isolated
-@Tag("gate")
+@Tag("all")
 class SeedsTests {
 
 	private static final String PROPERTY = "lock.test.seed";

@@ -32,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Tests of long queues for one key. The store's clock stands still.
  */
 @Tag("E8")
-@Tag("gate")
+@Tag("all")
 class ManyInstancesTests extends VirtualTimeFixture {
 
 	private static final int TARGET_ROUND_MILLIS = 150;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /**
  * The core of the contract is enough for a store that can do nothing else.
  */
-@Tag("gate")
+@Tag("all")
 class SmallStoreTests extends LockStoreContractTests {
 
 	private final SmallServer server = new SmallServer();

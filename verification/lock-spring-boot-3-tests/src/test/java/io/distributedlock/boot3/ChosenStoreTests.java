@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(SpringExtension.class)
 @ContextConfiguration(initializers = ConfigDataApplicationContextInitializer.class)
 @AutoConfigureDistributedLock
-@Tag("gate")
+@Tag("all")
 class ChosenStoreTests {
 
 	@Autowired

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
  * All parts of the store contract, for the clients of the oldest supported Spring Boot.
  */
 @Tag("all")
+@Tag("release")
 abstract class FullContract extends LockStoreContractTests
 		implements RealTimeBench, DowngradeContractTests, FairContractTests, InspectQueueContractTests,
 		MessageContractTests, MultiContractTests, PermitContractTests, SharedContractTests, SignalContractTests {

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What is advised on Spring Boot 3 when a store is not there.
  */
-@Tag("gate")
+@Tag("all")
 class MissingStoreTests {
 
 	@ParameterizedTest

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * The endpoint over HTTP, with force-release permitted.
  */
-@Tag("gate")
+@Tag("all")
 class LocksEndpointWebTests {
 
 	private static EndpointApplication application;

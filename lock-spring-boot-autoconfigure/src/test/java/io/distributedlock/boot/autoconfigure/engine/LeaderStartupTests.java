@@ -32,7 +32,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Tests the creation and the start of {@link LeaderElection} beans.
  */
-@Tag("gate")
+@Tag("all")
 @Timeout(60)
 class LeaderStartupTests {
 

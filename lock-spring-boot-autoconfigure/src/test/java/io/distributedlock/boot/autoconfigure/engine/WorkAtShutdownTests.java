@@ -57,7 +57,7 @@ import static org.awaitility.Awaitility.await;
  * of work on each store.
  */
 @Timeout(60)
-@Tag("gate")
+@Tag("all")
 class WorkAtShutdownTests {
 
 	private static final Servers servers = new Servers();

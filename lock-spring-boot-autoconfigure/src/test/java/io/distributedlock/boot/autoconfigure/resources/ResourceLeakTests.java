@@ -59,7 +59,6 @@ class ResourceLeakTests {
 	}
 
 	@Test
-	@Tag("gate")
 	void waitingForRedisWithEpollLeaksNothing() throws Exception {
 		Setup setup = new Setup(Store.REDIS, Client.LETTUCE_EPOLL);
 		assumeThat(isAvailable(setup)).as("Netty's epoll transport is available").isTrue();
@@ -67,6 +66,7 @@ class ResourceLeakTests {
 			.containsEntry(Disturbance.START_WITHOUT_SERVER, List.of());
 	}
 
+	@Tag("release")
 	@ParameterizedTest(name = "{0} {1}")
 	@MethodSource("cells")
 	void repeatedDisturbanceLeaksNothing(Setup setup, Disturbance disturbance) throws Exception {

@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Import;
  */
 @SpringBootTest
 @EnabledIf(value = "isInstalled", disabledReason = EtcdServer.INSTALL)
-@Tag("gate")
+@Tag("all")
 class EtcdStarterTests extends StarterContractTests {
 
 	EtcdStarterTests() {

@@ -12,7 +12,7 @@ import org.springframework.context.annotation.Import;
  * An application with this starter and an H2 database.
  */
 @SpringBootTest
-@Tag("gate")
+@Tag("all")
 class JdbcStarterTests extends StarterContractTests {
 
 	JdbcStarterTests() {

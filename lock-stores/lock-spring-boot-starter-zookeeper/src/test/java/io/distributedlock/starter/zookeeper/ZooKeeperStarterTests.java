@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Import;
  * An application with this starter and nothing else.
  */
 @SpringBootTest
-@Tag("gate")
+@Tag("all")
 class ZooKeeperStarterTests extends StarterContractTests {
 
 	ZooKeeperStarterTests() {

@@ -33,6 +33,7 @@ import static org.awaitility.Awaitility.await;
  * made again, and changes of roles.
  */
 @Tag("all")
+@Tag("release")
 class DayInAMinuteTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(DayInAMinuteTests.class);

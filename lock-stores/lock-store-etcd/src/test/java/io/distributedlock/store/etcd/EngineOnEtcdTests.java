@@ -45,6 +45,7 @@ import static org.awaitility.Awaitility.await;
  * does when the leader or all of etcd goes away. The figures go to the log.
  */
 @Tag("all")
+@Tag("release")
 class EngineOnEtcdTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(EngineOnEtcdTests.class);

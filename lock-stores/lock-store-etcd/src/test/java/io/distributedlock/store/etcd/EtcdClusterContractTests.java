@@ -27,6 +27,7 @@ import io.distributedlock.test.SignalContractTests;
  * speaks to all of them in turn.
  */
 @Tag("all")
+@Tag("release")
 class EtcdClusterContractTests extends LockStoreContractTests
 		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, PermitContractTests, FairContractTests, MultiContractTests {

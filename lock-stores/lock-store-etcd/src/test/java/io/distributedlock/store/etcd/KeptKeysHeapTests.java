@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
  * Runs the measurement of {@link KeptKeysHeap} on etcd.
  */
 @Tag("all")
+@Tag("release")
 class KeptKeysHeapTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KeptKeysHeapTests.class);

@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Every kind of lock, of three JVMs over one etcd.
  */
-@Tag("gate")
+@Tag("all")
 class KindsOnEtcdTests extends KindsContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KindsOnEtcdTests.class);

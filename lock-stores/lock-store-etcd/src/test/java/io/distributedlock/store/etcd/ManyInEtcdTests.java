@@ -35,6 +35,7 @@ import static org.awaitility.Awaitility.await;
  * at most.
  */
 @Tag("all")
+@Tag("release")
 class ManyInEtcdTests {
 
 	private static final int MANY = 300;

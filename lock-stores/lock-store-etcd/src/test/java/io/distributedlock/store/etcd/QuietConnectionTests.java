@@ -25,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * An application that seldom locks, behind something that forgets silent connections.
  */
 @Tag("all")
+@Tag("release")
 class QuietConnectionTests {
 
 	private static final int RUNS = Integer.getInteger("lock.test.runs", 2);

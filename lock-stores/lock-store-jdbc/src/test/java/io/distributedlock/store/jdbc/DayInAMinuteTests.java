@@ -29,6 +29,7 @@ import static org.awaitility.Awaitility.await;
  */
 @Isolated("measures the heap")
 @Tag("all")
+@Tag("release")
 class DayInAMinuteTests {
 
 	private static final int WARM_UP = 200;

@@ -22,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code -Dlock.test.memory=20 -Dlock.test.runs=10} takes the times of a real one.
  */
 @Tag("all")
+@Tag("release")
 @Isolated("Its commands have a second each, and classes beside it start servers")
 class QuietNightTests {
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Compares the JDBC calls of the store with a recording for each database that the gate
+ * Compares the JDBC calls of the store with a recording for each database that CI
  * does not run: statements, their order, parameter types, timeouts and transaction
  * boundaries. This is the only check of the exact SQL for Oracle and SQL Server.
  */
@@ -65,7 +65,7 @@ class RecordedSqlTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "mysql, MySQL", "oracle, Oracle", "sqlserver, Microsoft SQL Server" })
+	@CsvSource({ "oracle, Oracle", "sqlserver, Microsoft SQL Server" })
 	void callsMatchTheRecording(String name, String product) throws SQLException {
 		this.database = new RecordingDatabase(product);
 		step("schema",

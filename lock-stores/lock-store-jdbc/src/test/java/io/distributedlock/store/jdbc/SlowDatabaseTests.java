@@ -30,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Holds that are shorter than the way to the database, so that questions of those who
  * wait are answered at the worst moments.
  */
-@Tag("gate")
+@Tag("all")
 class SlowDatabaseTests {
 
 	private static final Duration WAY = Duration.ofMillis(10);

@@ -27,6 +27,7 @@ import static org.awaitility.Awaitility.await;
  * primary again, leave nothing behind.
  */
 @Tag("all")
+@Tag("release")
 class DayInAMinuteTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(DayInAMinuteTests.class);

@@ -13,7 +13,8 @@ import io.distributedlock.store.redis.server.ServiceProxy;
  * Every kind of lock, and several at once, behind one address that stands before several
  * shards.
  */
-@Tag("all")
+@Tag("long")
+@Tag("release")
 class KindsOnRedisServiceTests extends KindsOnRedisTests {
 
 	private static ServiceProxy service;

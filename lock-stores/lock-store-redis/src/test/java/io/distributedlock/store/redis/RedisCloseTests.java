@@ -20,7 +20,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What is left of a store that was closed.
  */
-@Tag("gate")
+@Tag("all")
 class RedisCloseTests {
 
 	@Test

@@ -22,6 +22,7 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, on a primary that three Sentinels watch.
  */
 @Tag("all")
+@Tag("release")
 class RedisSentinelContractTests extends LockStoreContractTests
 		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

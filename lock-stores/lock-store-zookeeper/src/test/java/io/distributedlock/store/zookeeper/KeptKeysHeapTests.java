@@ -17,6 +17,7 @@ import static org.awaitility.Awaitility.await;
  * Runs the measurement of {@link KeptKeysHeap} on ZooKeeper.
  */
 @Tag("all")
+@Tag("release")
 class KeptKeysHeapTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KeptKeysHeapTests.class);

@@ -34,7 +34,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Every kind of lock, of three JVMs over one ZooKeeper.
  */
-@Tag("gate")
+@Tag("all")
 class KindsOnZooKeeperTests extends KindsContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KindsOnZooKeeperTests.class);

@@ -37,6 +37,7 @@ import static org.awaitility.Awaitility.await;
  * Locks whose ttl is longer than any session that the server allows.
  */
 @Tag("all")
+@Tag("release")
 class LongTtlTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(LongTtlTests.class);

@@ -30,6 +30,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * More callers of one key than fit into a node.
  */
 @Tag("all")
+@Tag("release")
 class ManyInZooKeeperTests {
 
 	private static final Duration TTL = Duration.ofSeconds(60);

@@ -30,6 +30,7 @@ import static org.awaitility.Awaitility.await;
  * What a day of lost connections and sessions costs, in less than a minute.
  */
 @Tag("all")
+@Tag("release")
 class ReconnectionsTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(ReconnectionsTests.class);

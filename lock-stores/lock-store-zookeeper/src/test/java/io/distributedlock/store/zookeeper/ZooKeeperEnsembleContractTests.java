@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import io.distributedlock.store.zookeeper.server.ZooKeeperEnsemble;
 
 @Tag("all")
+@Tag("release")
 class ZooKeeperEnsembleContractTests extends ZooKeeperContractTests {
 
 	private static ZooKeeperEnsemble ensemble;

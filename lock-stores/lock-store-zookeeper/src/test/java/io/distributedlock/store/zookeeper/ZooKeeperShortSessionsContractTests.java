@@ -14,6 +14,7 @@ import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
  * grant outlasts its session.
  */
 @Tag("all")
+@Tag("release")
 class ZooKeeperShortSessionsContractTests extends ZooKeeperContractTests {
 
 	private static ZooKeeperServerProcess server;

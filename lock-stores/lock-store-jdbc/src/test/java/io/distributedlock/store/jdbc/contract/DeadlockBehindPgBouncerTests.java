@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * Deadlocks over JVMs that PostgreSQL cannot notify, since PgBouncer is in between.
  */
 @Tag("all")
+@Tag("release")
 class DeadlockBehindPgBouncerTests extends DeadlockContractTests {
 
 	private static PostgresServer server;

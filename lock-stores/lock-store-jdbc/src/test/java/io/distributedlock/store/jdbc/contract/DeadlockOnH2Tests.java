@@ -14,6 +14,7 @@ import io.distributedlock.test.DeadlockContractTests;
  * Deadlocks over JVMs that poll H2.
  */
 @Tag("all")
+@Tag("release")
 class DeadlockOnH2Tests extends DeadlockContractTests {
 
 	private static HikariDataSource pool;

@@ -25,6 +25,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
  * The contract of all stores, on H2 in this JVM.
  */
 @Tag("all")
+@Tag("release")
 class H2ContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
 		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
 		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {

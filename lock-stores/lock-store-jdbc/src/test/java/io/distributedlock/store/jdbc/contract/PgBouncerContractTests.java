@@ -29,6 +29,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * as the warning at the start says.
  */
 @Tag("all")
+@Tag("release")
 class PgBouncerContractTests extends LockStoreContractTests
 		implements RealTimeBench, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

@@ -30,6 +30,7 @@ import static org.awaitility.Awaitility.await;
  * and firewalls do. Nobody may have to wait for a timeout to find that out.
  */
 @Tag("all")
+@Tag("release")
 @Execution(ExecutionMode.CONCURRENT)
 class QuietNightTests {
 

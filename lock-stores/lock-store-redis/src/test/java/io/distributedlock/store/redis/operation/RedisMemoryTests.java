@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rule R7: at maxmemory new locks are refused, and existing ones go on working.
  */
-@Tag("gate")
+@Tag("all")
 class RedisMemoryTests {
 
 	private static final LockKey KEY = LockKey.of("stock", 42);

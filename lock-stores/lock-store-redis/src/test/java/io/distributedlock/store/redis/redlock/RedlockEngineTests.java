@@ -38,6 +38,7 @@ import static org.awaitility.Awaitility.await;
  * The engine on Redlock: several JVMs, and servers that fail under their hands.
  */
 @Tag("all")
+@Tag("release")
 class RedlockEngineTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(RedlockEngineTests.class);

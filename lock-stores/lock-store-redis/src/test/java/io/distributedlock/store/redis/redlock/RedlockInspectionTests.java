@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * The result of an inspection when the five servers have different records.
  */
-@Tag("gate")
+@Tag("all")
 class RedlockInspectionTests {
 
 	private static final Duration TTL = Duration.ofMinutes(10);

@@ -25,6 +25,7 @@ import io.distributedlock.test.SignalContractTests;
  * The contract of all stores, where every grant has to reach both replicas.
  */
 @Tag("all")
+@Tag("release")
 class RedisReplicatedContractTests extends LockStoreContractTests
 		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

@@ -34,6 +34,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
  * system property {@code lock.test.models} lists.
  */
 @Tag("all")
+@Tag("release")
 class RedisModelContractTests extends LockStoreContractTests
 		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

@@ -29,6 +29,7 @@ import io.distributedlock.test.SignalContractTests;
  * not let scripts ask for the time, and lets them use only keys that they are given.
  */
 @Tag("all")
+@Tag("release")
 class RedisServiceContractTests extends LockStoreContractTests
 		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

@@ -50,6 +50,7 @@ import static org.awaitility.Awaitility.await;
  * proxy for the first.
  */
 @Tag("all")
+@Tag("release")
 @Isolated("Makes the shared server read-only")
 class DriverMatrixTests {
 

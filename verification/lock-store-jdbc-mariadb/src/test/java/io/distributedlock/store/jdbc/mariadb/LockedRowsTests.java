@@ -39,7 +39,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * Rows of the lock tables that somebody holds locked.
  */
-@Tag("gate")
+@Tag("all")
 class LockedRowsTests {
 
 	/** The timeout of commands that wait for a locked row. */

@@ -25,6 +25,7 @@ import io.distributedlock.test.UnreliableNetworkContractTests;
  * unless {@link MariaDbServer} is given a MySQL server.
  */
 @Tag("all")
+@Tag("release")
 class MySqlDriverContractTests extends LockStoreContractTests implements RealTimeBench, SignalContractTests,
 		MessageContractTests, InspectQueueContractTests, SharedContractTests, DowngradeContractTests,
 		PermitContractTests, FairContractTests, MultiContractTests, UnreliableNetworkContractTests {

@@ -29,6 +29,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * ShardingSphere-JDBC with several data sources (rule D34).
  */
 @Tag("all")
+@Tag("release")
 class ShardingSphereTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
