@@ -15,9 +15,8 @@ import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Operations that wait for a connection. Those of many threads that meet in a lane go out
@@ -219,7 +218,10 @@ final class WaitingOperations {
 		this.mutex.lock();
 		try {
 			this.tracks.get(batch.lane()).underWay--;
-			batch.operations().forEach((operation) -> this.busy.remove(operation.id()));
+			// This loop allocates nothing, so a full heap leaves no key busy.
+			for (int i = 0; i < batch.operations().size(); i++) {
+				this.busy.remove(batch.operations().get(i).id());
+			}
 		}
 		finally {
 			this.mutex.unlock();
