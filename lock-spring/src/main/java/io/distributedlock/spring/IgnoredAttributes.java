@@ -25,7 +25,8 @@ final class IgnoredAttributes {
 	void check(MergedAnnotation<DistributedLock> lock) {
 		for (MergedAnnotation<?> own = lock.getMetaSource(); own != null; own = own.getMetaSource()) {
 			for (Method attribute : own.getType().getDeclaredMethods()) {
-				if (isIgnored(attribute, own, lock) && this.reported.add(Arrays.asList(attribute, lock.getSource()))) {
+				if (isIgnored(attribute, own, lock)
+						&& this.reported.add(List.of(attribute, String.valueOf(lock.getSource())))) {
 					LoggerFactory.getLogger(IgnoredAttributes.class)
 						.warn("The lock on {} ignores the attribute '{}' of @{}. Declare that attribute with"
 								+ " @AliasFor(annotation = DistributedLock.class) and the type that it has in"

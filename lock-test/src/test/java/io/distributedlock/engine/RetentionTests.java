@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Tests what remains reachable after a call or an engine has ended.
  */
-@Tag("all")
+@Tag("gate")
 class RetentionTests extends EngineFixture {
 
 	static Stream<LockRequest> kinds() {

@@ -32,9 +32,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Compares the JDBC calls of the store with a recording for each database that CI
- * does not run: statements, their order, parameter types, timeouts and transaction
- * boundaries. This is the only check of the exact SQL for Oracle and SQL Server.
+ * Compares the JDBC calls of the store with a recording for each database that CI does
+ * not run: statements, their order, parameter types, timeouts and transaction boundaries.
+ * This is the only check of the exact SQL for Oracle and SQL Server.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class RecordedSqlTests {

@@ -216,8 +216,10 @@ class GuideTests {
 	void frequentJobRunsOnOnlyOneInstance(ExampleProject project) throws IOException {
 		project.database().execute("CREATE TABLE run (id int)");
 		// Both schedulers fire every second, like instances whose clocks differ.
-		project.add("Guide", SERVICE.formatted(block(JOBS, "void cleanUp(").replace("...", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
-			.replace("0 */5 * * * *", "* * * * * *")));
+		project.add("Guide",
+				SERVICE.formatted(
+						block(JOBS, "void cleanUp(").replace("...", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
+							.replace("0 */5 * * * *", "* * * * * *")));
 		List<ExampleInstance> instances = List.of(project.start(WebApplicationType.NONE),
 				project.start(WebApplicationType.NONE));
 		Awaitility.await()
