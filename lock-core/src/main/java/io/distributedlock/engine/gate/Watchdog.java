@@ -56,6 +56,9 @@ public final class Watchdog implements Runnable {
 
 	private final TimerWheel wheel;
 
+	/** Grants that have left the wheel. They stay here while the heap is full. */
+	private final List<TimerWheel.Entry> due = new ArrayList<>();
+
 	private final Thread thread;
 
 	private volatile boolean closed;
@@ -117,10 +120,9 @@ public final class Watchdog implements Runnable {
 
 	@Override
 	public void run() {
-		List<TimerWheel.Entry> due = new ArrayList<>();
 		while (!this.closed) {
 			try {
-				look(due);
+				look(this.due);
 			}
 			catch (Throwable ex) {
 				// Also an Error: without this thread every lease of the JVM would be
@@ -132,13 +134,14 @@ public final class Watchdog implements Runnable {
 	}
 
 	private void look(List<TimerWheel.Entry> due) {
-		due.clear();
 		this.wheel.drain(this.clock.now(), due);
 		if (due.isEmpty()) {
 			return;
 		}
 		Map<Batch, List<Grant>> renewals = new LinkedHashMap<>();
-		for (TimerWheel.Entry entry : due) {
+		TimerWheel.Entry[] entries = due.toArray(new TimerWheel.Entry[0]);
+		due.clear();
+		for (TimerWheel.Entry entry : entries) {
 			Grant grant = (Grant) entry;
 			if (look(grant)) {
 				if (grant.local) {
