@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
+import io.distributedlock.call.PoolWaits;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +74,9 @@ public final class LockContext {
 		LockOwner previous = CURRENT.get();
 		CURRENT.set(owner);
 		owner.actingThread(Thread.currentThread());
+		Runnable unbind = PoolWaits.bind();
 		return () -> {
+			unbind.run();
 			owner.actingThread(null);
 			restore(previous);
 		};

@@ -101,6 +101,22 @@ class PoolTaskTests extends EngineFixture {
 	}
 
 	@Test
+	void taskDoesNotInheritTheLocksOfABoundOwner() throws Exception {
+		LockOwner call = LockContext.owner().forCall("method");
+		Lease lease = this.engine.acquire(stock().withOwner(call));
+		for (LockOwner owner : List.of(call, call.forTask())) {
+			holding(LockRequest.of("order"), () -> insideWait(() -> {
+				LockContext.Scope scope = LockContext.bind(owner);
+				try (scope) {
+					enter(stock());
+					insideWait(() -> assertRejected(() -> enter(stock())));
+				}
+			}));
+		}
+		lease.close();
+	}
+
+	@Test
 	void subtasksOfTheHolderReenter() throws Exception {
 		holding(stock(), () -> {
 			ForkJoinTask.adapt(() -> enter(stock())).fork().join();

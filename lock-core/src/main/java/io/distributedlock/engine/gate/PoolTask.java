@@ -1,51 +1,49 @@
 package io.distributedlock.engine.gate;
 
-import java.lang.StackWalker.StackFrame;
-import java.util.Iterator;
 import java.util.concurrent.ForkJoinTask;
-import java.util.regex.Pattern;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import io.distributedlock.call.PoolWaits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a task on a thread of a {@code ForkJoinPool}. While such a thread waits, it
- * runs other tasks, which only the stack distinguishes from nested calls.
- *
- * @param thread the thread of the pool
- * @param owner the owner that the thread acts for
- * @param depth the number of waits that the task runs inside
+ * A caller on a thread of a {@code ForkJoinPool}. Its thread sets the depth before the
+ * caller waits, and before another thread acts for the caller.
  */
-public record PoolTask(Thread thread, LockOwner owner, int depth) {
+public final class PoolTask {
 
-	/** The pool's other methods run only the awaited task and its subtasks. */
-	private static final Pattern RUNS_ANY_TASK = Pattern.compile("helpAsyncBlocker|helpJoin|.*[hH]elpQuiesce.*");
+	private final Thread thread = Thread.currentThread();
+
+	private final LockOwner owner = LockContext.owner();
+
+	private final int bindingDepth = PoolWaits.atBinding();
+
+	/** The number of waits that this task runs inside, or -1 if not yet counted. */
+	private volatile int depth = -1;
+
+	PoolTask() {
+	}
 
 	/** Returns the calling task, or null on a thread of another kind. */
 	public static @Nullable PoolTask current() {
-		return !ForkJoinTask.inForkJoinPool() ? null : new PoolTask(Thread.currentThread(), LockContext.owner(),
-				StackWalker.getInstance().walk((frames) -> countWaits(frames.iterator())));
+		return ForkJoinTask.inForkJoinPool() ? new PoolTask().counted() : null;
 	}
 
-	private static int countWaits(Iterator<StackFrame> frames) {
-		int waits = 0;
-		while (frames.hasNext()) {
-			// The class is compared first, because resolving a method's name is slow.
-			StackFrame frame = frames.next();
-			if (frame.getClassName().equals(ForkJoinTask.class.getName()) && frame.getMethodName().equals("doExec")
-					&& RUNS_ANY_TASK.matcher(frames.next().getMethodName()).matches()) {
-				waits++;
-			}
+	PoolTask counted() {
+		if (this.depth < 0) {
+			this.depth = PoolWaits.count();
 		}
-		return waits;
+		return this;
 	}
 
-	/** Returns whether this task has a lease's owner because it shares its thread. */
+	/** Returns whether this task reaches a lease only because it shares a thread. */
 	boolean runsInsideWaitOf(LeaseHandle lease) {
 		PoolTask holder = lease.task;
-		return holder != null && holder.thread == this.thread && holder.depth < this.depth && holder.owner == this.owner
-				&& lease.owner() == this.owner;
+		int holderDepth = (holder != null && holder.thread == this.thread && holder.owner == this.owner)
+				? holder.counted().depth : this.bindingDepth;
+		return holderDepth < counted().depth
+				&& (lease.owner() == this.owner || this.owner.enclosingLeases(lease.key()).contains(lease));
 	}
 
 }

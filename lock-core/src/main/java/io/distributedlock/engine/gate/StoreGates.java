@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -216,7 +217,13 @@ public final class StoreGates implements SignalReceiver {
 	 * permit and wants more, or if the caller runs inside the holder's wait
 	 */
 	public KeyGate enter(LockKey key, Waiter waiter) {
-		return enter(key, waiter, PoolTask.current());
+		PoolTask task = ForkJoinTask.inForkJoinPool() ? new PoolTask() : null;
+		KeyGate gate = enter(key, waiter, task);
+		if (task != null) {
+			// The stack is inspected while the store's command is in flight.
+			task.counted();
+		}
+		return gate;
 	}
 
 	/** Does the same for a caller whose task is already known. */
