@@ -80,6 +80,18 @@ class PoolTaskTests extends EngineFixture {
 	}
 
 	@Test
+	void lockThatTheGrantingThreadRequestsForTheTaskIsRejected() throws Exception {
+		Duration wait = Duration.ofSeconds(30);
+		List<LockRequest> batch = List.of(LockRequest.of("order").withWaitTime(wait), stock().withWaitTime(wait));
+		Lease first = heldByAnother(this.engine, batch.get(0));
+		onThread(() -> {
+			awaitCaller(() -> waiters(this.engine) == 1);
+			return first.release();
+		});
+		holding(stock(), () -> insideWait(() -> assertRejected(() -> this.engine.acquireAll(batch))));
+	}
+
+	@Test
 	void readersShareTheLock() throws Exception {
 		LockRequest read = stock().withMode(LockMode.READ);
 		holding(read, () -> insideWait(() -> enter(read)));

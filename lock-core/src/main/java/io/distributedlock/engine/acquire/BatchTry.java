@@ -17,6 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.call.Futures;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
+import io.distributedlock.engine.gate.PoolTask;
 import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
@@ -46,6 +47,8 @@ final class BatchTry {
 	private final AcquireContext context;
 
 	private final LockOwner owner;
+
+	private final @Nullable PoolTask task = PoolTask.current();
 
 	private final List<Part> parts;
 
@@ -199,7 +202,7 @@ final class BatchTry {
 			}
 			else if (admitted()) {
 				try {
-					this.gate = gates.enter(key, this.waiter);
+					this.gate = gates.enter(key, this.waiter, BatchTry.this.task);
 				}
 				catch (RuntimeException ex) {
 					// Bad input, such as an upgrade. The others have to be decided.

@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
 import io.distributedlock.engine.gate.KeyGate;
+import io.distributedlock.engine.gate.PoolTask;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.store.Waits;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ final class NextLock implements Runnable {
 	private final int index;
 
 	private final Thread caller = Thread.currentThread();
+
+	private final @Nullable PoolTask task = PoolTask.current();
 
 	private final boolean ownerIsBound = LockContext.boundOwner() != null;
 
@@ -99,7 +102,7 @@ final class NextLock implements Runnable {
 		Waiter waiter = Waiter.blocking(this.caller, owner, sharesOwner, target.profile(), context.clock().now(),
 				context.options().lastAnswer(target.profile().ttl()), null);
 		try {
-			return new Entered(target, waiter, target.gates().enter(target.key(), waiter));
+			return new Entered(target, waiter, target.gates().enter(target.key(), waiter, this.task));
 		}
 		catch (RuntimeException ex) {
 			// The caller meets the same, and knows better what to do with it.
