@@ -15,6 +15,7 @@ readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,MySqlCrashDrill}
   io.distributedlock.application.mappings.RowComparisonTests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
+  io.distributedlock.application.sharedpool.PoolMatrixTests
   io.distributedlock.application.examples.OperatorRecipesTests
 )
 readonly REDIS_TESTS=(io.distributedlock.store.redis.client.Redis{Lettuce,Jedis}ContractTests)

@@ -7,6 +7,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 import io.distributedlock.DetachedLocks;
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.application.examples.Page.Block;
@@ -44,7 +45,7 @@ class ReadmeTests {
 			""";
 
 	/**
-	 * Has one placeholder for each row of the table.
+	 * Has one placeholder for each row of the table that contains code.
 	 */
 	private static final String TASKS = """
 			import java.time.LocalDate;
@@ -122,9 +123,9 @@ class ReadmeTests {
 	@Tag("long")
 	void everyTaskWorksAcrossTwoInstances(ExampleProject project) throws IOException {
 		List<List<String>> tasks = tasks(README, "Task");
-		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(9);
+		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(10);
 		project.add("Tasks", TASKS.formatted(tasks.stream().map((code) -> code.get(0)).toArray()));
-		String[] arguments = { "--" + tasks.get(8).get(1), "--distributed-lock.locks.pdf.wait-time=0s",
+		String[] arguments = { "--" + tasks.get(8).get(1), "--" + tasks.get(9).get(0), "--distributed-lock.locks.pdf.wait-time=0s",
 				"--distributed-lock.locks.account.wait-time=0s", "--distributed-lock.locks.stock.wait-time=0s" };
 		ExampleInstance first = project.start(WebApplicationType.NONE, arguments);
 		ExampleInstance second = project.start(WebApplicationType.NONE, arguments);
@@ -133,6 +134,7 @@ class ReadmeTests {
 		fourthCallerIsRejected(first, second);
 		transferLocksBothAccounts(first, second);
 		blockIsLocked(first, second);
+		assertThat(second.bean(LockInspector.class).settingsInForce().get("stock").shed()).isTrue();
 		tokenHoldsTheLock(first, second);
 		entryIsLoadedOnce(first, second);
 		followerTakesOver(first, second);
