@@ -48,16 +48,21 @@ record Database(@Nullable String url, @Nullable String catalog, @Nullable String
 		}
 	}
 
-	/** Returns false also if the server does not report its role. */
-	static boolean isReplica(Connection connection) throws SQLException {
+	/**
+	 * Returns false also if the server does not report its role.
+	 * @param writes whether the transaction is meant to write, so that only a replica's
+	 * connection would be read-only
+	 */
+	static boolean isReplica(Connection connection, boolean writes) throws SQLException {
 		String product = connection.getMetaData().getDatabaseProductName();
 		if (!product.matches("PostgreSQL|MySQL|MariaDB")) {
 			return false;
 		}
 		try (Statement statement = connection.createStatement();
-				ResultSet role = statement.executeQuery(product.equals("PostgreSQL") ? "SELECT pg_is_in_recovery()"
-						: "SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF')")) {
-			return role.next() && role.getBoolean(1);
+				ResultSet role = statement.executeQuery(product.equals("PostgreSQL")
+						? "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on'"
+						: "SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF') OR CONCAT(@@innodb_read_only) NOT IN ('0', 'OFF'), 0")) {
+			return role.next() && (role.getBoolean(1) || writes && (role.getBoolean(2) || connection.isReadOnly()));
 		}
 	}
 

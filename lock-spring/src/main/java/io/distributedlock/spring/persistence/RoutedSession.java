@@ -1,5 +1,6 @@
 package io.distributedlock.spring.persistence;
 
+import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
@@ -64,7 +65,7 @@ final class RoutedSession implements SessionEventListener {
 	 */
 	private final Set<EntityKey> reloaded = new HashSet<>();
 
-	private HibernateReads.@Nullable Refresh refresh;
+	private @Nullable SessionReload refresh;
 
 	private Database atAcquisition = NONE;
 
@@ -101,7 +102,7 @@ final class RoutedSession implements SessionEventListener {
 				: open.computeIfAbsent(session, (key) -> new RoutedSession(session, dataSource));
 	}
 
-	void acquired(HibernateReads.Refresh refresh) {
+	void acquired(SessionReload refresh) {
 		this.refresh = refresh;
 		this.hasWritten = false;
 		this.transactionChecked = false;
@@ -114,7 +115,7 @@ final class RoutedSession implements SessionEventListener {
 		check((same) -> this.connection.use((database) -> {
 			this.atAcquisition = database;
 			if (!this.connection.resume(database)) {
-				refresh.warnOfOtherDatabase();
+				refresh.report.otherDatabase();
 			}
 			if (this.connection.mayLackRows()) {
 				compare(refresh, database, this.sources.keySet().stream());
@@ -144,9 +145,11 @@ final class RoutedSession implements SessionEventListener {
 		if (!this.sources.isEmpty() && !LockContext.leases().isEmpty()) {
 			check((last) -> this.connection.use((database) -> {
 				this.selected = database;
+				if (!readOnly) {
+this.connection.beforeWrite(database);
+}
 				if (!readOnly && !database.equals(this.beforeWrite)) {
 					this.beforeWrite = database;
-					this.connection.resume(database);
 					compareForWrite(last, database);
 				}
 			}));
@@ -160,7 +163,7 @@ final class RoutedSession implements SessionEventListener {
 		}
 	}
 
-	private void beforeFind(HibernateReads.Refresh refresh, LoadEvent event) {
+	private void beforeFind(SessionReload refresh, LoadEvent event) {
 		EntityKey key = this.session.generateEntityKey(event.getEntityId(),
 				this.session.getFactory().getMappingMetamodel().getEntityDescriptor(event.getEntityClassName()));
 		beforeUse(refresh, Set.of(key), this.sources::containsKey);
@@ -177,7 +180,7 @@ final class RoutedSession implements SessionEventListener {
 					(refresh) -> routed.beforeUse(refresh, routed.sources.keySet(),
 							(key) -> Arrays.stream(key.getPersister().getPropertySpaces())
 								.anyMatch(event.getQuerySpaces()::contains)
-									|| routed.writes() && refresh.isModified(key)));
+									|| routed.connection.writes() && refresh.isModified(key)));
 		}
 	}
 
@@ -193,14 +196,15 @@ final class RoutedSession implements SessionEventListener {
 		}
 	}
 
-	private void beforeUse(HibernateReads.Refresh refresh, Set<EntityKey> candidates, Predicate<EntityKey> isUsed) {
+	private void beforeUse(SessionReload refresh, Set<EntityKey> candidates, Predicate<EntityKey> isUsed) {
 		boolean locked = !LockContext.leases().isEmpty();
 		boolean transaction = this.session.isTransactionInProgress();
-		if (this.sources.isEmpty() || !locked && !writes()) {
+		if (this.sources.isEmpty() || !locked && !this.connection.writes()) {
 			return;
 		}
+		this.connection.leaveReplica();
 		if (locked && transaction && !this.transactionChecked) {
-			if (writes()) {
+			if (this.connection.writes()) {
 				this.hasWritten |= compareForWrite(refresh, this.connection.database());
 			}
 			else if (this.connection.isUndecided()) {
@@ -211,7 +215,7 @@ final class RoutedSession implements SessionEventListener {
 		List<EntityKey> used = candidates.stream()
 			.filter((key) -> (locked || this.reloaded.contains(key)) && isUsed.test(key))
 			.toList();
-		if (!used.isEmpty() && writes()) {
+		if (!used.isEmpty() && this.connection.writes()) {
 			compare(refresh, this.connection.database(), used.stream());
 		}
 		else if (!used.isEmpty() && !transaction) {
@@ -225,43 +229,57 @@ final class RoutedSession implements SessionEventListener {
 		}
 	}
 
-	private boolean writes() {
-		return this.session.isTransactionInProgress()
-				&& !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
-	}
-
-	private boolean compareForWrite(HibernateReads.Refresh refresh, Database database) {
+	private boolean compareForWrite(SessionReload refresh, Database database) {
 		boolean all = !this.hasWritten || database.equals(this.atAcquisition);
 		return compare(refresh, database, (all ? this.sources.keySet() : this.absent).stream());
 	}
 
 	/** Returns false if the database is a replica. */
-	private boolean compare(HibernateReads.Refresh refresh, Database database, Stream<EntityKey> entities) {
+	private boolean compare(SessionReload refresh, Database database, Stream<EntityKey> entities) {
 		Set<EntityKey> keys = entities.filter((key) -> !database.equals(this.sources.get(key)))
 			.collect(Collectors.toSet());
 		if (keys.isEmpty()) {
 			return true;
 		}
 		if (!database.equals(this.atAcquisition) && this.atAcquisition != NONE) {
-			if (HibernateSessions.inspect(this.session, Database::isReplica)) {
+			if (this.connection.isReplica()) {
 				return false;
 			}
-			refresh.warnOfOtherDatabase();
+			refresh.report.otherDatabase();
 		}
 		Set<EntityKey> before = refresh.entities();
 		this.absent.removeAll(keys);
+		if (this.session.isTransactionInProgress() && this.connection.toleratesErrors()) {
+			// A failed query of Hibernate would mark the transaction for rollback.
+			Map<Object, Boolean> tables = new HashMap<>();
+			keys.stream().filter((key) -> !tables.computeIfAbsent(key.getPersister(), (type) -> hasTable(key))).forEach(this.absent::add);
+		}
 		try {
-			refresh.run(keys::contains, this::hasRow);
+			refresh.run((key) -> keys.contains(key) && !this.absent.contains(key), this::hasRow);
 		}
 		catch (SQLGrammarException ex) {
 			tolerateMissingTable(ex);
-			refresh.run(keys.stream().filter(this::hasRow).collect(Collectors.toSet())::contains, (key) -> true);
+			LargeObjects.read(this.session, () -> refresh.run(keys.stream().filter(this::hasRow).collect(Collectors.toSet())::contains, (key) -> true));
 		}
 		refresh.entities()
 			.stream()
 			.filter((key) -> keys.contains(key) || !before.contains(key))
 			.forEach((key) -> this.sources.put(key, database));
 		return true;
+	}
+
+	private boolean hasTable(EntityKey key) {
+		try {
+			return this.session.doReturningWork((physical) -> {
+				try (Statement statement = physical.createStatement()) {
+					return statement.execute("SELECT 1 FROM " + key.getPersister().getMappedTableDetails().getTableName() + " t WHERE 1 = 0");
+				}
+			});
+		}
+		catch (SQLGrammarException ex) {
+			tolerateMissingTable(ex);
+			return false;
+		}
 	}
 
 	/** Records whether an entity that differs is about to be reloaded. */
@@ -288,7 +306,7 @@ final class RoutedSession implements SessionEventListener {
 	}
 
 	// The statements of a check cause the same events as those of the application.
-	private void check(Consumer<HibernateReads.Refresh> check) {
+	private void check(Consumer<SessionReload> check) {
 		if (this.refresh != null && !this.checking) {
 			this.checking = true;
 			try {

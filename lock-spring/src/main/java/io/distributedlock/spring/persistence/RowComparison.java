@@ -1,16 +1,19 @@
 package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
 import org.hibernate.JDBCException;
 import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.collection.CollectionPersister;
@@ -30,6 +33,14 @@ final class RowComparison {
 	private static final Logger logger = LoggerFactory.getLogger(RowComparison.class);
 
 	private final Map<Object, Optional<StateQuery>> queries = new ConcurrentReferenceHashMap<>();
+
+	/** A collection keeps its unrounded values, and must not be read at every lock. */
+	private final Map<CollectionEntry, List<?>> accepted = Collections.synchronizedMap(new WeakHashMap<>());
+
+	/** Ignores the difference of a collection until either side changes. */
+	void accept(CollectionEntry collection, List<?> difference) {
+		this.accepted.put(collection, difference);
+	}
 
 	List<Loaded> differing(SessionImplementor session, List<Loaded> all) {
 		List<Loaded> differing = new ArrayList<>();
@@ -54,7 +65,7 @@ final class RowComparison {
 		}
 	}
 
-	private static List<Loaded> differing(SessionImplementor session, StateQuery query, List<Loaded> group) {
+	private List<Loaded> differing(SessionImplementor session, StateQuery query, List<Loaded> group) {
 		try {
 			Iterator<List<List<?>>> rows = query
 				.read(session, group.stream().map((each) -> each.entry().getId()).toList())
@@ -64,7 +75,11 @@ final class RowComparison {
 				List<List<?>> stored = rows.next();
 				List<List<?>> known = each.rows(session, query);
 				if (!stored.equals(known) && !count(stored).equals(count(known))) {
-					differing.add(each);
+					List<?> difference = List.of(count(known), count(stored));
+					if (!(each.value() instanceof PersistentCollection<?> collection
+						&& difference.equals(this.accepted.get(session.getPersistenceContext().getCollectionEntry(collection))))) {
+						differing.add(new Loaded(each.value(), each.persister(), each.entry(), difference));
+					}
 				}
 			}
 			return differing;
@@ -88,23 +103,19 @@ final class RowComparison {
 	 * @param value the entity or the collection
 	 * @param persister its persister
 	 * @param entry the entry of the entity, or of the collection's owner
+	 * @param difference the known and the stored rows, if they were found to differ
 	 */
-	record Loaded(Object value, Object persister, EntityEntry entry) {
+	record Loaded(Object value, Object persister, EntityEntry entry, List<?> difference) {
 
 		private List<List<?>> rows(SessionImplementor session, StateQuery query) {
 			if (this.value instanceof PersistentCollection<?> collection
 					&& this.persister instanceof CollectionPersister role) {
-				List<List<?>> rows = new ArrayList<>();
-				collection.entries(role)
-					.forEachRemaining(
-							(each) -> rows.add(query.row(session, new @Nullable Object[] { collection.getElement(each),
-									role.hasIndex() ? collection.getIndex(each, rows.size(), role) : null })));
-				return rows;
+				return CollectionRows.loaded(collection, role)
+					.stream()
+					.<List<?>>map((row) -> query.row(session, new @Nullable Object[] { row.element(), row.index() }))
+					.toList();
 			}
-			// A read-only entity has no snapshot.
-			@Nullable Object[] snapshot = this.entry.getLoadedState();
-			return List.of(query.row(session,
-					(snapshot != null) ? snapshot : this.entry.getPersister().getValues(this.value)));
+			return List.of(query.row(session, EntityReload.snapshot(this.value, this.entry)));
 		}
 
 	}

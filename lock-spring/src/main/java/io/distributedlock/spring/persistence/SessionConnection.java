@@ -6,12 +6,14 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.LockContext;
 import org.hibernate.ConnectionReleaseMode;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -42,7 +44,21 @@ final class SessionConnection implements SessionEventListener {
 	/** Whether the lock found another database, so that the former may be a replica. */
 	private boolean moved;
 
+	/**
+	 * Whether the lock found the former database. Any other one is then selected by a key
+	 * inside the lock, and must not remain selected after a write.
+	 */
+	private boolean resumed;
+
+	/** Whether only the comparison has used the connection that the session holds. */
+	private boolean reserved;
+
+	/** Whether the key selected the former database when this write transaction began. */
+	private boolean writesToFormer;
+
 	private boolean borrowed;
+
+	private boolean comparing;
 
 	SessionConnection(SessionImplementor session, @Nullable DataSource dataSource) {
 		this.session = session;
@@ -97,17 +113,67 @@ final class SessionConnection implements SessionEventListener {
 				&& this.connection.getConnectionHandlingMode().getReleaseMode() == ConnectionReleaseMode.ON_CLOSE) {
 			this.returned = database();
 			this.moved = false;
+			this.resumed = false;
 		}
 	}
 
 	/** Returns false if the session used another database before the wait. */
 	boolean resume(Database database) {
-		if (database.equals(this.returned)) {
-			this.returned = null;
+		this.resumed &= database.equals(this.returned);
+		boolean same = select(database);
+		if (same && this.borrowed && !this.session.isTransactionInProgress()) {
 			this.borrowed = false;
+			this.reserved = true;
 		}
-		this.moved = this.returned != null;
-		return !this.moved;
+		return same || this.returned == null;
+	}
+
+	void beforeWrite(Database database) {
+		this.writesToFormer = select(database);
+	}
+
+	private boolean select(Database database) {
+		boolean same = database.equals(this.returned);
+		this.moved = same ? this.moved && this.resumed : this.returned != null;
+		this.resumed |= same;
+		if (same && !this.routed) {
+			this.returned = null;
+		}
+		return same;
+	}
+
+	boolean writes() {
+		return this.session.isTransactionInProgress()
+				&& !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+	}
+
+	boolean isReplica() {
+		return HibernateSessions.inspect(this.session, (physical) -> Database.isReplica(physical, writes() && !this.borrowed));
+	}
+
+	/**
+	 * Lets a write transaction select its database again if the key of its first read has
+	 * led its lazy connection to a replica. It cannot have written anything there.
+	 */
+	void leaveReplica() {
+		if (!this.writesToFormer || this.comparing || !writes() || isUndecided() || isShared()) {
+			return;
+		}
+		this.writesToFormer = this.returned != null && !database().equals(this.returned) && isReplica();
+		if (this.writesToFormer) {
+			int isolation = this.session.doReturningWork(Connection::getTransactionIsolation);
+			disconnect();
+			this.session.doWork((lazy) -> {
+				lazy.setTransactionIsolation(isolation);
+				lazy.setAutoCommit(false);
+			});
+		}
+	}
+
+	/** Returns whether an open result or another library is using the connection. */
+	private boolean isShared() {
+		return this.connection.getResourceRegistry().hasRegisteredResources() || this.dataSource != null
+				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ResourceHolderSupport holder && holder.isOpen();
 	}
 
 	/**
@@ -121,6 +187,7 @@ final class SessionConnection implements SessionEventListener {
 		Settings settings = (this.borrowed && transaction && this.connection.isPhysicallyConnected()) ? this.session
 			.doReturningWork((lazy) -> new Settings(lazy.isReadOnly(), lazy.getTransactionIsolation())) : null;
 		TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly && !this.borrowed);
+		this.comparing = true;
 		try {
 			if (isAvailable()) {
 				work.accept(database());
@@ -132,6 +199,7 @@ final class SessionConnection implements SessionEventListener {
 			}
 			finally {
 				this.borrowed = false;
+				this.comparing = false;
 				TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
 			}
 		}
@@ -193,7 +261,8 @@ final class SessionConnection implements SessionEventListener {
 	/** Must be called outside a transaction of the session. */
 	void reselect() {
 		if (this.returned != null && !isUndecided() && !TransactionSynchronizationManager.isActualTransactionActive()) {
-			if (!this.moved && database().equals(this.returned)) {
+			this.moved |= this.resumed && !database().equals(this.returned);
+			if (!this.moved && !this.reserved && database().equals(this.returned)) {
 				this.returned = null;
 			}
 			else {
@@ -204,13 +273,18 @@ final class SessionConnection implements SessionEventListener {
 
 	@Override
 	public void jdbcPrepareStatementStart() {
-		if (this.returned == null || this.borrowed) {
+		if (this.returned == null || this.comparing) {
 			return;
 		}
 		if (!this.session.isTransactionInProgress()) {
+			// After the release, a view loads lazily from the database of its entities.
+			this.reserved &= !LockContext.leases().isEmpty();
 			reselect();
 		}
-		else if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+		else if (writes() && this.resumed) {
+			leaveReplica();
+		}
+		else if (writes()) {
 			this.returned = null;
 		}
 		else if (isUndecided() && (this.moved || this.returned.equals(primary()))) {
@@ -234,6 +308,12 @@ final class SessionConnection implements SessionEventListener {
 	@Override
 	public void jdbcConnectionReleaseEnd() {
 		this.current = null;
+		this.reserved = false;
+	}
+
+	@Override
+	public void transactionCompletion(boolean successful) {
+		this.writesToFormer = false;
 	}
 
 	private record Settings(boolean readOnly, int isolation) {

@@ -1,6 +1,7 @@
 package io.distributedlock.spring.persistence;
 
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Member;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -80,7 +81,11 @@ final class StateQuery {
 	StateQuery(CollectionPersister role) {
 		this.factory = role.getFactory();
 		this.entity = null;
-		requireDefaultLoader(role.getAttributeMapping().getPropertyAccess().getGetter().getMember());
+		Member member = role.getAttributeMapping().getPropertyAccess().getGetter().getMember();
+		requireDefaultLoader(member);
+		// A join in HQL also returns the deleted rows of a join table.
+		Assert.isTrue(role.isOneToMany() || lacks(member, "SoftDelete")
+				&& lacks(role.getOwnerEntityPersister().getMappedClass().getPackage(), "SoftDelete"), "soft delete");
 		EntityPersister owner = role.getOwnerEntityPersister();
 		this.joins.add(" join e" + role.getRole().substring(owner.getEntityName().length()) + " x");
 		add(this.state, "x", role.getElementType(), element(0));
@@ -92,10 +97,12 @@ final class StateQuery {
 	}
 
 	private static void requireDefaultLoader(@Nullable Object source) {
-		Assert.isTrue(
-				source instanceof AnnotatedElement element && Arrays.stream(element.getAnnotations())
-					.noneMatch((each) -> each.annotationType().getSimpleName().matches("[SH]QLSelects?|Loader")),
-				"custom loader");
+		Assert.isTrue(lacks(source, "[SH]QLSelects?|Loader"), "custom loader");
+	}
+
+	private static boolean lacks(@Nullable Object source, String annotations) {
+		return source instanceof AnnotatedElement element && Arrays.stream(element.getAnnotations())
+			.noneMatch((each) -> each.annotationType().getSimpleName().matches(annotations));
 	}
 
 	private String select(EntityPersister entity) {

@@ -6,32 +6,29 @@ import java.nio.ByteBuffer;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.Temporal;
 import java.util.Arrays;
+import java.util.Calendar;
 import java.util.Collection;
 import java.util.Date;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiPredicate;
-import java.util.stream.IntStream;
 
-import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.engine.spi.SessionImplementor;
-import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.BasicType;
-import org.hibernate.type.ComponentType;
 import org.hibernate.type.SqlTypes;
-import org.hibernate.type.Type;
 import org.hibernate.type.descriptor.java.JavaType;
+import org.hibernate.type.descriptor.java.spi.UnknownBasicJavaType;
+import org.hibernate.type.format.FormatMapper;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.Assert;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Compares values of entities as the database has them. Many classes of JSON columns and
- * of converted ones have no {@code equals}, and columns round what is written.
+ * Converts values of entities to the form that the database stores.
  */
 final class StoredForm {
 
@@ -41,56 +38,9 @@ final class StoredForm {
 		this.session = session;
 	}
 
-	/**
-	 * Tells whether there is nothing to write. Collections do not count.
-	 */
-	boolean isSame(EntityPersister entity, @Nullable Object[] loaded, @Nullable Object[] values) {
-		return IntStream.range(0, values.length)
-			.allMatch((i) -> isSynthetic(entity.getPropertyNames()[i])
-					|| isSame(entity.getPropertyTypes()[i], loaded[i], values[i]));
-	}
-
-	boolean isSame(Type type, @Nullable Object loaded, @Nullable Object value) {
-		return isSame(type, loaded, value, (before, now) -> false);
-	}
-
 	/** Hibernate adds these properties, whose columns belong to another mapping. */
 	static boolean isSynthetic(String property) {
 		return property.startsWith("_") && (property.equals("_identifierMapper") || property.endsWith("Backref"));
-	}
-
-	/**
-	 * Tells whether a column is as it was when it was read or written.
-	 */
-	boolean isStoredAs(Type type, @Nullable Object written, @Nullable Object stored) {
-		return isSame(type, written, stored, StoredForm::isRounded);
-	}
-
-	private boolean isSame(Type[] types, @Nullable Object[] some, @Nullable Object[] others,
-			BiPredicate<Object, Object> alike) {
-		for (int i = 0; i < types.length; i++) {
-			if (!isSame(types[i], some[i], others[i], alike)) {
-				return false;
-			}
-		}
-		return true;
-	}
-
-	private boolean isSame(Type type, @Nullable Object one, @Nullable Object other, BiPredicate<Object, Object> alike) {
-		if (one == other || type.isCollectionType() || one == LazyPropertyInitializer.UNFETCHED_PROPERTY
-				|| other == LazyPropertyInitializer.UNFETCHED_PROPERTY || !type.isDirty(one, other, this.session)) {
-			return true;
-		}
-		if (type instanceof ComponentType component) {
-			return isSame(component.getSubtypes(), parts(component, one), parts(component, other), alike);
-		}
-		if (one == null || other == null || !(type instanceof BasicType<?> basic)) {
-			return false;
-		}
-		Object some = basic.convertToRelationalValue(one);
-		Object others = basic.convertToRelationalValue(other);
-		return some != null && others != null
-				&& (text(basic, some).equals(text(basic, others)) || alike.test(some, others));
 	}
 
 	/**
@@ -109,7 +59,7 @@ final class StoredForm {
 					: Instant.ofEpochMilli(date.getTime());
 		}
 		Object stored = type.convertToRelationalValue(value);
-		return (stored != null && isJson(type)) ? text(type, stored) : comparable(stored);
+		return (stored != null && isJson(type)) ? toJson(stored, type.getJdbcJavaType()) : comparable(stored);
 	}
 
 	private static @Nullable Object comparable(@Nullable Object stored) {
@@ -129,32 +79,53 @@ final class StoredForm {
 		return (stored instanceof BigDecimal number) ? number.stripTrailingZeros() : stored;
 	}
 
-	private static @Nullable Object[] parts(ComponentType type, @Nullable Object value) {
-		return (value != null) ? type.getPropertyValues(value) : new Object[type.getSubtypes().length];
+	@SuppressWarnings("unchecked")
+	String toJson(Object value, JavaType<?> type) {
+		return mapper().toString(value, (JavaType<Object>) type, this.session);
 	}
 
-	@SuppressWarnings("unchecked")
-	private String text(BasicType<?> type, Object value) {
-		JavaType<Object> java = (JavaType<Object>) type.getJdbcJavaType();
-		return isJson(type) ? this.session.getFactory()
-			.getSessionFactoryOptions()
-			.getJsonFormatMapper()
-			.toString(value, java, this.session) : java.toString(value);
+	// For the type Object, the mapper would return the text.
+	@Nullable Object fromJson(String json) {
+		return mapper().fromString("[" + json + "]", new UnknownBasicJavaType<>(Object[].class), this.session)[0];
+	}
+
+	private FormatMapper mapper() {
+		return this.session.getFactory().getSessionFactoryOptions().getJsonFormatMapper();
 	}
 
 	// Hibernate 6, of Spring Boot 3, cannot tell it of itself.
-	private static boolean isJson(BasicType<?> type) {
+	static boolean isJson(BasicType<?> type) {
 		int code = type.getJdbcType().getDefaultSqlTypeCode();
 		return code == SqlTypes.JSON || code == SqlTypes.JSON_ARRAY;
 	}
 
-	private static boolean isRounded(Object written, Object stored) {
+	static boolean isRounded(@Nullable Object written, @Nullable Object stored) {
 		if (written instanceof BigDecimal number && stored instanceof BigDecimal rounded) {
 			return number.setScale(rounded.scale(), RoundingMode.HALF_UP).compareTo(rounded) == 0;
 		}
-		return written instanceof Temporal time && stored instanceof Temporal rounded
-				&& time.isSupported(ChronoUnit.SECONDS)
-				&& Duration.between(time, rounded).abs().compareTo(Duration.ofSeconds(1)) < 0;
+		if (written instanceof Double number && stored instanceof Double rounded && Double.isFinite(number + rounded)) {
+			// The column's scale is unknown, and a change by one cent must be detected.
+			BigDecimal decimal = BigDecimal.valueOf(rounded);
+			return isRounded(BigDecimal.valueOf(number), decimal.setScale(Math.max(2, decimal.scale())));
+		}
+		if (time(written) instanceof Temporal time && time(stored) instanceof Temporal rounded
+				&& time.isSupported(ChronoUnit.SECONDS)) {
+			long precision = Duration.ofSeconds(1).toNanos();
+			while (rounded.getLong(ChronoField.NANO_OF_SECOND) % precision != 0) {
+				precision /= 10;
+			}
+			return Duration.between(time, rounded).abs().compareTo(Duration.ofNanos(precision)) < 0;
+		}
+		// A column of a fixed length is padded.
+		return written instanceof String text && stored instanceof String padded
+				&& text.stripTrailing().equals(padded.stripTrailing());
+	}
+
+	private static @Nullable Object time(@Nullable Object value) {
+		if (value instanceof Date date) {
+			return (date instanceof Timestamp exact) ? exact.toInstant() : Instant.ofEpochMilli(date.getTime());
+		}
+		return (value instanceof Calendar calendar) ? calendar.toInstant() : value;
 	}
 
 }

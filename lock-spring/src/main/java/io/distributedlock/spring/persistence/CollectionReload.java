@@ -1,0 +1,183 @@
+package io.distributedlock.spring.persistence;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.persistence.CollectionRows.Row;
+import io.distributedlock.spring.persistence.ValueComparison.Match;
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.collection.spi.PersistentIdentifierBag;
+import org.hibernate.engine.spi.CollectionEntry;
+import org.hibernate.engine.spi.CollectionKey;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.type.CollectionType;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.Type;
+
+/**
+ * Reads a collection again. An unchanged collection remains in its entity, because the
+ * application may still refer to it. A changed one is replaced, so that a loop over it
+ * can continue, unless it contains changes of the application.
+ */
+final class CollectionReload {
+
+	private static final Predicate<Match> UNCHANGED = (match) -> match == Match.SAME || match == Match.ROUNDED;
+
+	private static final Predicate<Match> NO_EVIDENCE = (match) -> match != Match.DIFFERENT;
+
+	private final SessionImplementor session;
+
+	private final PersistenceContext context;
+
+	private final ReloadReport report;
+
+	CollectionReload(SessionImplementor session, ReloadReport report) {
+		this.session = session;
+		this.context = session.getPersistenceContext();
+		this.report = report;
+	}
+
+	/** A modified collection is left alone if its flush cannot delete unknown rows. */
+	static boolean supports(PersistentCollection<?> collection, CollectionPersister role) {
+		return !(role.isInverse() || role.isOneToMany() || collection instanceof PersistentIdentifierBag)
+				|| !isModified(collection, role);
+	}
+
+	static boolean isModified(PersistentCollection<?> collection, CollectionPersister role) {
+		return collection.isDirty() || collection.getStoredSnapshot() != null && !collection.equalsSnapshot(role);
+	}
+
+	/** Returns whether the elements have changed. */
+	boolean reload(PersistentCollection<?> known, CollectionPersister role) {
+		Object owner = Objects.requireNonNull(known.getOwner());
+		EntityEntry entry = this.context.getEntry(owner);
+		CollectionRows rows = new CollectionRows(this.session, role);
+		List<Row> loaded = CollectionRows.loaded(known, role);
+		boolean replaced = !replace(owner, known, known);
+		boolean modified = replaced || isModified(known, role);
+		boolean ordered = !modified && known instanceof List && (role.hasOrdering() || role.hasManyToManyOrdering());
+		CollectionKey key = new CollectionKey(role, this.context.getCollectionEntry(known).getLoadedKey());
+		PersistentCollection<?> fresh = role.getCollectionSemantics().instantiateWrapper(key.getKey(), role, this.session);
+		PersistentCollection<?> retained = known;
+		this.context.removeCollectionByKey(key);
+		try {
+			fresh.setOwner(owner);
+			this.context.addUninitializedCollection(role, fresh, key.getKey());
+			fresh.forceInitialization();
+			List<Row> stored = CollectionRows.current(fresh, role);
+			if (replaced && role.isInverse() || rows.isSame(loaded, stored, ordered, modified ? NO_EVIDENCE : UNCHANGED)) {
+				return false;
+			}
+			if (!modified) {
+				replace(owner, known, fresh);
+				retained = fresh;
+			}
+			else if (replaced || !merge(known, role, loaded, stored)) {
+				throw this.report.conflict(entry, "was changed");
+			}
+			return true;
+		}
+		finally {
+			detach((retained != known) ? known : fresh);
+			this.context.addCollectionByKey(key, retained);
+		}
+	}
+
+	/**
+	 * Applies the other transaction's changes to a modified collection.
+	 * @return false if both have changed the same element, or a list with positions
+	 */
+	private boolean merge(PersistentCollection<?> known, CollectionPersister role, List<Row> loaded, List<Row> stored) {
+		CollectionRows rows = new CollectionRows(this.session, role);
+		List<Row> current = CollectionRows.current(known, role);
+		CollectionRows.Difference theirs = rows.difference(loaded, stored, NO_EVIDENCE);
+		CollectionRows.Difference rest = rows.difference(theirs.removed(), current, (match) -> !match.exceeds(Match.EQUAL));
+		if (!rest.removed().isEmpty() || role.hasIndex() && !(known instanceof Map)) {
+			return false;
+		}
+		List<Row> merged = Stream.concat(rest.added().stream(), theirs.added().stream()).toList();
+		if (fill(known, merged) != merged.size()) {
+			fill(known, current);
+			return false;
+		}
+		// The new entry takes a snapshot of the stored rows.
+		fill(known, stored);
+		Object id = this.context.removeCollectionEntry(known).getLoadedKey();
+		this.context.removeCollectionByKey(new CollectionKey(role, id));
+		this.context.addInitializedCollection(role, known, id);
+		fill(known, merged);
+		return true;
+	}
+
+	@SuppressWarnings("unchecked")
+	private static int fill(PersistentCollection<?> collection, List<Row> rows) {
+		if (collection instanceof Map<?, ?> map) {
+			map.clear();
+			rows.forEach((row) -> ((Map<Object, Object>) map).put(row.index(), row.element()));
+			return map.size();
+		}
+		Collection<Object> elements = (Collection<Object>) collection;
+		elements.clear();
+		rows.forEach((row) -> elements.add(row.element()));
+		return elements.size();
+	}
+
+	/** Returns false if the owner no longer contains the collection. */
+	private boolean replace(Object owner, PersistentCollection<?> known, PersistentCollection<?> fresh) {
+		EntityEntry entry = this.context.getEntry(owner);
+		Type[] types = entry.getPersister().getPropertyTypes();
+		Object[] values = entry.getPersister().getValues(owner);
+		int index = replace(types, values, known, fresh);
+		if (index >= 0 && fresh != known) {
+			entry.getPersister().setValue(owner, index, values[index]);
+			replace(types, EntityReload.snapshot(owner, entry), known, fresh);
+		}
+		return index >= 0;
+	}
+
+	private int replace(Type[] types, Object[] values, PersistentCollection<?> known, PersistentCollection<?> fresh) {
+		for (int i = 0; i < types.length; i++) {
+			boolean unfetched = values[i] == LazyPropertyInitializer.UNFETCHED_PROPERTY;
+			if (types[i] instanceof CollectionType type && type.getRole().equals(known.getRole())
+					&& (unfetched || values[i] == known.getValue())) {
+				values[i] = fresh.getValue();
+				return i;
+			}
+			if (types[i] instanceof ComponentType component && values[i] != null && !unfetched) {
+				Object[] parts = component.getPropertyValues(values[i]);
+				if (replace(component.getSubtypes(), parts, known, fresh) >= 0) {
+					values[i] = (fresh != known) ? component.replacePropertyValues(values[i], parts, this.session) : values[i];
+					return i;
+				}
+			}
+		}
+		return -1;
+	}
+
+	/** Returns whether the application had modified one of the owner's collections. */
+	boolean detachAll(Object owner) {
+		List<PersistentCollection<?>> owned = new ArrayList<>();
+		this.context.forEachCollectionEntry((collection, entry) -> owned.add(collection), false);
+		owned.removeIf((collection) -> collection.getOwner() != owner);
+		owned.forEach(this::detach);
+		return owned.stream().anyMatch(PersistentCollection::isDirty);
+	}
+
+	private void detach(PersistentCollection<?> collection) {
+		CollectionEntry entry = this.context.removeCollectionEntry(collection);
+		if (entry != null && entry.getLoadedPersister() != null) {
+			this.context.removeCollectionByKey(new CollectionKey(entry.getLoadedPersister(), entry.getLoadedKey()));
+		}
+		collection.unsetSession(this.session);
+	}
+
+}

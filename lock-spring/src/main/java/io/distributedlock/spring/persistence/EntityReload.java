@@ -1,0 +1,169 @@
+package io.distributedlock.spring.persistence;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import io.distributedlock.spring.persistence.ValueComparison.Match;
+import org.hibernate.Hibernate;
+import org.hibernate.LockMode;
+import org.hibernate.annotations.DynamicInsert;
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.bytecode.spi.BytecodeEnhancementMetadata;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SelfDirtinessTracker;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/**
+ * Loads a row into its entity, and applies the application's changes again.
+ * {@code Session.refresh} is unsuitable, because it cascades, fails for entities that are
+ * about to be removed, and replaces collections that the application still refers to.
+ */
+final class EntityReload {
+
+	private static final Object UNFETCHED = LazyPropertyInitializer.UNFETCHED_PROPERTY;
+
+	private final SessionImplementor session;
+
+	private final PersistenceContext context;
+
+	private final CollectionReload collections;
+
+	private final ReloadReport report;
+
+	private final ValueComparison comparison;
+
+	EntityReload(SessionImplementor session, CollectionReload collections, ReloadReport report) {
+		this.session = session;
+		this.context = session.getPersistenceContext();
+		this.collections = collections;
+		this.report = report;
+		this.comparison = new ValueComparison(session);
+	}
+
+	/** Returns whether the application may have changed a column. */
+	boolean isModified(Object entity) {
+		EntityEntry entry = this.context.getEntry(entity);
+		return entry != null && entry.getStatus() == Status.MANAGED && entry.requiresDirtyCheck(entity)
+				&& properties(entity, entry).stream().anyMatch((each) -> each.modified() && each.updatable());
+	}
+
+	void reload(Object entity) {
+		EntityEntry entry = this.context.getEntry(entity);
+		List<Property> properties = properties(entity, entry);
+		boolean modified = isModified(entity);
+		if (modified && entry.getPersister().isVersioned()) {
+			Object version = entry.getPersister().getCurrentVersion(entry.getId(), this.session);
+			if (version == null || !entry.getPersister().getVersionType().isEqual(version, entry.getVersion())) {
+				throw this.report.conflict(entry, (version != null) ? "was changed" : "was deleted");
+			}
+		}
+		if (!load(entity, entry)) {
+			if (this.collections.detachAll(entity) || properties.stream().anyMatch(Property::modified)) {
+				throw this.report.conflict(entry, "was deleted");
+			}
+			this.report.deleted(entry);
+		}
+		else if (!restore(entity, properties, modified)) {
+			throw this.report.conflict(entry, "was changed");
+		}
+	}
+
+	private List<Property> properties(Object entity, EntityEntry entry) {
+		EntityPersister persister = entry.getPersister();
+		Object[] values = persister.getValues(entity);
+		Object[] loaded = snapshot(entity, entry);
+		List<Property> properties = new ArrayList<>();
+		for (int i = 0; i < values.length; i++) {
+			String name = persister.getPropertyNames()[i];
+			Type type = persister.getPropertyTypes()[i];
+			if (values[i] != UNFETCHED && !StoredForm.isSynthetic(name)) {
+				properties.add(new Property(i, name, type, loaded[i], values[i],
+						this.comparison.match(type, loaded[i], values[i]).exceeds(Match.EQUAL),
+						persister.getPropertyUpdateability()[i] && !type.isCollectionType()));
+			}
+		}
+		return properties;
+	}
+
+	/** A read-only entity has no snapshot, so its values are used. */
+	static Object[] snapshot(Object entity, EntityEntry entry) {
+		return (entry.getLoadedState() != null) ? entry.getLoadedState() : entry.getPersister().getValues(entity);
+	}
+
+	/** Returns false if there is no row. The entity is then detached. */
+	private boolean load(Object entity, EntityEntry entry) {
+		boolean readOnly = entry.isReadOnly();
+		BytecodeEnhancementMetadata enhancement = entry.getPersister().getBytecodeEnhancementMetadata();
+		if (enhancement.isEnhancedForLazyLoading() && enhancement.extractInterceptor(entity) != null) {
+			enhancement.extractInterceptor(entity).getInitializedLazyAttributeNames().clear();
+		}
+		Object proxy = this.context.removeProxy(entry.getEntityKey());
+		this.context.removeEntity(entry.getEntityKey());
+		this.context.removeEntry(entity);
+		if (entry.getPersister().load(entry.getId(), entity, LockMode.NONE, this.session) == null) {
+			return false;
+		}
+		if (proxy != null) {
+			this.context.addProxy(entry.getEntityKey(), proxy);
+		}
+		this.session.setReadOnly(entity, readOnly);
+		return true;
+	}
+
+	/** Returns false if there is a conflict. */
+	private boolean restore(Object entity, List<Property> properties, boolean modified) {
+		EntityEntry entry = this.context.getEntry(entity);
+		EntityPersister persister = entry.getPersister();
+		for (Property each : properties) {
+			if (each.loaded() != UNFETCHED && !Hibernate.isPropertyInitialized(entity, each.name())
+					&& !each.type().isCollectionType() && persister instanceof LazyPropertyInitializer lazy) {
+				lazy.initializeLazyProperty(each.name(), entity, this.session);
+			}
+		}
+		Object[] values = persister.getValues(entity);
+		@Nullable Object[] stored = snapshot(entity, entry);
+		boolean conflicts = false;
+		for (Property each : properties) {
+			int i = each.index();
+			Match row = this.comparison.match(each.type(), each.loaded(), stored[i]);
+			boolean conflict = modified && row == Match.DIFFERENT && isConflict(persister, each);
+			// The application may still refer to an unchanged value, and modify it later.
+			boolean keep = conflict || row == Match.SAME || each.type().isCollectionType();
+			if ((keep || each.modified() || modified && row == Match.ROUNDED) && values[i] != each.value()) {
+				persister.setValue(entity, i, each.value());
+			}
+			// The entity must not become dirty, and a retry must find the conflict again.
+			if (keep && (row != Match.SAME || each.loaded() != stored[i]
+					&& each.type().isDirty(each.loaded(), stored[i], this.session))) {
+				stored[i] = each.loaded();
+			}
+			conflicts |= conflict;
+		}
+		if (entity instanceof SelfDirtinessTracker tracker) {
+			tracker.$$_hibernate_clearDirtyAttributes();
+			properties.stream().filter(Property::modified).map(Property::name).forEach(tracker::$$_hibernate_trackChange);
+		}
+		return !conflicts;
+	}
+
+	/** Decides whether a column that differs conflicts with the modified entity. */
+	private static boolean isConflict(EntityPersister persister, Property property) {
+		boolean mayBeDefault = !persister.getPropertyInsertability()[property.index()] || property.loaded() == null
+				&& AnnotatedElementUtils.hasAnnotation(persister.getMappedClass(), DynamicInsert.class);
+		return property.updatable() && (persister.isVersioned()
+				? property.modified() && !(mayBeDefault && property.loaded() == null) : property.modified() || !mayBeDefault);
+	}
+
+	/** The state of a property before the reload. */
+	private record Property(int index, String name, Type type, @Nullable Object loaded, @Nullable Object value,
+			boolean modified, boolean updatable) {
+	}
+
+}

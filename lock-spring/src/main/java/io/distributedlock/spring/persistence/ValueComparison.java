@@ -1,0 +1,203 @@
+package io.distributedlock.spring.persistence;
+
+import java.nio.ByteBuffer;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.metamodel.mapping.EmbeddableMappingType;
+import org.hibernate.type.BasicType;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.EntityType;
+import org.hibernate.type.Type;
+import org.hibernate.type.descriptor.converter.spi.BasicValueConverter;
+import org.hibernate.type.descriptor.java.spi.UnknownBasicJavaType;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.util.ClassUtils;
+import org.springframework.util.SerializationUtils;
+
+/**
+ * Determines how certain it is that a value has changed. Hibernate's dirty check is not
+ * sufficient, because many classes have no {@code equals}, and columns round values.
+ */
+final class ValueComparison {
+
+	private final SessionImplementor session;
+
+	private final StoredForm form;
+
+	ValueComparison(SessionImplementor session) {
+		this.session = session;
+		this.form = new StoredForm(session);
+	}
+
+	Match match(Type type, @Nullable Object before, @Nullable Object now) {
+		if (before == now) {
+			return Match.SAME;
+		}
+		if (type.isCollectionType() || before == LazyPropertyInitializer.UNFETCHED_PROPERTY
+				|| now == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
+			return Match.UNKNOWN;
+		}
+		if (type instanceof ComponentType component) {
+			return matchParts(component, before, now);
+		}
+		if (type instanceof BasicType<?> basic) {
+			Match match = (before != null && now != null) ? matchBasic(basic, before, now) : Match.DIFFERENT;
+			return (match == Match.DIFFERENT && isConvertedTo(basic, before, now)) ? Match.ROUNDED : match;
+		}
+		// Hibernate's dirty check ignores the inverse side of a one-to-one association.
+		return (before != null && now != null && !type.isDirty(before, now, this.session)
+				&& (type.isAnyType() || key(type, before).equals(key(type, now)))) ? Match.SAME : Match.DIFFERENT;
+	}
+
+	/** Returns a hash key. Values with equal keys are the same. */
+	Object key(Type type, @Nullable Object value) {
+		if (type instanceof ComponentType component && value != null) {
+			return List.of(value.getClass(), IntStream.range(0, component.getSubtypes().length)
+				.mapToObj((i) -> key(component.getSubtypes()[i], part(component, value, i))).toList());
+		}
+		if (value == null) {
+			return List.of();
+		}
+		return attempt(() -> (type instanceof EntityType association)
+				? this.session.generateEntityKey(this.session.getFactory().getPersistenceUnitUtil().getIdentifier(value),
+						association.getAssociatedEntityPersister(this.session.getFactory()))
+				: this.form.comparable((BasicType<?>) type, value))
+			.orElseGet(Object::new);
+	}
+
+	private Match matchParts(ComponentType type, @Nullable Object before, @Nullable Object now) {
+		EmbeddableMappingType mapping = type.getMappingModelPart().getEmbeddableTypeDescriptor();
+		Match result = (before != null && now != null && before.getClass() != now.getClass()
+				&& type.isDirty(before, now, this.session)) ? Match.DIFFERENT : Match.SAME;
+		for (int i = 0; i < type.getSubtypes().length && result != Match.DIFFERENT; i++) {
+			Match part = match(type.getSubtypes()[i], part(type, before, i), part(type, now, i));
+			if (part == Match.DIFFERENT && mapping.getAggregateMapping() == null
+					&& !mapping.getAttributeMapping(i).getAttributeMetadata().isUpdatable()) {
+				part = Match.UNKNOWN;
+			}
+			result = part.exceeds(result) ? part : result;
+		}
+		return result;
+	}
+
+	private static @Nullable Object part(ComponentType type, @Nullable Object value, int index) {
+		return (value != null) ? type.getPropertyValue(value, index) : null;
+	}
+
+	private Match matchBasic(BasicType<?> type, Object before, Object now) {
+		if (before instanceof Blob || before instanceof Clob) {
+			return Match.UNKNOWN;
+		}
+		Object written = key(type, before);
+		Object stored = key(type, now);
+		if (written.equals(stored)) {
+			return Match.SAME;
+		}
+		boolean equal = !type.isDirty(before, now, this.session);
+		if (!written.equals(key(type, before))) {
+			return matchObjects(type, before, now, equal);
+		}
+		if (StoredForm.isJson(type) && tree(written::toString, before).filter((tree) -> tree.equals(tree(stored::toString, now).orElse(null))).isPresent()) {
+			return equal ? Match.SAME : Match.ROUNDED;
+		}
+		if (equal) {
+			return Match.EQUAL;
+		}
+		if (StoredForm.isRounded(type.convertToRelationalValue(before), type.convertToRelationalValue(now))) {
+			// Most columns store a double exactly.
+			return (written instanceof Double) ? Match.UNKNOWN : Match.ROUNDED;
+		}
+		return Match.DIFFERENT;
+	}
+
+	/**
+	 * Compares values whose column is unknown or random, as with user types and
+	 * encryption. A difference is evidence only if a mere copy does not show one.
+	 */
+	private Match matchObjects(BasicType<?> type, Object before, Object now, boolean equal) {
+		Object copy = type.deepCopy(before, this.session.getFactory());
+		Optional<Object> bytes = serialized(type, before);
+		if (bytes.isPresent() && bytes.equals(serialized(type, now))) {
+			return Match.SAME;
+		}
+		Optional<Object> json = json(before);
+		boolean sameJson = json.equals(json(now));
+		if (equal) {
+			return (json.isPresent() && sameJson && (bytes.isEmpty() || before instanceof Map || before instanceof Collection))
+					? Match.SAME : Match.EQUAL;
+		}
+		boolean hasEquals = !type.isDirty(before, copy, this.session) && (copy != before
+				|| ClassUtils.getMethod(before.getClass(), "equals", Object.class).getDeclaringClass() != Object.class);
+		// A map does not retain the classes of its values in JSON.
+		return (hasEquals && !(before instanceof Map && json.isPresent()) || !sameJson && json.equals(json(copy))
+				|| json.isEmpty() && bytes.isPresent() && bytes.equals(serialized(type, copy))) ? Match.DIFFERENT : Match.UNKNOWN;
+	}
+
+	// A copy has no history, such as the capacity of a map.
+	private Optional<Object> serialized(Type type, Object value) {
+		return attempt(() -> ByteBuffer.wrap(SerializationUtils.serialize(type.deepCopy(value, this.session.getFactory()))));
+	}
+
+	private Optional<Object> json(Object value) {
+		return tree(() -> this.form.toJson(value, new UnknownBasicJavaType<>(value.getClass())), value)
+			.filter((tree) -> value instanceof Map || !Map.of().equals(tree));
+	}
+
+	/** Ignores the spacing, the order of keys, and the order of a set. */
+	private Optional<Object> tree(Supplier<String> json, Object value) {
+		return attempt(() -> this.form.fromJson(json.get()))
+			.map((tree) -> (value instanceof Set && tree instanceof List<?> all) ? List.of(new HashSet<>(all), all.size()) : tree);
+	}
+
+	/** A converter can normalize a value, for example null to an empty list. */
+	@SuppressWarnings("unchecked")
+	private boolean isConvertedTo(BasicType<?> type, @Nullable Object before, @Nullable Object now) {
+		BasicValueConverter<Object, Object> converter = (BasicValueConverter<Object, Object>) type.getValueConverter();
+		return converter != null && attempt(() -> key(type, converter.toDomainValue(converter.toRelationalValue(before))))
+			.equals(Optional.of(key(type, now)));
+	}
+
+	/** Returns nothing if the value does not support that form. */
+	private static Optional<Object> attempt(Supplier<@Nullable Object> form) {
+		try {
+			return Optional.ofNullable(form.get());
+		}
+		catch (RuntimeException ex) {
+			return Optional.empty();
+		}
+	}
+
+	/** In the order of increasing evidence of a change. */
+	enum Match {
+
+		SAME,
+
+		/** Equal according to an {@code equals} that may ignore fields. */
+		EQUAL,
+
+		/** Storing the earlier value can result in the later one. */
+		ROUNDED,
+
+		UNKNOWN,
+
+		DIFFERENT;
+
+		boolean exceeds(Match other) {
+			return compareTo(other) > 0;
+		}
+
+	}
+
+}
