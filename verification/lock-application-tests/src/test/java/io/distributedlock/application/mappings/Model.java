@@ -15,6 +15,7 @@ import java.util.UUID;
 import jakarta.persistence.AttributeConverter;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.Column;
+import jakarta.persistence.ConstraintMode;
 import jakarta.persistence.Convert;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
@@ -23,11 +24,13 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EnumType;
 import jakarta.persistence.Enumerated;
 import jakarta.persistence.FetchType;
+import jakarta.persistence.ForeignKey;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.Inheritance;
 import jakarta.persistence.InheritanceType;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.JoinTable;
 import jakarta.persistence.ManyToMany;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.MappedSuperclass;
@@ -319,6 +322,18 @@ final class Model {
 
 		/** Is serialized. */
 		Code code = new Code("a");
+
+	}
+
+	@Entity(name = "m_wishes")
+	static class Wishes extends Numbered {
+
+		@ManyToMany
+		@JoinTable(name = "m_wish", inverseForeignKey = @ForeignKey(ConstraintMode.NO_CONSTRAINT))
+		Set<Item> items = new HashSet<>();
+
+		@ElementCollection
+		List<BigDecimal> prices = new ArrayList<>(List.of(new BigDecimal("1.004")));
 
 	}
 

@@ -204,6 +204,36 @@ class RowComparisonTests {
 	}
 
 	@Test
+	void deletedElementLeavesACollectionWithoutAForeignKey() {
+		Model.Wishes wishes = new Model.Wishes();
+		this.transaction.executeWithoutResult((status) -> persist(wishes, 1).items.add(persist(new Item(), 4)));
+		this.other.update("DELETE FROM m_item WHERE id = 4");
+		lock();
+		assertThat(wishes.items).isEmpty();
+	}
+
+	@Test
+	void roundedCollectionIsReadAgainOnlyIfItChanges() {
+		Model.Wishes wishes = this.transaction.execute((status) -> persist(new Model.Wishes(), 2));
+		assertThat(List.of(statements(this::lock), statements(this::lock))).containsExactly(4L, 3L);
+		this.other.update("UPDATE m_wishes_prices SET prices = 1.01");
+		lock();
+		assertThat(wishes.prices.get(0)).isEqualTo("1.01");
+	}
+
+	@Test
+	void largeModifiedCollectionIsMergedUnlessBothChangedOneElement() {
+		this.transaction.executeWithoutResult((status) -> LongStream.range(0, 2000).forEach((i) -> order().fees.put("k" + i, 0)));
+		order().fees.put("a", 2);
+		this.other.update("UPDATE m_order_fees SET fees = 1");
+		lock();
+		assertThat(order().fees).hasSize(2001).containsEntry("a", 2).doesNotContainValue(0);
+		this.other.update("UPDATE m_order_fees SET fees = 3");
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@Test
 	void comparisonFlushesNothing() {
 		this.transaction.executeWithoutResult((status) -> {
 			find(Item.class).amount = 7;

@@ -49,6 +49,13 @@ class LazyRoutingDataSourceTests extends RoutingRules {
 	}
 
 	@Test
+	void missingTableInTheDefaultDatabaseDoesNotRollBackTheCallersTransaction() {
+		this.application.fallback = () -> Database.WITHOUT_TABLES;
+		transaction(false, () -> this.service.routedInsideTheLock(this::deposit));
+		assertBalances(0, 110);
+	}
+
+	@Test
 	void callersTransactionCanRollBack() {
 		TransactionTemplate caller = new TransactionTemplate(this.context.getBean(PlatformTransactionManager.class));
 		caller.executeWithoutResult((status) -> {

@@ -1,5 +1,7 @@
 package io.distributedlock.application.routing;
 
+import java.util.List;
+
 import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -10,6 +12,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
  * A session that would keep its first connection, which is the default of Spring.
@@ -63,6 +66,38 @@ class ReturnedConnectionTests extends RoutingFixture {
 	void keyThatIsSetBeforeTheLockSelectsTheDatabase() {
 		this.service.routedOutsideTheLock(this::deposit);
 		assertBalances(0, 110);
+	}
+
+	@Test
+	void keyInsideTheLockSelectsTheDatabaseOfEachWrite() {
+		this.service.locked(() -> List.of(write(Database.SELECTED, this::deposit), transaction(false, this::deposit), write(Database.SELECTED, this::deposit)));
+		assertBalances(10, 120);
+		assertThat(currentSchema()).isEqualTo(Database.DEFAULT.schema());
+	}
+
+	@Test
+	void keyInsideTheTransactionSelectsTheDatabase() {
+		this.service.routedInsideTheTransaction(this::deposit);
+		assertBalances(0, 110);
+	}
+
+	@Test
+	void transactionThatHasLeftAReplicaCanRollBack() {
+		Database.REPLICA.reset(50);
+		assertThatIllegalStateException().isThrownBy(() -> this.service.lockedTransaction(() -> {
+			assertThat(Database.REPLICA.select(this::currentSchema)).isEqualTo(Database.REPLICA.schema());
+			assertThat(deposit()).isEqualTo(10);
+			this.entities.flush();
+			throw new IllegalStateException("rollback");
+		})).withMessage("rollback");
+		assertBalances(0, 100);
+	}
+
+	@Test
+	void viewRemainsOnItsDatabaseAfterALockWithoutStatements() {
+		this.service.locked(() -> 0);
+		this.application.fallback = () -> Database.WITHOUT_TABLES;
+		assertThat(this.earlier.labels).isEmpty();
 	}
 
 	@Test

@@ -219,8 +219,9 @@ class RoutingMatrixTests extends RoutedRequests {
 				case REPOSITORIES -> this.key == Key.INSIDE_LOCK;
 			};
 			// Without the lock, the kept connection would override the replica's key.
-			boolean reachesReplica = lateKey && this.keepsConnection && this.work == Work.REPLICA_READ;
-			if (reachesReplica && this.transaction == Transaction.METHOD) {
+			boolean reachesReplica = this.source.hasKey() && this.keepsConnection && this.work == Work.REPLICA_READ
+&& (this.transaction == Transaction.REPOSITORIES || lazy && this.transaction == Transaction.METHOD);
+			if (reachesReplica && lateKey && this.transaction == Transaction.METHOD) {
 				return Verdict.FAILED;
 			}
 			if (lateKey && this.usesArgument) {
