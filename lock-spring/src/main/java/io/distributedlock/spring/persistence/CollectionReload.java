@@ -65,8 +65,9 @@ final class CollectionReload {
 		boolean replaced = !replace(owner, known, known);
 		boolean modified = replaced || isModified(known, role);
 		boolean ordered = !modified && known instanceof List && (role.hasOrdering() || role.hasManyToManyOrdering());
-		CollectionKey key = new CollectionKey(role, this.context.getCollectionEntry(known).getLoadedKey());
-		PersistentCollection<?> fresh = role.getCollectionSemantics().instantiateWrapper(key.getKey(), role, this.session);
+		CollectionKey key = new CollectionKey(role, Objects.requireNonNull(this.context.getCollectionEntry(known).getLoadedKey()));
+		PersistentCollection<?> fresh = role.getCollectionSemantics()
+			.instantiateWrapper(key.getKey(), role, this.session);
 		PersistentCollection<?> retained = known;
 		this.context.removeCollectionByKey(key);
 		try {
@@ -74,7 +75,8 @@ final class CollectionReload {
 			this.context.addUninitializedCollection(role, fresh, key.getKey());
 			fresh.forceInitialization();
 			List<Row> stored = CollectionRows.current(fresh, role);
-			if (replaced && role.isInverse() || rows.isSame(loaded, stored, ordered, modified ? NO_EVIDENCE : UNCHANGED)) {
+			if (replaced && role.isInverse()
+					|| rows.isSame(loaded, stored, ordered, modified ? NO_EVIDENCE : UNCHANGED)) {
 				return false;
 			}
 			if (!modified) {
@@ -100,7 +102,8 @@ final class CollectionReload {
 		CollectionRows rows = new CollectionRows(this.session, role);
 		List<Row> current = CollectionRows.current(known, role);
 		CollectionRows.Difference theirs = rows.difference(loaded, stored, NO_EVIDENCE);
-		CollectionRows.Difference rest = rows.difference(theirs.removed(), current, (match) -> !match.exceeds(Match.EQUAL));
+		CollectionRows.Difference rest = rows.difference(theirs.removed(), current,
+				(match) -> !match.exceeds(Match.EQUAL));
 		if (!rest.removed().isEmpty() || role.hasIndex() && !(known instanceof Map)) {
 			return false;
 		}
@@ -111,7 +114,7 @@ final class CollectionReload {
 		}
 		// The new entry takes a snapshot of the stored rows.
 		fill(known, stored);
-		Object id = this.context.removeCollectionEntry(known).getLoadedKey();
+		Object id = Objects.requireNonNull(this.context.removeCollectionEntry(known).getLoadedKey());
 		this.context.removeCollectionByKey(new CollectionKey(role, id));
 		this.context.addInitializedCollection(role, known, id);
 		fill(known, merged);
@@ -155,7 +158,8 @@ final class CollectionReload {
 			if (types[i] instanceof ComponentType component && values[i] != null && !unfetched) {
 				Object[] parts = component.getPropertyValues(values[i]);
 				if (replace(component.getSubtypes(), parts, known, fresh) >= 0) {
-					values[i] = (fresh != known) ? component.replacePropertyValues(values[i], parts, this.session) : values[i];
+					values[i] = (fresh != known) ? component.replacePropertyValues(values[i], parts, this.session)
+							: values[i];
 					return i;
 				}
 			}
@@ -174,7 +178,7 @@ final class CollectionReload {
 
 	private void detach(PersistentCollection<?> collection) {
 		CollectionEntry entry = this.context.removeCollectionEntry(collection);
-		if (entry != null && entry.getLoadedPersister() != null) {
+		if (entry != null && entry.getLoadedPersister() != null && entry.getLoadedKey() != null) {
 			this.context.removeCollectionByKey(new CollectionKey(entry.getLoadedPersister(), entry.getLoadedKey()));
 		}
 		collection.unsetSession(this.session);

@@ -42,7 +42,8 @@ final class CollectionRows {
 	/** Returns the rows as they were last read or written. */
 	static List<Row> loaded(PersistentCollection<?> collection, CollectionPersister role) {
 		Object snapshot = collection.getStoredSnapshot();
-		return (snapshot != null && CollectionReload.isModified(collection, role)) ? of(snapshot, role) : current(collection, role);
+		return (snapshot != null && CollectionReload.isModified(collection, role)) ? of(snapshot, role)
+				: current(collection, role);
 	}
 
 	static List<Row> current(PersistentCollection<?> collection, CollectionPersister role) {
@@ -56,7 +57,8 @@ final class CollectionRows {
 			map.forEach((key, element) -> rows.add(new Row(element, role.hasIndex() ? key : null)));
 		}
 		else {
-			for (Object element : (state instanceof Collection<?> all) ? all.toArray() : ObjectUtils.toObjectArray(state)) {
+			for (Object element : (state instanceof Collection<?> all) ? all.toArray()
+					: ObjectUtils.toObjectArray(state)) {
 				rows.add(new Row(element, role.hasIndex() ? rows.size() : null));
 			}
 		}

@@ -2,6 +2,7 @@ package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 import io.distributedlock.spring.persistence.ValueComparison.Match;
 import org.hibernate.Hibernate;
@@ -102,7 +103,7 @@ final class EntityReload {
 		boolean readOnly = entry.isReadOnly();
 		BytecodeEnhancementMetadata enhancement = entry.getPersister().getBytecodeEnhancementMetadata();
 		if (enhancement.isEnhancedForLazyLoading() && enhancement.extractInterceptor(entity) != null) {
-			enhancement.extractInterceptor(entity).getInitializedLazyAttributeNames().clear();
+			Objects.requireNonNull(enhancement.extractInterceptor(entity)).getInitializedLazyAttributeNames().clear();
 		}
 		Object proxy = this.context.removeProxy(entry.getEntityKey());
 		this.context.removeEntity(entry.getEntityKey());
@@ -140,15 +141,18 @@ final class EntityReload {
 				persister.setValue(entity, i, each.value());
 			}
 			// The entity must not become dirty, and a retry must find the conflict again.
-			if (keep && (row != Match.SAME || each.loaded() != stored[i]
-					&& each.type().isDirty(each.loaded(), stored[i], this.session))) {
+			if (keep && (row != Match.SAME
+					|| each.loaded() != stored[i] && each.type().isDirty(each.loaded(), stored[i], this.session))) {
 				stored[i] = each.loaded();
 			}
 			conflicts |= conflict;
 		}
 		if (entity instanceof SelfDirtinessTracker tracker) {
 			tracker.$$_hibernate_clearDirtyAttributes();
-			properties.stream().filter(Property::modified).map(Property::name).forEach(tracker::$$_hibernate_trackChange);
+			properties.stream()
+				.filter(Property::modified)
+				.map(Property::name)
+				.forEach(tracker::$$_hibernate_trackChange);
 		}
 		return !conflicts;
 	}
@@ -157,8 +161,9 @@ final class EntityReload {
 	private static boolean isConflict(EntityPersister persister, Property property) {
 		boolean mayBeDefault = !persister.getPropertyInsertability()[property.index()] || property.loaded() == null
 				&& AnnotatedElementUtils.hasAnnotation(persister.getMappedClass(), DynamicInsert.class);
-		return property.updatable() && (persister.isVersioned()
-				? property.modified() && !(mayBeDefault && property.loaded() == null) : property.modified() || !mayBeDefault);
+		return property.updatable()
+				&& (persister.isVersioned() ? property.modified() && !(mayBeDefault && property.loaded() == null)
+						: property.modified() || !mayBeDefault);
 	}
 
 	/** The state of a property before the reload. */

@@ -24,13 +24,15 @@ import org.hibernate.type.Type;
 final class LargeObjects {
 
 	/** A reload can follow associations, so all mappings of a factory are relevant. */
-	private static final Map<SessionFactoryImplementor, Boolean> mapped = Collections.synchronizedMap(new WeakHashMap<>());
+	private static final Map<SessionFactoryImplementor, Boolean> mapped = Collections
+		.synchronizedMap(new WeakHashMap<>());
 
 	private LargeObjects() {
 	}
 
 	static void read(SessionImplementor session, Runnable reads) {
-		if (session.isTransactionInProgress() || !mapped.computeIfAbsent(session.getFactory(), LargeObjects::areMapped)) {
+		if (session.isTransactionInProgress()
+				|| !mapped.computeIfAbsent(session.getFactory(), LargeObjects::areMapped)) {
 			reads.run();
 			return;
 		}
@@ -51,7 +53,9 @@ final class LargeObjects {
 			}
 		}
 		catch (SQLException ex) {
-			throw session.getJdbcServices().getSqlExceptionHelper().convert(ex, "Unable to change the auto-commit mode");
+			throw session.getJdbcServices()
+				.getSqlExceptionHelper()
+				.convert(ex, "Unable to change the auto-commit mode");
 		}
 		finally {
 			jdbc.enableReleases();
@@ -61,7 +65,8 @@ final class LargeObjects {
 
 	private static boolean areMapped(SessionFactoryImplementor factory) {
 		List<Type> types = new ArrayList<>();
-		factory.getMappingMetamodel().forEachEntityDescriptor((each) -> Collections.addAll(types, each.getPropertyTypes()));
+		factory.getMappingMetamodel()
+			.forEachEntityDescriptor((each) -> Collections.addAll(types, each.getPropertyTypes()));
 		return factory.getJdbcServices().getDialect() instanceof PostgreSQLDialect
 				&& types.stream().anyMatch((type) -> hasLob(type, factory));
 	}

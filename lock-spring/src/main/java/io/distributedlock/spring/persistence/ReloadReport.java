@@ -40,7 +40,8 @@ final class ReloadReport {
 						+ " while the lock was held, which delays waiting callers. In a long loop, call"
 						+ " EntityManager.clear() after each locked call, and flush() before it inside a transaction."
 						+ " If the lock protects no entity, set distributed-lock.locks[{}].forget-earlier-reads=false."
-						+ " (This warning is logged once.)", entities, this.key.toDisplayString(), Printable.of(this.key.name()));
+						+ " (This warning is logged once.)", entities, this.key.toDisplayString(),
+						Printable.of(this.key.name()));
 		}
 	}
 
@@ -57,13 +58,14 @@ final class ReloadReport {
 	}
 
 	void deleted(EntityEntry entry) {
-		logger.debug("{} was deleted before the lock '{}' was acquired", entry.getEntityKey(), this.key.toDisplayString());
+		logger.debug("{} was deleted before the lock '{}' was acquired", entry.getEntityKey(),
+				this.key.toDisplayString());
 	}
 
 	RuntimeException conflict(EntityEntry entry, String what) {
 		String entity = entry.getEntityName();
-		return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id "
-				+ entry.getId() + " " + what + " by another transaction after this thread loaded"
+		return new ObjectOptimisticLockingFailureException(entity, entry.getId(), entity + " with id " + entry.getId()
+				+ " " + what + " by another transaction after this thread loaded"
 				+ " it and before this thread acquired the lock '" + this.key.toDisplayString()
 				+ "'. This thread has also modified the entity, and saving it would overwrite"
 				+ " the other change. Load and modify the protected entities inside the locked method."

@@ -1,5 +1,7 @@
 package io.distributedlock.spring.persistence;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Collections;
@@ -19,6 +21,7 @@ import javax.sql.DataSource;
 
 import io.distributedlock.LockContext;
 import jakarta.persistence.OptimisticLockException;
+import org.hibernate.JDBCException;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.spi.EntityKey;
@@ -146,8 +149,8 @@ final class RoutedSession implements SessionEventListener {
 			check((last) -> this.connection.use((database) -> {
 				this.selected = database;
 				if (!readOnly) {
-this.connection.beforeWrite(database);
-}
+					this.connection.beforeWrite(database);
+				}
 				if (!readOnly && !database.equals(this.beforeWrite)) {
 					this.beforeWrite = database;
 					compareForWrite(last, database);
@@ -176,11 +179,10 @@ this.connection.beforeWrite(database);
 	private static void beforeQuery(AutoFlushEvent event) {
 		RoutedSession routed = open.get(event.getSession());
 		if (routed != null) {
-			routed.check(
-					(refresh) -> routed.beforeUse(refresh, routed.sources.keySet(),
-							(key) -> Arrays.stream(key.getPersister().getPropertySpaces())
-								.anyMatch(event.getQuerySpaces()::contains)
-									|| routed.connection.writes() && refresh.isModified(key)));
+			routed.check((refresh) -> routed.beforeUse(refresh, routed.sources.keySet(),
+					(key) -> Arrays.stream(key.getPersister().getPropertySpaces())
+						.anyMatch(event.getQuerySpaces()::contains)
+							|| routed.connection.writes() && refresh.isModified(key)));
 		}
 	}
 
@@ -252,14 +254,17 @@ this.connection.beforeWrite(database);
 		if (this.session.isTransactionInProgress() && this.connection.toleratesErrors()) {
 			// A failed query of Hibernate would mark the transaction for rollback.
 			Map<Object, Boolean> tables = new HashMap<>();
-			keys.stream().filter((key) -> !tables.computeIfAbsent(key.getPersister(), (type) -> hasTable(key))).forEach(this.absent::add);
+			keys.stream()
+				.filter((key) -> !tables.computeIfAbsent(key.getPersister(), (type) -> hasTable(key)))
+				.forEach(this.absent::add);
 		}
 		try {
 			refresh.run((key) -> keys.contains(key) && !this.absent.contains(key), this::hasRow);
 		}
 		catch (SQLGrammarException ex) {
 			tolerateMissingTable(ex);
-			LargeObjects.read(this.session, () -> refresh.run(keys.stream().filter(this::hasRow).collect(Collectors.toSet())::contains, (key) -> true));
+			LargeObjects.read(this.session, () -> refresh
+				.run(keys.stream().filter(this::hasRow).collect(Collectors.toSet())::contains, (key) -> true));
 		}
 		refresh.entities()
 			.stream()
@@ -269,15 +274,17 @@ this.connection.beforeWrite(database);
 	}
 
 	private boolean hasTable(EntityKey key) {
-		try {
-			return this.session.doReturningWork((physical) -> {
-				try (Statement statement = physical.createStatement()) {
-					return statement.execute("SELECT 1 FROM " + key.getPersister().getMappedTableDetails().getTableName() + " t WHERE 1 = 0");
-				}
-			});
+		String sql = "SELECT 1 FROM " + key.getPersister().getMappedTableDetails().getTableName() + " t WHERE 1 = 0";
+		Connection physical = this.session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+		try (Statement statement = physical.createStatement()) {
+			return statement.execute(sql);
 		}
-		catch (SQLGrammarException ex) {
-			tolerateMissingTable(ex);
+		catch (SQLException ex) {
+			JDBCException failure = this.session.getJdbcServices().getSqlExceptionHelper().convert(ex, sql);
+			if (!(failure instanceof SQLGrammarException missing)) {
+				throw failure;
+			}
+			tolerateMissingTable(missing);
 			return false;
 		}
 	}

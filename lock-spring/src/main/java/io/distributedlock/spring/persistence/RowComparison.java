@@ -76,8 +76,8 @@ final class RowComparison {
 				List<List<?>> known = each.rows(session, query);
 				if (!stored.equals(known) && !count(stored).equals(count(known))) {
 					List<?> difference = List.of(count(known), count(stored));
-					if (!(each.value() instanceof PersistentCollection<?> collection
-						&& difference.equals(this.accepted.get(session.getPersistenceContext().getCollectionEntry(collection))))) {
+					if (!(each.value() instanceof PersistentCollection<?> collection && difference
+						.equals(this.accepted.get(session.getPersistenceContext().getCollectionEntry(collection))))) {
 						differing.add(new Loaded(each.value(), each.persister(), each.entry(), difference));
 					}
 				}

@@ -148,7 +148,8 @@ final class SessionConnection implements SessionEventListener {
 	}
 
 	boolean isReplica() {
-		return HibernateSessions.inspect(this.session, (physical) -> Database.isReplica(physical, writes() && !this.borrowed));
+		return HibernateSessions.inspect(this.session,
+				(physical) -> Database.isReplica(physical, writes() && !this.borrowed));
 	}
 
 	/**
@@ -172,8 +173,9 @@ final class SessionConnection implements SessionEventListener {
 
 	/** Returns whether an open result or another library is using the connection. */
 	private boolean isShared() {
-		return this.connection.getResourceRegistry().hasRegisteredResources() || this.dataSource != null
-				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ResourceHolderSupport holder && holder.isOpen();
+		return this.connection.getResourceRegistry().hasRegisteredResources()
+				|| this.dataSource != null && TransactionSynchronizationManager
+					.getResource(this.dataSource) instanceof ResourceHolderSupport holder && holder.isOpen();
 	}
 
 	/**

@@ -65,7 +65,8 @@ final class SessionReload {
 				EntityKey key = entity.entry().getEntityKey();
 				(confirmation.test(key) ? stale : skipped).add(key);
 			}
-			// The owners come last, because @PostLoad can derive a value from a collection.
+			// The owners come last, because @PostLoad can derive a value from a
+			// collection.
 			Set<EntityKey> owners = reloadCollections(selection.and(Predicate.not(skipped::contains)), stale);
 			stale.removeAll(owners);
 			Stream.concat(stale.stream(), owners.stream())

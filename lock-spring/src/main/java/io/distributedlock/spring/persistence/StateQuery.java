@@ -84,8 +84,10 @@ final class StateQuery {
 		Member member = role.getAttributeMapping().getPropertyAccess().getGetter().getMember();
 		requireDefaultLoader(member);
 		// A join in HQL also returns the deleted rows of a join table.
-		Assert.isTrue(role.isOneToMany() || lacks(member, "SoftDelete")
-				&& lacks(role.getOwnerEntityPersister().getMappedClass().getPackage(), "SoftDelete"), "soft delete");
+		Assert.isTrue(
+				role.isOneToMany() || lacks(member, "SoftDelete")
+						&& lacks(role.getOwnerEntityPersister().getMappedClass().getPackage(), "SoftDelete"),
+				"soft delete");
 		EntityPersister owner = role.getOwnerEntityPersister();
 		this.joins.add(" join e" + role.getRole().substring(owner.getEntityName().length()) + " x");
 		add(this.state, "x", role.getElementType(), element(0));

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -64,14 +65,17 @@ final class ValueComparison {
 	/** Returns a hash key. Values with equal keys are the same. */
 	Object key(Type type, @Nullable Object value) {
 		if (type instanceof ComponentType component && value != null) {
-			return List.of(value.getClass(), IntStream.range(0, component.getSubtypes().length)
-				.mapToObj((i) -> key(component.getSubtypes()[i], part(component, value, i))).toList());
+			return List.of(value.getClass(),
+					IntStream.range(0, component.getSubtypes().length)
+						.mapToObj((i) -> key(component.getSubtypes()[i], part(component, value, i)))
+						.toList());
 		}
 		if (value == null) {
 			return List.of();
 		}
 		return attempt(() -> (type instanceof EntityType association)
-				? this.session.generateEntityKey(this.session.getFactory().getPersistenceUnitUtil().getIdentifier(value),
+				? this.session.generateEntityKey(
+						this.session.getFactory().getPersistenceUnitUtil().getIdentifier(value),
 						association.getAssociatedEntityPersister(this.session.getFactory()))
 				: this.form.comparable((BasicType<?>) type, value))
 			.orElseGet(Object::new);
@@ -109,7 +113,9 @@ final class ValueComparison {
 		if (!written.equals(key(type, before))) {
 			return matchObjects(type, before, now, equal);
 		}
-		if (StoredForm.isJson(type) && tree(written::toString, before).filter((tree) -> tree.equals(tree(stored::toString, now).orElse(null))).isPresent()) {
+		if (StoredForm.isJson(type) && tree(written::toString, before)
+			.filter((tree) -> tree.equals(tree(stored::toString, now).orElse(null)))
+			.isPresent()) {
 			return equal ? Match.SAME : Match.ROUNDED;
 		}
 		if (equal) {
@@ -127,7 +133,7 @@ final class ValueComparison {
 	 * encryption. A difference is evidence only if a mere copy does not show one.
 	 */
 	private Match matchObjects(BasicType<?> type, Object before, Object now, boolean equal) {
-		Object copy = type.deepCopy(before, this.session.getFactory());
+		Object copy = Objects.requireNonNullElse(type.deepCopy(before, this.session.getFactory()), before);
 		Optional<Object> bytes = serialized(type, before);
 		if (bytes.isPresent() && bytes.equals(serialized(type, now))) {
 			return Match.SAME;
@@ -135,19 +141,22 @@ final class ValueComparison {
 		Optional<Object> json = json(before);
 		boolean sameJson = json.equals(json(now));
 		if (equal) {
-			return (json.isPresent() && sameJson && (bytes.isEmpty() || before instanceof Map || before instanceof Collection))
-					? Match.SAME : Match.EQUAL;
+			return (json.isPresent() && sameJson
+					&& (bytes.isEmpty() || before instanceof Map || before instanceof Collection)) ? Match.SAME
+							: Match.EQUAL;
 		}
 		boolean hasEquals = !type.isDirty(before, copy, this.session) && (copy != before
 				|| ClassUtils.getMethod(before.getClass(), "equals", Object.class).getDeclaringClass() != Object.class);
 		// A map does not retain the classes of its values in JSON.
 		return (hasEquals && !(before instanceof Map && json.isPresent()) || !sameJson && json.equals(json(copy))
-				|| json.isEmpty() && bytes.isPresent() && bytes.equals(serialized(type, copy))) ? Match.DIFFERENT : Match.UNKNOWN;
+				|| json.isEmpty() && bytes.isPresent() && bytes.equals(serialized(type, copy))) ? Match.DIFFERENT
+						: Match.UNKNOWN;
 	}
 
 	// A copy has no history, such as the capacity of a map.
 	private Optional<Object> serialized(Type type, Object value) {
-		return attempt(() -> ByteBuffer.wrap(SerializationUtils.serialize(type.deepCopy(value, this.session.getFactory()))));
+		return attempt(
+				() -> ByteBuffer.wrap(SerializationUtils.serialize(type.deepCopy(value, this.session.getFactory()))));
 	}
 
 	private Optional<Object> json(Object value) {
@@ -158,15 +167,17 @@ final class ValueComparison {
 	/** Ignores the spacing, the order of keys, and the order of a set. */
 	private Optional<Object> tree(Supplier<String> json, Object value) {
 		return attempt(() -> this.form.fromJson(json.get()))
-			.map((tree) -> (value instanceof Set && tree instanceof List<?> all) ? List.of(new HashSet<>(all), all.size()) : tree);
+			.map((tree) -> (value instanceof Set && tree instanceof List<?> all)
+					? List.of(new HashSet<>(all), all.size()) : tree);
 	}
 
 	/** A converter can normalize a value, for example null to an empty list. */
 	@SuppressWarnings("unchecked")
 	private boolean isConvertedTo(BasicType<?> type, @Nullable Object before, @Nullable Object now) {
 		BasicValueConverter<Object, Object> converter = (BasicValueConverter<Object, Object>) type.getValueConverter();
-		return converter != null && attempt(() -> key(type, converter.toDomainValue(converter.toRelationalValue(before))))
-			.equals(Optional.of(key(type, now)));
+		return converter != null
+				&& attempt(() -> key(type, converter.toDomainValue(converter.toRelationalValue(before))))
+					.equals(Optional.of(key(type, now)));
 	}
 
 	/** Returns nothing if the value does not support that form. */

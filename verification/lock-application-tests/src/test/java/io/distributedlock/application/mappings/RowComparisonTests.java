@@ -223,7 +223,8 @@ class RowComparisonTests {
 
 	@Test
 	void largeModifiedCollectionIsMergedUnlessBothChangedOneElement() {
-		this.transaction.executeWithoutResult((status) -> LongStream.range(0, 2000).forEach((i) -> order().fees.put("k" + i, 0)));
+		this.transaction
+			.executeWithoutResult((status) -> LongStream.range(0, 2000).forEach((i) -> order().fees.put("k" + i, 0)));
 		order().fees.put("a", 2);
 		this.other.update("UPDATE m_order_fees SET fees = 1");
 		lock();

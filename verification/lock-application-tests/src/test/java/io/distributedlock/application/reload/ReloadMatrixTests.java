@@ -77,7 +77,8 @@ class ReloadMatrixTests {
 			this.locks = context.getBean(LockTemplate.class);
 			for (int i = 0; i < cells.size(); i += step) {
 				Cell cell = cells.get(i);
-				String verdict = verdict(cell, references.computeIfAbsent(cell.reference(), (same) -> run(same, false)));
+				String verdict = verdict(cell,
+						references.computeIfAbsent(cell.reference(), (same) -> run(same, false)));
 				System.out.println("versioned=" + versioned + " enhanced=" + enhanced + " " + cell + " " + verdict);
 				if (!verdict.equals("RIGHT") && !(verdict.equals("REJECTED") && cell.mayConflict())) {
 					failures.add(cell + " " + verdict);
@@ -89,15 +90,18 @@ class ReloadMatrixTests {
 	}
 
 	private static ConfigurableApplicationContext start(SampleLoader loader) {
-		PersistenceManagedTypes types = PersistenceManagedTypes.of(loader.classes().stream()
-			.filter((type) -> type.isAnnotationPresent(Entity.class)).map(Class::getName).toArray(String[]::new));
+		PersistenceManagedTypes types = PersistenceManagedTypes.of(loader.classes()
+			.stream()
+			.filter((type) -> type.isAnnotationPresent(Entity.class))
+			.map(Class::getName)
+			.toArray(String[]::new));
 		ClassLoader original = ClassUtils.overrideThreadContextClassLoader(loader);
 		try {
 			return new SpringApplicationBuilder(new DefaultResourceLoader(loader), Application.class)
 				.initializers((context) -> context.getBeanFactory().registerSingleton("types", types))
 				.run(Servers.argumentsOn(TransactionDatabase.url(), "--spring.main.web-application-type=none",
-					"--distributed-lock.jdbc.enabled=false", "--spring.jpa.hibernate.ddl-auto=create-drop",
-					"--spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED"));
+						"--distributed-lock.jdbc.enabled=false", "--spring.jpa.hibernate.ddl-auto=create-drop",
+						"--spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED"));
 		}
 		finally {
 			ClassUtils.overrideThreadContextClassLoader(original);
@@ -110,7 +114,8 @@ class ReloadMatrixTests {
 			if (Sample.class.isAssignableFrom(type) && type.isAnnotationPresent(Entity.class)) {
 				for (Edit edit : Edit.values()) {
 					for (int flags = 0; flags < 8; flags++) {
-						cells.add(new Cell(type.asSubclass(Sample.class), edit, (flags & 4) != 0, (flags & 2) != 0, (flags & 1) != 0));
+						cells.add(new Cell(type.asSubclass(Sample.class), edit, (flags & 4) != 0, (flags & 2) != 0,
+								(flags & 1) != 0));
 					}
 				}
 			}
@@ -140,8 +145,10 @@ class ReloadMatrixTests {
 			if (cell.changed() && locked) {
 				changeElsewhere(cell);
 			}
-			String seen = cell.inTransaction() ? this.transaction.execute((status) -> request(cell, sample, locked)) : request(cell, sample, locked);
-			return seen + ", " + elsewhere(cell, (stored) -> stored.state() + (cell.changed() ? "" : " v" + stored.version()));
+			String seen = cell.inTransaction() ? this.transaction.execute((status) -> request(cell, sample, locked))
+					: request(cell, sample, locked);
+			return seen + ", "
+					+ elsewhere(cell, (stored) -> stored.state() + (cell.changed() ? "" : " v" + stored.version()));
 		}
 		finally {
 			TransactionSynchronizationManager.unbindResource(this.factory);
@@ -188,7 +195,8 @@ class ReloadMatrixTests {
 	}
 
 	private String elsewhere(Cell cell, Function<Sample, String> work) {
-		return this.factory.unwrap(SessionFactory.class).fromTransaction((session) -> work.apply(session.find(cell.mapping(), this.id)));
+		return this.factory.unwrap(SessionFactory.class)
+			.fromTransaction((session) -> work.apply(session.find(cell.mapping(), this.id)));
 	}
 
 	/** What the request does before the lock. */

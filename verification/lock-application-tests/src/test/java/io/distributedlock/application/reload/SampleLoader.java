@@ -30,12 +30,15 @@ final class SampleLoader extends OverridingClassLoader {
 	SampleLoader(boolean versioned, boolean enhanced) {
 		super(SampleLoader.class.getClassLoader());
 		this.versioned = versioned;
-		this.enhancer = enhanced ? BytecodeProviderInitiator.buildDefaultBytecodeProvider().getEnhancer(new DefaultEnhancementContext()) : null;
+		this.enhancer = enhanced
+				? BytecodeProviderInitiator.buildDefaultBytecodeProvider().getEnhancer(new DefaultEnhancementContext())
+				: null;
 	}
 
 	List<Class<?>> classes() {
 		return Arrays.stream(ClassUtils.resolveClassName(Samples.class.getName(), this).getDeclaredClasses())
-			.sorted(Comparator.comparing(Class::getName)).toList();
+			.sorted(Comparator.comparing(Class::getName))
+			.toList();
 	}
 
 	@Override
@@ -47,12 +50,13 @@ final class SampleLoader extends OverridingClassLoader {
 	protected byte[] transformIfNecessary(String name, byte[] bytes) {
 		byte[] enhanced = (this.enhancer != null) ? this.enhancer.enhance(name, bytes) : null;
 		ClassWriter writer = new ClassWriter(0);
-		new ClassReader((enhanced != null) ? enhanced : bytes).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION, writer) {
-			@Override
-			public FieldVisitor visitField(int access, String field, String type, String signature, Object value) {
-				return new Annotations(super.visitField(access, field, type, signature, value));
-			}
-		}, 0);
+		new ClassReader((enhanced != null) ? enhanced : bytes)
+			.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION, writer) {
+				@Override
+				public FieldVisitor visitField(int access, String field, String type, String signature, Object value) {
+					return new Annotations(super.visitField(access, field, type, signature, value));
+				}
+			}, 0);
 		return writer.toByteArray();
 	}
 
@@ -68,7 +72,8 @@ final class SampleLoader extends OverridingClassLoader {
 			if (type.endsWith("/Version;") && !SampleLoader.this.versioned) {
 				return null;
 			}
-			return super.visitAnnotation(type.endsWith("SoftDeleteIfAvailable;") ? "Lorg/hibernate/annotations/SoftDelete;" : type, visible);
+			return super.visitAnnotation(
+					type.endsWith("SoftDeleteIfAvailable;") ? "Lorg/hibernate/annotations/SoftDelete;" : type, visible);
 		}
 
 	}

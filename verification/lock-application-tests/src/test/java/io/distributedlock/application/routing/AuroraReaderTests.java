@@ -25,12 +25,17 @@ class AuroraReaderTests extends RoutingFixture {
 
 	@Test
 	void readerReplacesNoEntity() throws Exception {
-		DB reader = DB.newEmbeddedDB(DBConfigurationBuilder.newBuilder().setPort(0)
-			.addArg("--bind-address=127.0.0.1").addArg("--skip-ssl").addArg("--innodb-read-only")
-			.addArg("--user=" + System.getProperty("user.name")).build());
+		DB reader = DB.newEmbeddedDB(DBConfigurationBuilder.newBuilder()
+			.setPort(0)
+			.addArg("--bind-address=127.0.0.1")
+			.addArg("--skip-ssl")
+			.addArg("--innodb-read-only")
+			.addArg("--user=" + System.getProperty("user.name"))
+			.build());
 		reader.start();
 		try (HikariDataSource pool = this.application.pools.get(Database.OTHER)) {
-			pool.setJdbcUrl("jdbc:mariadb://127.0.0.1:" + reader.getConfiguration().getPort() + "/shop?user=root&createDatabaseIfNotExist=true");
+			pool.setJdbcUrl("jdbc:mariadb://127.0.0.1:" + reader.getConfiguration().getPort()
+					+ "/shop?user=root&createDatabaseIfNotExist=true");
 			new JdbcTemplate(pool).execute("CREATE TABLE wallet ENGINE = MEMORY SELECT 1 AS id, 7 AS balance");
 			assertThat(this.service.locked(() -> Database.OTHER.select(() -> read(1).balance))).isZero();
 		}

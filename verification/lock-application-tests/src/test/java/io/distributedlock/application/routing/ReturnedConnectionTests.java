@@ -70,7 +70,8 @@ class ReturnedConnectionTests extends RoutingFixture {
 
 	@Test
 	void keyInsideTheLockSelectsTheDatabaseOfEachWrite() {
-		this.service.locked(() -> List.of(write(Database.SELECTED, this::deposit), transaction(false, this::deposit), write(Database.SELECTED, this::deposit)));
+		this.service.locked(() -> List.of(write(Database.SELECTED, this::deposit), transaction(false, this::deposit),
+				write(Database.SELECTED, this::deposit)));
 		assertBalances(10, 120);
 		assertThat(currentSchema()).isEqualTo(Database.DEFAULT.schema());
 	}

@@ -220,7 +220,7 @@ class RoutingMatrixTests extends RoutedRequests {
 			};
 			// Without the lock, the kept connection would override the replica's key.
 			boolean reachesReplica = this.source.hasKey() && this.keepsConnection && this.work == Work.REPLICA_READ
-&& (this.transaction == Transaction.REPOSITORIES || lazy && this.transaction == Transaction.METHOD);
+					&& (this.transaction == Transaction.REPOSITORIES || lazy && this.transaction == Transaction.METHOD);
 			if (reachesReplica && lateKey && this.transaction == Transaction.METHOD) {
 				return Verdict.FAILED;
 			}
