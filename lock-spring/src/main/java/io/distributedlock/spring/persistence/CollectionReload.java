@@ -65,7 +65,8 @@ final class CollectionReload {
 		boolean replaced = !replace(owner, known, known);
 		boolean modified = replaced || isModified(known, role);
 		boolean ordered = !modified && known instanceof List && (role.hasOrdering() || role.hasManyToManyOrdering());
-		CollectionKey key = new CollectionKey(role, Objects.requireNonNull(this.context.getCollectionEntry(known).getLoadedKey()));
+		CollectionKey key = new CollectionKey(role,
+				Objects.requireNonNull(this.context.getCollectionEntry(known).getLoadedKey()));
 		PersistentCollection<?> fresh = role.getCollectionSemantics()
 			.instantiateWrapper(key.getKey(), role, this.session);
 		PersistentCollection<?> retained = known;
@@ -79,7 +80,9 @@ final class CollectionReload {
 					|| rows.isSame(loaded, stored, ordered, modified ? NO_EVIDENCE : UNCHANGED)) {
 				return false;
 			}
-			if (!modified) {
+			// Without equals, Hibernate considers even an untouched collection modified.
+			if (!modified || !replaced && !known.isDirty()
+					&& rows.isSame(loaded, CollectionRows.current(known, role), false, Match.SAME::equals)) {
 				replace(owner, known, fresh);
 				retained = fresh;
 			}

@@ -16,6 +16,7 @@ import org.hibernate.engine.spi.SelfDirtinessTracker;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
@@ -134,11 +135,15 @@ final class EntityReload {
 		for (Property each : properties) {
 			int i = each.index();
 			Match row = this.comparison.match(each.type(), each.loaded(), stored[i]);
-			boolean conflict = modified && row == Match.DIFFERENT && isConflict(persister, each);
+			boolean conflict = modified && each.updatable() && isConflict(persister, each, row);
 			// The application may still refer to an unchanged value, and modify it later.
 			boolean keep = conflict || row == Match.SAME || each.type().isCollectionType();
-			if ((keep || each.modified() || modified && row == Match.ROUNDED) && values[i] != each.value()) {
+			if ((keep || each.modified() || modified && !row.exceeds(Match.ROUNDED)) && values[i] != each.value()) {
 				persister.setValue(entity, i, each.value());
+			}
+			else if (row == Match.ROUNDED && each.type() instanceof ComponentType type && each.value() != null) {
+				persister.setValue(entity, i,
+						type.replacePropertyValues(each.value(), type.getPropertyValues(values[i]), this.session));
 			}
 			// The entity must not become dirty, and a retry must find the conflict again.
 			if (keep && (row != Match.SAME
@@ -157,13 +162,15 @@ final class EntityReload {
 		return !conflicts;
 	}
 
-	/** Decides whether a column that differs conflicts with the modified entity. */
-	private static boolean isConflict(EntityPersister persister, Property property) {
+	/** Decides whether a column conflicts with the modified entity. */
+	private static boolean isConflict(EntityPersister persister, Property property, Match row) {
+		if (property.modified()) {
+			// A double that only appears to be rounded must not be overwritten.
+			return row == Match.DIFFERENT || row == Match.UNKNOWN && property.loaded() instanceof Double;
+		}
 		boolean mayBeDefault = !persister.getPropertyInsertability()[property.index()] || property.loaded() == null
 				&& AnnotatedElementUtils.hasAnnotation(persister.getMappedClass(), DynamicInsert.class);
-		return property.updatable()
-				&& (persister.isVersioned() ? property.modified() && !(mayBeDefault && property.loaded() == null)
-						: property.modified() || !mayBeDefault);
+		return row == Match.DIFFERENT && !persister.isVersioned() && !mayBeDefault;
 	}
 
 	/** The state of a property before the reload. */

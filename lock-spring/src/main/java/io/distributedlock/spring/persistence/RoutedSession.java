@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,6 +33,7 @@ import org.hibernate.event.spi.EventType;
 import org.hibernate.event.spi.LoadEvent;
 import org.hibernate.event.spi.LoadEventListener;
 import org.hibernate.exception.SQLGrammarException;
+import org.hibernate.resource.jdbc.spi.StatementInspector;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.dao.OptimisticLockingFailureException;
@@ -144,7 +146,7 @@ final class RoutedSession implements SessionEventListener {
 	}
 
 	private void beforeBegin(boolean readOnly) {
-		this.connection.reselect();
+		this.connection.reselect(!readOnly);
 		if (!this.sources.isEmpty() && !LockContext.leases().isEmpty()) {
 			check((last) -> this.connection.use((database) -> {
 				this.selected = database;
@@ -221,7 +223,7 @@ final class RoutedSession implements SessionEventListener {
 			compare(refresh, this.connection.database(), used.stream());
 		}
 		else if (!used.isEmpty() && !transaction) {
-			this.connection.reselect();
+			this.connection.reselect(false);
 			this.connection.use((database) -> compare(refresh, database, used.stream()));
 		}
 		else if (this.selected != null && !used.stream().map(this.sources::get).allMatch(this.selected::equals)) {
@@ -274,10 +276,12 @@ final class RoutedSession implements SessionEventListener {
 	}
 
 	private boolean hasTable(EntityKey key) {
-		String sql = "SELECT 1 FROM " + key.getPersister().getMappedTableDetails().getTableName() + " t WHERE 1 = 0";
+		String sql = "select 1 from " + key.getPersister().getMappedTableDetails().getTableName() + " t where 1 = 0";
+		StatementInspector inspector = this.session.getJdbcSessionContext().getStatementInspector();
 		Connection physical = this.session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
 		try (Statement statement = physical.createStatement()) {
-			return statement.execute(sql);
+			return statement
+				.execute((inspector != null) ? Objects.requireNonNullElse(inspector.inspect(sql), sql) : sql);
 		}
 		catch (SQLException ex) {
 			JDBCException failure = this.session.getJdbcServices().getSqlExceptionHelper().convert(ex, sql);

@@ -33,6 +33,8 @@ final class SessionConnection implements SessionEventListener {
 	/** False if only a read-only data source can replace the one pool. */
 	final boolean routed;
 
+	private boolean knownRouter;
+
 	private @Nullable Database current;
 
 	/**
@@ -50,8 +52,11 @@ final class SessionConnection implements SessionEventListener {
 	 */
 	private boolean resumed;
 
-	/** Whether only the comparison has used the connection that the session holds. */
-	private boolean reserved;
+	/**
+	 * Whether a key can still replace the connection to the former database. A write ends
+	 * that. So does a read, unless the data source is a known router.
+	 */
+	private boolean provisional;
 
 	/** Whether the key selected the former database when this write transaction began. */
 	private boolean writesToFormer;
@@ -114,6 +119,7 @@ final class SessionConnection implements SessionEventListener {
 			this.returned = database();
 			this.moved = false;
 			this.resumed = false;
+			this.provisional = false;
 		}
 	}
 
@@ -123,13 +129,16 @@ final class SessionConnection implements SessionEventListener {
 		boolean same = select(database);
 		if (same && this.borrowed && !this.session.isTransactionInProgress()) {
 			this.borrowed = false;
-			this.reserved = true;
+			this.provisional = true;
+			this.knownRouter = this.routed && this.dataSource != null && (Database.isSpringRouter(this.dataSource)
+					|| this.dataSource.getClass().getSimpleName().contains("Routing"));
 		}
 		return same || this.returned == null;
 	}
 
 	void beforeWrite(Database database) {
 		this.writesToFormer = select(database);
+		this.provisional = false;
 	}
 
 	private boolean select(Database database) {
@@ -261,13 +270,15 @@ final class SessionConnection implements SessionEventListener {
 	}
 
 	/** Must be called outside a transaction of the session. */
-	void reselect() {
+	void reselect(boolean write) {
 		if (this.returned != null && !isUndecided() && !TransactionSynchronizationManager.isActualTransactionActive()) {
 			this.moved |= this.resumed && !database().equals(this.returned);
-			if (!this.moved && !this.reserved && database().equals(this.returned)) {
+			if (!this.moved && !this.provisional && database().equals(this.returned)) {
 				this.returned = null;
 			}
-			else {
+			// After the release, a view continues to read from the database of its
+			// entities.
+			else if (this.moved || write || !LockContext.leases().isEmpty()) {
 				HibernateSessions.giveConnectionBack(this.session, false);
 			}
 		}
@@ -279,11 +290,10 @@ final class SessionConnection implements SessionEventListener {
 			return;
 		}
 		if (!this.session.isTransactionInProgress()) {
-			// After the release, a view loads lazily from the database of its entities.
-			this.reserved &= !LockContext.leases().isEmpty();
-			reselect();
+			reselect(false);
 		}
 		else if (writes() && this.resumed) {
+			this.provisional = false;
 			leaveReplica();
 		}
 		else if (writes()) {
@@ -310,7 +320,7 @@ final class SessionConnection implements SessionEventListener {
 	@Override
 	public void jdbcConnectionReleaseEnd() {
 		this.current = null;
-		this.reserved = false;
+		this.provisional &= this.knownRouter;
 	}
 
 	@Override

@@ -117,8 +117,8 @@ final class StoredForm {
 			return Duration.between(time, rounded).abs().compareTo(Duration.ofNanos(precision)) < 0;
 		}
 		// A column of a fixed length is padded.
-		return written instanceof String text && stored instanceof String padded
-				&& text.stripTrailing().equals(padded.stripTrailing());
+		return written instanceof String text && stored instanceof String padded && padded.startsWith(text)
+				&& padded.substring(text.length()).chars().allMatch((each) -> each == ' ');
 	}
 
 	private static @Nullable Object time(@Nullable Object value) {

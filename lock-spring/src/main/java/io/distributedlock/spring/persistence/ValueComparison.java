@@ -3,15 +3,19 @@ package io.distributedlock.spring.persistence;
 import java.nio.ByteBuffer;
 import java.sql.Blob;
 import java.sql.Clob;
+import java.util.Arrays;
+import java.util.Calendar;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -113,13 +117,21 @@ final class ValueComparison {
 		if (!written.equals(key(type, before))) {
 			return matchObjects(type, before, now, equal);
 		}
-		if (StoredForm.isJson(type) && tree(written::toString, before)
-			.filter((tree) -> tree.equals(tree(stored::toString, now).orElse(null)))
-			.isPresent()) {
-			return equal ? Match.SAME : Match.ROUNDED;
+		if (StoredForm.isJson(type)) {
+			Object one = tree(written::toString, before).orElse(written);
+			Object other = tree(stored::toString, now).orElse(stored);
+			if (one.equals(other)) {
+				return (equal || before instanceof Set) ? Match.SAME : Match.ROUNDED;
+			}
+			// A nested set has a random order if its elements have no hashCode.
+			if (!equal && !(before instanceof List) && unordered(one).equals(unordered(other))
+					&& type.isDirty(before, type.deepCopy(before, this.session.getFactory()), this.session)) {
+				return Match.UNKNOWN;
+			}
 		}
 		if (equal) {
-			return Match.EQUAL;
+			// Hibernate knows which part of a date its column stores.
+			return (before instanceof Date || before instanceof Calendar) ? Match.SAME : Match.EQUAL;
 		}
 		if (StoredForm.isRounded(type.convertToRelationalValue(before), type.convertToRelationalValue(now))) {
 			// Most columns store a double exactly.
@@ -161,14 +173,27 @@ final class ValueComparison {
 
 	private Optional<Object> json(Object value) {
 		return tree(() -> this.form.toJson(value, new UnknownBasicJavaType<>(value.getClass())), value)
-			.filter((tree) -> value instanceof Map || !Map.of().equals(tree));
+			.filter((tree) -> value instanceof Map || value instanceof Set || !Map.of().equals(tree));
 	}
 
 	/** Ignores the spacing, the order of keys, and the order of a set. */
 	private Optional<Object> tree(Supplier<String> json, Object value) {
 		return attempt(() -> this.form.fromJson(json.get()))
 			.map((tree) -> (value instanceof Set && tree instanceof List<?> all)
-					? List.of(new HashSet<>(all), all.size()) : tree);
+					? count(all.stream().map(Optional::ofNullable)) : tree);
+	}
+
+	private static Object unordered(@Nullable Object tree) {
+		if (tree instanceof Map<?, ?> map) {
+			return count(
+					map.entrySet().stream().map((each) -> Arrays.asList(each.getKey(), unordered(each.getValue()))));
+		}
+		return (tree instanceof List<?> all) ? count(all.stream().map(ValueComparison::unordered))
+				: Optional.ofNullable(tree);
+	}
+
+	private static Object count(Stream<?> values) {
+		return values.collect(Collectors.groupingBy((each) -> each, Collectors.counting()));
 	}
 
 	/** A converter can normalize a value, for example null to an empty list. */

@@ -45,6 +45,7 @@ import jakarta.persistence.Version;
 import org.hibernate.annotations.Any;
 import org.hibernate.annotations.AnyDiscriminatorValue;
 import org.hibernate.annotations.AnyKeyJavaClass;
+import org.hibernate.annotations.DynamicInsert;
 import org.hibernate.annotations.Formula;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.SQLRestriction;
@@ -334,6 +335,41 @@ final class Model {
 
 		@ElementCollection
 		List<BigDecimal> prices = new ArrayList<>(List.of(new BigDecimal("1.004")));
+
+	}
+
+	@Embeddable
+	static class Period {
+
+		java.sql.Date begins = new java.sql.Date(1_700_000_000_123L);
+
+		BigDecimal fee = new BigDecimal("1.004");
+
+		int days;
+
+	}
+
+	static class Palette {
+
+		public Set<Label> labels = new HashSet<>();
+
+	}
+
+	@Entity(name = "m_rental")
+	@DynamicInsert
+	static class Rental extends Numbered {
+
+		@Version
+		long version;
+
+		String renter;
+
+		double rate = 0.004;
+
+		Period period = new Period();
+
+		@JdbcTypeCode(SqlTypes.JSON)
+		Palette palette;
 
 	}
 

@@ -235,6 +235,38 @@ class RowComparisonTests {
 	}
 
 	@Test
+	void roundedEmbeddableRemainsInItsEntity() {
+		Model.Period period = this.transaction.execute((status) -> persist(new Model.Rental(), 1).period);
+		lock();
+		this.transaction.executeWithoutResult((status) -> period.days = 5);
+		assertThat(stored("SELECT days FROM m_rental WHERE id = 1")).isEqualTo(5);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "2, renter = 'other'", "3, rate = 0" })
+	void changeThatResemblesADefaultOrRoundingIsNotOverwritten(long id, String change) {
+		Model.Rental rental = this.transaction.execute((status) -> persist(new Model.Rental(), id));
+		rental.renter = "me";
+		rental.rate++;
+		this.other.update("UPDATE m_rental SET " + change);
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@Test
+	void randomOrderOfASetInJsonIsNoConflict() {
+		Model.Rental rental = new Model.Rental();
+		rental.palette = new Model.Palette();
+		for (String color : "abcdefgh".split("")) {
+			Model.Label label = new Model.Label();
+			label.color = color;
+			rental.palette.labels.add(label);
+		}
+		this.transaction.execute((status) -> persist(rental, 4));
+		lock();
+		assertThat(rental.palette.labels).hasSize(8);
+	}
+
+	@Test
 	void comparisonFlushesNothing() {
 		this.transaction.executeWithoutResult((status) -> {
 			find(Item.class).amount = 7;

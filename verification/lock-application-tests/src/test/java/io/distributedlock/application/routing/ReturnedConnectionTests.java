@@ -77,6 +77,13 @@ class ReturnedConnectionTests extends RoutingFixture {
 	}
 
 	@Test
+	void readUnderTheLockDoesNotOverrideALaterKey() {
+		this.service
+			.locked(() -> List.of(this.wallets.count(), currentSchema(), write(Database.SELECTED, this::deposit)));
+		assertBalances(0, 110);
+	}
+
+	@Test
 	void keyInsideTheTransactionSelectsTheDatabase() {
 		this.service.routedInsideTheTransaction(this::deposit);
 		assertBalances(0, 110);
