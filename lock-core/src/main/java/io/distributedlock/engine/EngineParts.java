@@ -17,6 +17,7 @@ import io.distributedlock.engine.acquire.Targets;
 import io.distributedlock.engine.deadlock.DeadlockDetector;
 import io.distributedlock.engine.gate.EngineContext;
 import io.distributedlock.engine.gate.EngineState;
+import io.distributedlock.engine.gate.Overloads;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Watchdog;
 import io.distributedlock.engine.stats.HotKeys;
@@ -63,7 +64,7 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		ExecutorService losses = EngineThreads.executor(8, name + "-loss");
 		Executor trackedCallbacks = (task) -> callbacks.execute(clock.scheduler().track(task));
 		EngineState state = new EngineState();
-		EngineContext context = new EngineContext(state, clock, new Timers(clock.scheduler(), name + "-timer"),
+		EngineContext context = new EngineContext(state, clock, new Overloads(), new Timers(clock.scheduler(), name + "-timer"),
 				configuration.options(), configuration.handoff(), listeners, policies,
 				new Watchdog(state, clock, configuration.options(), listeners, trackedCallbacks, name + "-watchdog"),
 				trackedCallbacks, (task) -> losses.execute(clock.scheduler().track(task)));

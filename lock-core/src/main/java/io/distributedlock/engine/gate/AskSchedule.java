@@ -5,6 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * For which waiting seats of a {@link CallerGate} the store is to be asked, and when. A
  * seat is
@@ -14,7 +16,7 @@ import java.util.TreeSet;
  * <li>or it rests until {@link Seat#dueAt},</li>
  * <li>or it waits without a place in the store, behind {@value #PLACES} others. Each
  * place must be refreshed, so without this limit the work would grow with the square of
- * the number of callers.</li>
+ * the number of callers. An {@link Overload} lowers the limit.</li>
  * </ul>
  * Each step costs the logarithm of the number of seats, however many wait: each of them
  * is asked for again and again.
@@ -46,11 +48,39 @@ final class AskSchedule {
 
 	private long numbers;
 
+	private int limit = PLACES + GROUP;
+
+	boolean isLimited() {
+		return this.limit <= PLACES;
+	}
+
+	/** Allows one place. Seats that already have a place keep it. */
+	void limit() {
+		this.limit = 1;
+	}
+
+	/** Allows one more place if the limit is below the given number. */
+	void raiseLimit(int most) {
+		if (this.limit < Math.min(most, PLACES) && !this.unplaced.isEmpty()) {
+			this.limit++;
+		}
+	}
+
+	void liftLimit() {
+		this.limit = PLACES + GROUP;
+		fillPlaces();
+	}
+
+	/** Returns the first seat without a place whose caller has not left. */
+	@Nullable Seat firstUnplaced() {
+		return this.unplaced.stream().filter((seat) -> seat.waiter.isWaiting()).findFirst().orElse(null);
+	}
+
 	/** A seat is new, or has a new attempt: it is the last one now. */
 	void add(Seat seat) {
 		remove(seat);
 		seat.number = this.numbers++;
-		if (seat.waiter.waits() && (this.placed >= PLACES + GROUP || !this.unplaced.isEmpty())) {
+		if (seat.waiter.waits() && (this.placed >= this.limit || !this.unplaced.isEmpty())) {
 			this.unplaced.add(seat);
 		}
 		else {
@@ -143,8 +173,12 @@ final class AskSchedule {
 		this.placed -= (seat.placed && seat.waiter.waits()) ? 1 : 0;
 		seat.placed = false;
 		seat.due = false;
+		fillPlaces();
+	}
+
+	private void fillPlaces() {
 		if (this.placed < PLACES) {
-			while (this.placed < PLACES + GROUP && !this.unplaced.isEmpty()) {
+			while (this.placed < this.limit && !this.unplaced.isEmpty()) {
 				Seat next = this.unplaced.first();
 				this.unplaced.remove(next);
 				place(next);

@@ -49,6 +49,10 @@ import org.jspecify.annotations.Nullable;
  * replies can arrive in either order.</li>
  * <li>Deadlines count from before sending; a grant that is answered later than that is
  * abandoned, and its caller waits on with a new attempt.</li>
+ * <li>During an {@link Overload}, few seats have a queue entry, and waiting callers
+ * {@linkplain Seats#exchange change seats} so that these entries outlive them (rule E22).
+ * Commands, replies and signals belong to the seat. The store does not know the caller,
+ * and an attempt still leads to at most one hold.</li>
  * </ul>
  * All fields are guarded by the {@linkplain StoreGates#mutex mutex} of the key.
  */
@@ -63,6 +67,13 @@ final class CallerGate extends KeyGate {
 
 	/** When those that wait are asked for. */
 	private final AskSchedule schedule = new AskSchedule();
+
+	private final Overload overload;
+
+	/** The latest result of any seat, which also applies to callers without a reply. */
+	private @Nullable StoreException lastFailure;
+
+	private Obstacle lastHolder = Obstacle.UNKNOWN;
 
 	/** Commands under way that give something back. */
 	private int closing;
@@ -79,6 +90,7 @@ final class CallerGate extends KeyGate {
 	CallerGate(StoreGates gates, LockKey key, GateId id) {
 		super(gates, key);
 		this.id = id;
+		this.overload = context().overloads().of(gates, id);
 	}
 
 	@Override
@@ -119,14 +131,18 @@ final class CallerGate extends KeyGate {
 			dieIfIdle();
 			return;
 		}
+		if (waiter.waits() && this.overload.arrived(waiter, firstWaiter(), this.waiting.size())) {
+			beginOverload(effects);
+		}
+		endOverloadIfOver();
 		// A thread that knows this before it parks is not woken by the store's refusal.
 		waiter.busy = isInStrictOrder() && isFirstRefused();
 		Seat seat = new Seat(waiter);
-		waiter.seat = seat;
 		sit(seat);
 		if (!seat.placed) {
 			waiter.busy = true;
-			if (isInStrictOrder()) {
+			waiter.waitedFor = this.lastHolder.holder();
+			if (isInStrictOrder() && !this.schedule.isLimited()) {
 				effects.then(() -> this.gates.warnOfLongFairQueue(this.key));
 			}
 		}
@@ -164,8 +180,12 @@ final class CallerGate extends KeyGate {
 	public void left(Waiter waiter) {
 		transition((effects) -> {
 			Seat seat = waiter.seat;
+			if (waiter.busy && outage(waiter) == null) {
+				this.overload.departed(waiter, this.waiting.size(), now());
+				context().overloads().retain(this.gates, this.id, this.overload);
+			}
 			if (seat != null && !seat.asked) {
-				drop(seat, effects);
+				vacate(seat, effects);
 				askDue(effects);
 			}
 		});
@@ -179,7 +199,10 @@ final class CallerGate extends KeyGate {
 		}
 		// A caller that had to wait for its place may have no reply yet.
 		boolean unconfirmed = waiter.busy && !attempt.refused && attempt.outage == null;
-		return unconfirmed ? calls().answers().outage() : attempt.outage;
+		if (!unconfirmed) {
+			return attempt.outage;
+		}
+		return (this.lastFailure != null) ? this.lastFailure : calls().answers().outage();
 	}
 
 	@Override
@@ -196,7 +219,7 @@ final class CallerGate extends KeyGate {
 	@Override
 	public void shutDown() {
 		transition((effects) -> {
-			for (Seat seat : List.copyOf(this.waiting.all())) {
+			for (Seat seat : this.waiting.all()) {
 				refuse(seat.waiter, effects, refusal(Reason.SHUTTING_DOWN, seat.waiter));
 				if (!seat.asked) {
 					drop(seat, effects);
@@ -252,7 +275,12 @@ final class CallerGate extends KeyGate {
 			return;
 		}
 		Attempt attempt = seat.attempt;
+		this.lastFailure = result.failure();
 		if (result.reply() instanceof AcquireReply.Granted granted) {
+			if (!attempt.refused) {
+				// The lock had room, so the limit on entries may have delayed callers.
+				this.schedule.raiseLimit(isForReaders() ? AskSchedule.PLACES : seat.waiter.profile.permits());
+			}
 			attempt.mayHaveTraces = true;
 			attempt.outage = null;
 			granted(seat, result, granted.firstToken(), effects);
@@ -284,16 +312,19 @@ final class CallerGate extends KeyGate {
 
 	private void granted(Seat seat, CommandResult<?> result, long token, Effects effects) {
 		long now = now();
-		Waiter waiter = seat.waiter;
 		seat.attempt.granted = true;
 		if (result.isTooLate(now)) {
 			giveUp(seat, effects);
-			if (waiter.isWaiting()) {
+			if (seat.waiter.isWaiting()) {
 				seat.attempt = new Attempt(AttemptId.random());
 				sit(seat);
 			}
 			return;
 		}
+		if (seat.inherited || this.schedule.isLimited()) {
+			seatFirstCaller(seat, effects);
+		}
+		Waiter waiter = seat.waiter;
 		Grant grant = new Grant(this, seat.attempt.id, result.ttl(), result.deadline(), token, 1, now);
 		Hold begun = new Hold(grant, waiter.owner, grant.takeToken(), now, waiter.profile.terms());
 		if (!waiter.grant(begun.opener)) {
@@ -303,6 +334,7 @@ final class CallerGate extends KeyGate {
 		this.schedule.remove(seat);
 		this.waiting.remove(seat);
 		this.holding.add(seat);
+		this.overload.granted(waiter, now);
 		seat.hold = begun;
 		grant.hold = begun;
 		grant.startWatch();
@@ -326,8 +358,12 @@ final class CallerGate extends KeyGate {
 
 	private void refused(Seat seat, AcquireReply.Refused no, Effects effects) {
 		Attempt attempt = seat.attempt;
-		Waiter waiter = seat.waiter;
 		attempt.refused(no);
+		this.lastHolder = attempt.holder;
+		if (!seat.waiter.isWaiting()) {
+			passEntryOn(seat, effects);
+		}
+		Waiter waiter = seat.waiter;
 		if (!waiter.isWaiting()) {
 			drop(seat, effects);
 		}
@@ -404,6 +440,7 @@ final class CallerGate extends KeyGate {
 			return;
 		}
 		next.attempt.mayHaveTraces = true;
+		next.attempt.granted = true;
 		next.attempt.ttl = Math.max(next.attempt.ttl, ttl);
 		long own = next.waiter.profile.storeTtl();
 		if (own > ttl) {
@@ -470,7 +507,72 @@ final class CallerGate extends KeyGate {
 		}
 	}
 
+	// ---- Overload (rule E22), under the mutex
+
+	/** Withdraws all queue entries except that of the first caller. */
+	private void beginOverload(Effects effects) {
+		if (this.schedule.isLimited()) {
+			return;
+		}
+		this.schedule.limit();
+		Seat first = this.waiting.firstPatient();
+		for (Seat seat : this.waiting.all()) {
+			Waiter waiter = seat.waiter;
+			if (seat != first && waiter.waits() && waiter.isWaiting()) {
+				// A pending reply belongs to the old seat, and is treated as too late.
+				giveUp(seat, effects);
+				sit(new Seat(waiter));
+				waiter.busy = true;
+				effects.deliver(waiter);
+			}
+		}
+	}
+
+	private void endOverloadIfOver() {
+		if (this.schedule.isLimited() && this.overload.hasEnded(firstWaiter(), now())) {
+			this.schedule.liftLimit();
+		}
+	}
+
+	/** Frees the seat of a caller that has left. No command is in flight for it. */
+	private void vacate(Seat seat, Effects effects) {
+		if (!passEntryOn(seat, effects)) {
+			drop(seat, effects);
+		}
+	}
+
+	private boolean passEntryOn(Seat seat, Effects effects) {
+		Seat next = (seat.placed && this.schedule.isLimited()) ? this.schedule.firstUnplaced() : null;
+		if (next == null || !seat.suits(next.waiter, now())) {
+			return false;
+		}
+		Seats.exchange(seat, next);
+		giveUp(next, effects);
+		return true;
+	}
+
+	/** Gives a granted seat to the caller that has waited longest. */
+	private void seatFirstCaller(Seat granted, Effects effects) {
+		Seat first = this.waiting.firstPatient();
+		if (first != null && first != granted && granted.suits(first.waiter, now())) {
+			Seats.exchange(granted, first);
+			if (!first.waiter.isWaiting() && !first.asked) {
+				vacate(first, effects);
+			}
+		}
+	}
+
 	// ---- Under the mutex
+
+	/** Follows the result of each acquisition command. */
+	private void proceed(CommandResult<?> result, Effects effects) {
+		if (this.overload.replied(result.sentAt(), this.gates.recheck(), this.waiting.size(), now())) {
+			beginOverload(effects);
+		}
+		endOverloadIfOver();
+		askDue(effects);
+		dieIfIdle();
+	}
 
 	private void askDue(Effects effects) {
 		askDue(budget().immediate(), 0, effects);
@@ -529,8 +631,7 @@ final class CallerGate extends KeyGate {
 		}
 		sendAcquisition(request, ttl, lane, effects, (result, after) -> {
 			answered(seat, asked, result, executableUntil(result), after);
-			askDue(after);
-			dieIfIdle();
+			proceed(result, after);
 		});
 	}
 
@@ -555,8 +656,7 @@ final class CallerGate extends KeyGate {
 				answered(seats.get(i), asked.get(i), result(batch.sentAt(), ttl, reply, batch.failure()),
 						executableUntil(batch), after);
 			}
-			askDue(after);
-			dieIfIdle();
+			proceed(batch, after);
 		});
 	}
 
@@ -639,7 +739,10 @@ final class CallerGate extends KeyGate {
 		if (first != null) {
 			return Refusals.heldHere(first.hold().owner(), this.holding.size() - 1);
 		}
-		return (refused != null) ? refused.attempt.holder : Obstacle.UNKNOWN;
+		if (refused == null) {
+			return Obstacle.UNKNOWN;
+		}
+		return refused.attempt.refused ? refused.attempt.holder : this.lastHolder;
 	}
 
 	// ---- What operators see

@@ -14,6 +14,7 @@ import io.distributedlock.engine.time.Timers;
  *
  * @param state whether callers are admitted and leases are renewed
  * @param clock what deadlines are compared with
+ * @param overloads which keys were recently overloaded
  * @param timers does things later
  * @param options how the engine works
  * @param handoff how callers of this JVM hand locks to each other
@@ -24,6 +25,6 @@ import io.distributedlock.engine.time.Timers;
  * threads
  * @param losses tells of lost locks; a callback that hangs keeps back no others
  */
-public record EngineContext(EngineState state, Clock clock, Timers timers, EngineOptions options, HandoffRules handoff,
+public record EngineContext(EngineState state, Clock clock, Overloads overloads, Timers timers, EngineOptions options, HandoffRules handoff,
 		Listeners listeners, Policies policies, Watchdog watchdog, Executor callbacks, Executor losses) {
 }

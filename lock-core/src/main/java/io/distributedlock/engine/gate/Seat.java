@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Seat {
 
-	final Waiter waiter;
+	/** Changed only by {@link Seats#exchange}. */
+	Waiter waiter;
 
 	Attempt attempt = new Attempt(AttemptId.random());
 
@@ -34,10 +35,24 @@ final class Seat {
 
 	// Written by the gate.
 
+	/** The caller has taken the seat over, so it may be ahead of earlier callers. */
+	boolean inherited;
+
 	@Nullable Hold hold;
 
 	Seat(Waiter waiter) {
 		this.waiter = waiter;
+		waiter.seat = this;
+	}
+
+	/**
+	 * Returns whether another caller can use the attempt. A queue entry has no ttl, but a
+	 * lock that the store may have granted has one.
+	 */
+	boolean suits(Waiter other, long now) {
+		boolean onlyQueued = !this.attempt.granted && !this.attempt.isHaunted(now) && !this.asked;
+		return this.waiter.waits() && other.profile.permits() == this.waiter.profile.permits()
+				&& (onlyQueued || other.profile.storeTtl() == this.waiter.profile.storeTtl());
 	}
 
 	Hold hold() {

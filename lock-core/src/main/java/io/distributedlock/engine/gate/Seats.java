@@ -1,12 +1,10 @@
 package io.distributedlock.engine.gate;
 
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -20,26 +18,41 @@ import org.jspecify.annotations.Nullable;
  */
 final class Seats {
 
-	private final Map<AttemptId, Seat> byAttempt = new LinkedHashMap<>(2);
+	private final Map<AttemptId, Seat> byAttempt = new HashMap<>(2);
 
-	private final Map<LockOwner, Set<Seat>> byOwner = new HashMap<>(2);
+	private final Set<Waiter> callers = new LinkedHashSet<>(2);
+
+	private final Map<LockOwner, Set<Waiter>> byOwner = new HashMap<>(2);
 
 	/** The number of seats for each ttl. */
 	private final TreeMap<Long, Integer> ttls = new TreeMap<>();
 
 	void add(Seat seat) {
 		this.byAttempt.put(seat.attempt.id, seat);
-		this.byOwner.computeIfAbsent(seat.waiter.owner, (owner) -> new LinkedHashSet<>(2)).add(seat);
+		this.callers.add(seat.waiter);
+		this.byOwner.computeIfAbsent(seat.waiter.owner, (owner) -> new LinkedHashSet<>(2)).add(seat.waiter);
 		this.ttls.merge(seat.waiter.profile.storeTtl(), 1, Integer::sum);
 	}
 
 	void remove(Seat seat) {
 		if (this.byAttempt.remove(seat.attempt.id, seat)) {
-			this.byOwner.computeIfPresent(seat.waiter.owner, (owner, seats) -> {
-				seats.remove(seat);
-				return seats.isEmpty() ? null : seats;
+			this.callers.remove(seat.waiter);
+			this.byOwner.computeIfPresent(seat.waiter.owner, (owner, owned) -> {
+				owned.remove(seat.waiter);
+				return owned.isEmpty() ? null : owned;
 			});
 			this.ttls.computeIfPresent(seat.waiter.profile.storeTtl(), (ttl, count) -> (count > 1) ? count - 1 : null);
+		}
+	}
+
+	/** Lets two callers change seats. The order of the callers stays the same. */
+	static void exchange(Seat one, Seat other) {
+		Waiter moved = one.waiter;
+		one.waiter = other.waiter;
+		other.waiter = moved;
+		for (Seat seat : List.of(one, other)) {
+			seat.waiter.seat = seat;
+			seat.inherited = true;
 		}
 	}
 
@@ -49,16 +62,30 @@ final class Seats {
 
 	/** Returns a copy of the seats of one owner. */
 	List<Seat> of(LockOwner owner) {
-		Set<Seat> seats = this.byOwner.get(owner);
-		return (seats != null) ? new ArrayList<>(seats) : List.of();
+		Set<Waiter> owned = this.byOwner.get(owner);
+		return (owned != null) ? owned.stream().map(Seats::seat).toList() : List.of();
 	}
 
-	Collection<Seat> all() {
-		return this.byAttempt.values();
+	/** Returns a copy of all seats. */
+	List<Seat> all() {
+		return this.callers.stream().map(Seats::seat).toList();
 	}
 
 	@Nullable Seat first() {
-		return isEmpty() ? null : all().iterator().next();
+		return isEmpty() ? null : seat(this.callers.iterator().next());
+	}
+
+	/** Returns the seat of the first caller that has a wait time and has not left. */
+	@Nullable Seat firstPatient() {
+		return this.callers.stream()
+			.filter((caller) -> caller.waits() && caller.isWaiting())
+			.findFirst()
+			.map(Seats::seat)
+			.orElse(null);
+	}
+
+	private static Seat seat(Waiter caller) {
+		return Objects.requireNonNull(caller.seat, "seat");
 	}
 
 	/** Returns the shortest ttl that a seat requests, or zero if there is no seat. */

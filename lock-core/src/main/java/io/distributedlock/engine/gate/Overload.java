@@ -1,0 +1,106 @@
+package io.distributedlock.engine.gate;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether more callers arrive at a {@link CallerGate} than its key can serve
+ * (rule E22). A wrong decision affects only the order and the throughput. Guarded by the
+ * mutex of the key.
+ */
+final class Overload {
+
+	/** How long an overload lasts at least after its latest symptom. */
+	private static final long DURATION = 1_000_000_000;
+
+	/** Departures that are further apart are unrelated. */
+	private static final long MEMORY = 3 * DURATION;
+
+	private static final int MIN_DEPARTURES = 4;
+
+	private static final int LONG_QUEUE = 8;
+
+	private static final int MIN_INTERVALS = 4;
+
+	private static final int MAX_INTERVALS = 64;
+
+	private long symptomAt = -DURATION;
+
+	private long departedAt = -MEMORY;
+
+	/** Recent departures, less a quarter for each acquisition. */
+	private double departures;
+
+	private long grantedAt = -1;
+
+	/** The number of intervals between acquisitions since the queue was empty. */
+	private int intervals;
+
+	private long intervalSum;
+
+	private long longestInterval;
+
+	private long slowReplyAt = Long.MAX_VALUE;
+
+	/** A caller has timed out or cancelled while the lock was held. */
+	void departed(Waiter waiter, int waiting, long now) {
+		if (now - this.departedAt > MEMORY) {
+			this.departures = 0;
+		}
+		// The waits must overlap, so that one caller that retries does not count.
+		if (waiter.enteredAt < this.departedAt) {
+			int threshold = MIN_DEPARTURES + waiting / 4;
+			this.departures = Math.min(this.departures + 1, 2 * threshold);
+			this.symptomAt = (this.departures >= threshold) ? now : this.symptomAt;
+		}
+		this.departedAt = now;
+	}
+
+	void granted(Waiter waiter, long now) {
+		this.departures = Math.max(0, this.departures - 0.25);
+		if (waiter.enteredAt > this.grantedAt) {
+			this.intervals = 0;
+			this.intervalSum = 0;
+			this.longestInterval = 0;
+		}
+		else {
+			this.intervalSum += now - this.grantedAt;
+			this.longestInterval = Math.max(this.longestInterval, now - this.grantedAt);
+			if (++this.intervals == MAX_INTERVALS) {
+				this.intervals /= 2;
+				this.intervalSum /= 2;
+				this.longestInterval /= 2;
+			}
+		}
+		this.grantedAt = now;
+	}
+
+	/** Returns whether the queue entries have made the store too slow to refresh them. */
+	boolean replied(long sentAt, long recheck, int waiting, long now) {
+		boolean slow = waiting >= LONG_QUEUE && now - sentAt > recheck;
+		// A single pause cannot delay two consecutive commands.
+		boolean saturated = slow && sentAt >= this.slowReplyAt;
+		this.slowReplyAt = slow ? Math.min(this.slowReplyAt, now) : Long.MAX_VALUE;
+		this.symptomAt = saturated ? now : this.symptomAt;
+		return saturated;
+	}
+
+	/** Returns whether a new caller finds the key overloaded. */
+	boolean arrived(Waiter waiter, @Nullable Waiter first, int waiting) {
+		if (first != null && waiting >= LONG_QUEUE && this.intervals >= MIN_INTERVALS
+				&& first.enteredAt <= this.grantedAt) {
+			// Neither one long hold nor one short wait time is an overload.
+			double interval = (double) (this.intervalSum - this.longestInterval) / (this.intervals - 1);
+			double margin = 1 + 2 / Math.sqrt(Math.min(waiting, this.intervals));
+			if (waiting * interval / margin > Math.max(waiter.profile.waitTime(), first.profile.waitTime())) {
+				this.symptomAt = waiter.enteredAt;
+			}
+		}
+		return waiter.enteredAt - this.symptomAt < DURATION;
+	}
+
+	/** The backlog must also be gone, or its entries would cause the next overload. */
+	boolean hasEnded(@Nullable Waiter first, long now) {
+		return now - this.symptomAt >= DURATION && (first == null || first.enteredAt > this.symptomAt);
+	}
+
+}

@@ -1,0 +1,207 @@
+package io.distributedlock.engine.gate;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockOwner;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.test.CommandKind;
+import io.distributedlock.test.Fault;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+/**
+ * Rule E22: when an overload begins and ends, and how callers take over queue entries.
+ */
+@Tag("E22")
+class OverloadRulesTests extends VirtualTimeFixture {
+
+	private static final LockRequest FAIR = stock().withFair(true).withWaitTime(Duration.ofMinutes(1));
+
+	private static final Duration BRIEF = Duration.ofMillis(20);
+
+	private final LockEngine other = otherJvm("jvm-2");
+
+	private final Lease held = this.other.acquire(stock().withOwner(LockOwner.create("holder")));
+
+	@Test
+	void callerThatRetriesIsNoOverload() {
+		List<CompletableFuture<Lease>> callers = startOnBoth();
+		for (int i = 0; i < 50; i++) {
+			assertThat(this.engine.tryAcquire(FAIR.withWaitTime(BRIEF))).isEmpty();
+		}
+		callers.addAll(startOnBoth());
+		assertServedInOrder(callers);
+	}
+
+	@Test
+	void fewDeparturesFromALongQueueAreNoOverload() {
+		List<CompletableFuture<Lease>> callers = start(FAIR, 40);
+		overload(FAIR);
+		callers.addAll(startOnBoth());
+		assertServedInOrder(callers);
+	}
+
+	@Test
+	void oneLongHoldIsNoOverload() {
+		List<CompletableFuture<Lease>> callers = start(FAIR, 60);
+		this.held.release();
+		serve(callers, 3, BRIEF);
+		serve(callers, 1, Duration.ofSeconds(20));
+		serve(callers, 2, BRIEF);
+		callers.addAll(startOnBoth());
+		assertServedInOrder(callers);
+	}
+
+	@Test
+	void exactOrderReturnsAfterOneSecond() {
+		overload(FAIR);
+		List<CompletableFuture<Lease>> callers = start(FAIR, 3);
+		assertThat(entries()).isEqualTo(1);
+		this.clock.sleep(Duration.ofSeconds(1));
+		callers.addAll(startOnBoth());
+		assertServedInOrder(callers);
+	}
+
+	@Test
+	void hopelessQueueIsAnOverloadBeforeAnyCallerTimesOut() {
+		List<CompletableFuture<Lease>> callers = start(FAIR, 150);
+		this.held.release();
+		serve(callers, 5, Duration.ofSeconds(1));
+		callers.addAll(start(FAIR, 1));
+		assertThat(entries()).isEqualTo(1);
+		assertServedInOrder(callers);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2 })
+	void secondSlowReplyIsAnOverload(int slowReplies) {
+		List<CompletableFuture<Lease>> callers = start(FAIR, 10);
+		for (int i = 0; i < slowReplies; i++) {
+			this.faults.next(CommandKind.ACQUIRE_IN_ORDER, Fault.delay(Duration.ofMillis(500)));
+		}
+		this.clock.sleep(Duration.ofSeconds(2));
+		assertThat(entries()).isEqualTo((slowReplies == 1) ? 10 : 1);
+		assertServedInOrder(callers);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 100, 1000 })
+	void rejectedCallersCostNoCommandsAndLearnTheHolder(int count) {
+		overload(FAIR);
+		this.faults.resetCounts();
+		start(FAIR.withWaitTime(BRIEF), count).forEach((caller) -> assertThatException().isThrownBy(caller::join)
+			.withCauseInstanceOf(LockNotAcquiredException.class)
+			.withMessageContaining("jvm-2"));
+		assertThat(this.faults.count()).isEqualTo(2);
+	}
+
+	@Test
+	void nextCallerTakesOverTheEntryWithItsOwnTtl() {
+		overload(FAIR);
+		CompletableFuture<Lease> leaving = this.engine.acquireAsync(FAIR);
+		CompletableFuture<Lease> remote = this.other.acquireAsync(FAIR);
+		CompletableFuture<Lease> next = this.engine.acquireAsync(FAIR.withTtl(SHORT_TTL));
+		leaving.cancel(false);
+		this.held.release();
+		assertThat(storedTtl()).isEqualTo(SHORT_TTL);
+		assertServedInOrder(List.of(next, remote));
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 30, 90 })
+	void grantOfADepartedCallerIsUsedOnlyWithTheSameTtl(int seconds) {
+		overload(FAIR);
+		CompletableFuture<Lease> leaving = this.engine.acquireAsync(FAIR.withTtl(Duration.ofSeconds(30)));
+		CompletableFuture<Lease> next = this.engine.acquireAsync(FAIR.withTtl(Duration.ofSeconds(seconds)));
+		this.faults.next(CommandKind.ACQUIRE_IN_ORDER, Fault.holdBack()).resetCounts();
+		this.held.release();
+		leaving.cancel(false);
+		this.faults.heldBack().get(0).deliver();
+		assertThat(storedTtl()).hasSeconds(seconds);
+		assertThat(this.faults.count(CommandKind.ABANDON)).isEqualTo((seconds == 30) ? 0 : 1);
+		assertServedInOrder(List.of(next));
+	}
+
+	@Test
+	void freePermitsAreRequestedConcurrentlyAndKeepTheLocalOrder() {
+		LockRequest permit = stock().withPermits(63).withWaitTime(Duration.ofMinutes(1));
+		overload(permit);
+		this.held.release();
+		this.faults.otherwise((command) -> Fault.delay(BRIEF));
+		List<CompletableFuture<Lease>> callers = start(permit, 130);
+		this.clock.sleep(BRIEF.multipliedBy(8));
+		assertThat(callers.subList(0, 63)).allMatch(CompletableFuture::isDone);
+		this.faults.heal();
+		callers.get(63).cancel(false);
+		callers.get(0).join().release();
+		this.clock.sleep(BRIEF);
+		assertThat(callers.get(64)).isCompleted();
+		assertThat(callers.subList(65, 130)).noneMatch(CompletableFuture::isDone);
+	}
+
+	@Test
+	void callerWithoutAnEntryReportsAnOutageOfItsKey() {
+		overload(FAIR);
+		StoreException outage = new StoreException("No route.", false, true, null);
+		this.faults
+			.otherwise((command) -> (command == CommandKind.ACQUIRE_IN_ORDER) ? Fault.failBefore(outage) : Fault.none());
+		start(FAIR, 1);
+		CompletableFuture<Lease> second = this.engine.acquireAsync(FAIR.withWaitTime(Duration.ofMillis(1)));
+		this.engine.acquire(LockRequest.of("other")).close();
+		assertThatException().isThrownBy(second::join).withCauseInstanceOf(LockStoreException.class);
+	}
+
+	private void overload(LockRequest request) {
+		start(request.withWaitTime(BRIEF), 6);
+		this.clock.sleep(BRIEF.multipliedBy(2));
+	}
+
+	private List<CompletableFuture<Lease>> start(LockRequest request, int count) {
+		return new ArrayList<>(IntStream.range(0, count).mapToObj((i) -> this.engine.acquireAsync(request)).toList());
+	}
+
+	/** Starts callers in an order that alternating instances would change. */
+	private List<CompletableFuture<Lease>> startOnBoth() {
+		List<CompletableFuture<Lease>> callers = start(FAIR, 3);
+		callers.add(this.other.acquireAsync(FAIR));
+		return callers;
+	}
+
+	private void serve(List<CompletableFuture<Lease>> callers, int count, Duration hold) {
+		for (int i = 0; i < count; i++) {
+			Lease lease = callers.remove(0).join();
+			this.clock.sleep(hold);
+			lease.close();
+		}
+	}
+
+	private void assertServedInOrder(List<CompletableFuture<Lease>> callers) {
+		this.held.release();
+		callers.forEach((caller) -> caller.join().close());
+		advanceUntil(() -> storeIsEmpty() && gateCount(this.engine) == 0);
+	}
+
+	private int entries() {
+		return this.other.find(key(), null).orElseThrow().queue().size();
+	}
+
+	private Duration storedTtl() {
+		return this.other.find(key(), null).orElseThrow().remaining();
+	}
+
+}
