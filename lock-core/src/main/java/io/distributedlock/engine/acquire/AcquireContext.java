@@ -31,6 +31,8 @@ public final class AcquireContext {
 
 	private final HotKeys hotKeys;
 
+	final RecentTimeouts timeouts = new RecentTimeouts();
+
 	public AcquireContext(EngineContext engine, DeadlockDetector deadlocks, HotKeys hotKeys) {
 		this.engine = engine;
 		this.deadlocks = deadlocks;
@@ -90,6 +92,9 @@ public final class AcquireContext {
 	/** Tells listeners why a caller did not get a lock. */
 	void tellOfFailure(LockKey key, String store, Throwable failure, Duration waited) {
 		if (failure instanceof LockNotAcquiredException refused) {
+			if (refused.reason() == Reason.TIMED_OUT || refused.reason() == Reason.PREDICTED_TIMEOUT) {
+				this.timeouts.add(key, clock().now());
+			}
 			listeners().notify((listener) -> listener.onRefused(key, store, refused, waited));
 		}
 		else if (failure instanceof LockStoreException outage) {

@@ -2,6 +2,7 @@ package io.distributedlock.engine.acquire;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  * that has callers here is waited for alone: they hand it on to each other without the
  * store, and a try that does not wait would only be refused (rule S5).
  * <p>
+ * An overloaded lock is awaited first, so that rejected callers do not acquire and release
+ * the locks before it. Those are then tried without waiting, and if one is refused, the
+ * overloaded lock is released. A caller therefore still never waits for a smaller lock.
+ * <p>
  * Duplicate checks come before all other locks and are tried without waiting. They can be
  * part of a cycle only if other code waits for the same key.
  * <p>
@@ -65,17 +70,52 @@ final class MultiPlan {
 
 	private final long deadline;
 
+	/** How many locks an overloaded lock currently precedes out of order. */
+	private int skipped;
+
 	MultiPlan(AcquireContext context, LockOwner owner, List<Target> targets) {
 		this.context = context;
 		this.owner = owner;
 		List<Target> first = targets.stream().filter(Target::isDuplicateCheck).toList();
 		List<Target> rest = targets.stream().filter((target) -> !target.isDuplicateCheck()).toList();
 		this.checks = first.size();
-		this.targets = Stream.concat(first.stream(), rest.stream()).toList();
+		this.targets = new ArrayList<>(Stream.concat(first.stream(), rest.stream()).toList());
 		this.held = new ArrayList<>(targets.size());
 		this.waitTime = rest.stream().mapToLong((target) -> target.profile().waitTime()).min().orElse(0);
 		this.startedAt = context.clock().now();
 		this.deadline = Clock.plus(this.startedAt, this.waitTime);
+		this.skipped = (this.waitTime > 0) ? freeLocksBeforeOverload(rest) : 0;
+		if (this.skipped > 0) {
+			this.targets.add(this.checks, this.targets.remove(this.checks + this.skipped));
+		}
+	}
+
+	private int freeLocksBeforeOverload(List<Target> sorted) {
+		for (int i = 0; i < Math.min(sorted.size(), BatchTry.SLICE); i++) {
+			Target hot = sorted.get(i);
+			if (this.context.timeouts.isOverloaded(hot.key(), this.startedAt)) {
+				// The outage of another store must not keep the overloaded lock unused.
+				return sorted.subList(0, i).stream().allMatch((each) -> each.gates() == hot.gates() && isFreeHere(each, false)) ? i : 0;
+			}
+		}
+		return 0;
+	}
+
+	/** Makes the held locks a prefix again after the skipped locks were tried. */
+	private void restoreOrder(boolean acquired, List<CompletableFuture<Boolean>> discarded) {
+		Collections.rotate(this.targets.subList(this.checks, this.checks + this.skipped + 1), -1);
+		this.skipped = 0;
+		LeaseHandle overloaded = this.held.remove(this.checks);
+		if (acquired) {
+			// The innermost lease of LockContext must not depend on the load.
+			overloaded.owner().closed(overloaded);
+			overloaded.open();
+			this.held.add(overloaded);
+		}
+		else {
+			overloaded.cancelMinHold();
+			discarded.add(LeaseGroup.releaseAllAsync(List.of(overloaded)));
+		}
 	}
 
 	/**
@@ -102,6 +142,10 @@ final class MultiPlan {
 		int end = Math.min(from + BatchTry.SLICE, this.targets.size());
 		if (from < this.checks) {
 			return new Step(this.targets.subList(from, Math.min(end, this.checks)), false);
+		}
+		if (this.skipped > 0) {
+			return (from == this.checks) ? waitFor(this.targets.get(from))
+					: new Step(List.copyOf(this.targets.subList(from, from + this.skipped)), false);
 		}
 		if (isOver()) {
 			return new Step(this.targets.subList(from, end), false);
@@ -159,6 +203,9 @@ final class MultiPlan {
 			}
 		}
 		StoreBatch.collect(() -> surplus.forEach((lease) -> discarded.add(lease.discard())));
+		if (this.skipped > 0 && this.held.size() > this.checks) {
+			restoreOrder(first == null, discarded);
+		}
 		if (first == null || failed == null) {
 			return null;
 		}

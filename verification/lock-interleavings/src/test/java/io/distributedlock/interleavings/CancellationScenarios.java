@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
+import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
+import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 
 /**
@@ -21,6 +23,8 @@ final class CancellationScenarios extends Scenarios {
 			new Scenario("asyncCancel", CancellationScenarios::asyncCancel),
 			new Scenario("cancelUncontended", CancellationScenarios::cancelUncontended),
 			new Scenario("leaveAgainstGrant", CancellationScenarios::leaveAgainstGrant),
+			new Scenario("overload", CancellationScenarios::overload),
+			new Scenario("overloadedLockFirst", CancellationScenarios::overloadedLockFirst),
 			new Scenario("leavePollingStore", CancellationScenarios::leavePollingStore));
 
 	private CancellationScenarios() {
@@ -128,6 +132,56 @@ final class CancellationScenarios extends Scenarios {
 			world.exit(held);
 			held.close();
 		});
+	}
+
+	/**
+	 * An overload begins, and entries change their callers, during a release (rule E22).
+	 */
+	private static void overload(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		LockRequest request = world.choose(FAIR, PERMIT);
+		LockRequest second = request.withTtl(Duration.ofSeconds(world.choose(30, 30, 10, 60)));
+		LockRequest holding = (request == FAIR) ? FAIR : X;
+		Lease held = a.acquire(holding);
+		world.enter(held, holding);
+		CompletableFuture<Lease> first = b.acquireAsync(request);
+		world.thread("second", () -> world.cycle(b, second));
+		List<CompletableFuture<Lease>> departing = Stream.generate(() -> b.acquireAsync(request)).limit(5).toList();
+		world.sleep(Duration.ofMillis(2));
+		departing.forEach((caller) -> caller.cancel(false));
+		world.thread("arrival", () -> world.cycle(b, request));
+		world.sleep(Duration.ofMillis(world.choose(0, 2)));
+		world.sometime("canceller", () -> {
+			if (!first.cancel(false)) {
+				world.workAndClose(first.get(), request);
+			}
+		});
+		world.thread("closer", () -> {
+			world.exit(held);
+			held.close();
+		});
+	}
+
+	/** One instance requests two locks in order, and the other in reverse (rule S5). */
+	private static void overloadedLockFirst(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.engine();
+		Lease held = b.acquire(Y);
+		for (int i = 0; i < 2; i++) {
+			cycleUnless(world, a, Y.withWaitTime(Duration.ofMillis(1)), Reason.TIMED_OUT);
+		}
+		for (LockEngine engine : List.of(a, b)) {
+			world.thread((engine == a) ? "reversed" : "ordered", () -> {
+				try (MultiLease both = engine.acquireAll(List.of(X, Y))) {
+					world.enter(both.leases().get(0), X);
+					world.enter(both.leases().get(1), Y);
+					both.leases().forEach(world::work);
+					both.leases().forEach(world::exit);
+				}
+			});
+		}
+		held.close();
 	}
 
 	/** Callers leave a local queue while it polls or pauses for other instances. */
