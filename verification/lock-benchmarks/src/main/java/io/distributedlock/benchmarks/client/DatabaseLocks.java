@@ -4,8 +4,10 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.Group;
 
 /**
@@ -36,7 +38,10 @@ final class DatabaseLocks implements FleetInstance {
 	}
 
 	@Override
-	public boolean tryRun(String key, boolean fair, Runnable section) {
+	public boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) {
+		if (!waitTime.equals(WAIT_TIME)) {
+			throw new IllegalArgumentException("The database's own lock takes no part in the rush scenarios");
+		}
 		try (Connection connection = this.pool.getConnection()) {
 			if (!succeeds(connection, this.acquire, key)) {
 				return false;

@@ -3,6 +3,7 @@ package io.distributedlock.benchmarks.client;
 import java.time.Duration;
 
 import io.distributedlock.benchmarks.plan.Contender.Client;
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.plan.Library;
 
@@ -17,11 +18,14 @@ public interface FleetInstance {
 	/** The default wait time of this library. */
 	Duration WAIT_TIME = Duration.ofSeconds(3);
 
+	/** The wait time if calls arrive at a fixed rate. */
+	Duration RUSH_WAIT_TIME = Duration.ofMillis(200);
+
 	/**
 	 * Acquires a lock, runs the critical section, and releases the lock.
 	 * @return {@code false} if the lock was not acquired within the wait time
 	 */
-	boolean tryRun(String key, boolean fair, Runnable section) throws InterruptedException;
+	boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) throws InterruptedException;
 
 	/**
 	 * Connects a new instance to a server on the loopback interface.
@@ -34,7 +38,7 @@ public interface FleetInstance {
 			case NATIVE -> new DatabaseLocks(endpoint);
 			case SPRING_INTEGRATION -> {
 				LockRegistry<?> registry = PeerClients.registry(endpoint);
-				yield (key, fair, section) -> PeerClients.tryRun(registry.obtain(key), section);
+				yield (key, kind, waitTime, section) -> PeerClients.tryRun(registry.obtain(key), waitTime, section);
 			}
 			default -> throw new IllegalArgumentException(library + " does not take part in a fleet");
 		};

@@ -13,6 +13,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.Library;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
@@ -113,8 +114,8 @@ final class OurClient implements LockClient, FleetInstance {
 	}
 
 	@Override
-	public boolean tryRun(String key, boolean fair, Runnable section) {
-		return tryRun(LockRequest.of(NAME, key).withFair(fair).withWaitTime(FleetInstance.WAIT_TIME), section);
+	public boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) {
+		return tryRun(LockRequest.of(NAME, key).withFair(kind == FleetLock.FAIR).withPermits(kind.permits()).withWaitTime(waitTime), section);
 	}
 
 	private boolean tryRun(LockRequest request, Runnable section) {

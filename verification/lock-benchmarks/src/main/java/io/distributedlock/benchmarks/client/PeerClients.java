@@ -47,8 +47,8 @@ final class PeerClients {
 		}
 	}
 
-	static boolean tryRun(Lock lock, Runnable section) throws InterruptedException {
-		if (!lock.tryLock(FleetInstance.WAIT_TIME.toMillis(), TimeUnit.MILLISECONDS)) {
+	static boolean tryRun(Lock lock, Duration waitTime, Runnable section) throws InterruptedException {
+		if (!lock.tryLock(waitTime.toMillis(), TimeUnit.MILLISECONDS)) {
 			return false;
 		}
 		try {

@@ -1,8 +1,14 @@
 package io.distributedlock.benchmarks.client;
 
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 
+import io.distributedlock.benchmarks.plan.FleetLock;
 import org.redisson.Redisson;
+import org.redisson.api.RPermitExpirableSemaphore;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
@@ -15,6 +21,8 @@ final class RedissonLocks implements LockClient {
 	private final RedissonClient redisson;
 
 	private final String prefix;
+
+	private final Map<String, RPermitExpirableSemaphore> semaphores = new ConcurrentHashMap<>();
 
 	RedissonLocks(Endpoint endpoint) {
 		this(endpoint, new Config());
@@ -34,7 +42,25 @@ final class RedissonLocks implements LockClient {
 		Config config = new Config().setNettyThreads(2).setThreads(2);
 		config.useSingleServer().setConnectionMinimumIdleSize(8);
 		RedissonLocks locks = new RedissonLocks(endpoint, config);
-		return (key, fair, section) -> PeerClients.tryRun(fair ? locks.fairLock(key) : locks.lock(key), section);
+		return (key, kind, waitTime, section) -> switch (kind) {
+			case ORDINARY -> PeerClients.tryRun(locks.lock(key), waitTime, section);
+			case FAIR -> PeerClients.tryRun(locks.fairLock(key), waitTime, section);
+			case SEMAPHORE -> locks.tryRunWithPermit(key, waitTime, section);
+		};
+	}
+
+	private boolean tryRunWithPermit(String key, Duration waitTime, Runnable section) throws InterruptedException {
+		RPermitExpirableSemaphore semaphore = this.semaphores.computeIfAbsent(key, (absent) -> {
+			RPermitExpirableSemaphore created = this.redisson.getPermitExpirableSemaphore(this.prefix + key);
+			created.trySetPermits(FleetLock.SEMAPHORE.permits());
+			return created;
+		});
+		String permit = semaphore.tryAcquire(waitTime.toMillis(), 30_000, TimeUnit.MILLISECONDS);
+		if (permit != null) {
+			section.run();
+			semaphore.release(permit);
+		}
+		return permit != null;
 	}
 
 	private Lock fairLock(String key) {

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import io.distributedlock.benchmarks.plan.Contender;
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.FleetContender;
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.plan.Group;
 import io.distributedlock.benchmarks.plan.Library;
@@ -109,7 +110,7 @@ public final class FleetDriver {
 			// tables.
 			long now = System.nanoTime();
 			Team.send(team.awaitLaunched().get(0),
-					new FleetTurn(new FleetScenario(1, 1, 0, 0), false, now, now).toLine());
+					new FleetTurn(new FleetScenario(1, 1, 0, 0), FleetLock.ORDINARY, now, now).toLine());
 			tallies(team).forEach(this.unmeasured::add);
 		}
 	}
@@ -117,7 +118,7 @@ public final class FleetDriver {
 	private void warmUp(List<FleetContender> contenders) throws IOException {
 		long turns = this.options.common().warmUp().dividedBy(WARM_UP_TURN);
 		for (int i = 0; i < turns; i++) {
-			runUnmeasured(WARM_UPS.get(i % WARM_UPS.size()), contenders.get(i % contenders.size()), WARM_UP_TURN);
+			runUnmeasured(WARM_UPS.get(i % WARM_UPS.size()), contenders.get(i / WARM_UPS.size() % contenders.size()), WARM_UP_TURN);
 		}
 	}
 
@@ -173,7 +174,7 @@ public final class FleetDriver {
 		for (int i = 0; i < this.teams.size(); i++) {
 			FleetScenario part = scenario.part(i, this.teams.size());
 			Team.send(this.teams.get(i).jvms(1).get(0),
-					new FleetTurn(part, contender.fair(), start, start + length.toNanos()).toLine());
+					new FleetTurn(part, contender.kind(), start, start + length.toNanos()).toLine());
 		}
 	}
 

@@ -84,21 +84,31 @@ public final class FleetReport {
 		DocsPage.requireOneEnvironment(runs.stream().map(FleetResults::environment).toList());
 		Map<Boolean, List<Row>> onRedis = runs.stream()
 			.flatMap((run) -> run.rows().stream())
+			.filter((row) -> !row.scenario().hasRate())
 			.collect(Collectors.partitioningBy(Row::onRedis));
 		List<Row> redis = onRedis.getOrDefault(true, List.of());
 		List<Row> databases = onRedis.getOrDefault(false, List.of());
 		if (!databases.isEmpty()) {
 			Files.writeString(page, DocsPage.replace(Files.readString(page), "database-fleets", medians(databases)));
 		}
+		Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
 		if (!redis.isEmpty()) {
-			Path charts = Files.createDirectories(page.resolveSibling("benchmarks"));
 			Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(redis));
+		}
+		List<Row> rush = runs.stream().flatMap((run) -> run.rows().stream()).filter((row) -> row.onRedis() && row.scenario().hasRate()).toList();
+		if (!rush.isEmpty()) {
+			Files.writeString(charts.resolve("rush.svg"), FleetChart.ofRush(rush));
 		}
 		DocsPage.writeSections(tables, INTRODUCTION,
 				runs.stream()
-					.map((run) -> "\n## %s (%s)\n\n%s".formatted(run.rows().get(0).server(),
+					.map((run) -> "\n## %s (%s)\n\n%s".formatted(heading(run),
 							run.environment().network(), tables(run, false)))
 					.toList());
+	}
+
+	private static String heading(FleetResults run) {
+		boolean rush = run.rows().stream().allMatch((row) -> row.scenario().hasRate());
+		return (rush ? "Overload on " : "") + run.rows().get(0).server();
 	}
 
 	/**

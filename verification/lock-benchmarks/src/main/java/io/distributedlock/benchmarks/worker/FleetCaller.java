@@ -1,7 +1,9 @@
 package io.distributedlock.benchmarks.worker;
 
+import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
 import io.distributedlock.benchmarks.worker.Tally.Count;
@@ -12,8 +14,6 @@ import io.distributedlock.benchmarks.worker.Tally.Count;
  * counted.
  */
 final class FleetCaller {
-
-	private static final long SLOT = 1;
 
 	private final Tally tally = new Tally();
 
@@ -47,6 +47,22 @@ final class FleetCaller {
 	}
 
 	/**
+	 * Serves the random arrivals of an instance, together with its other threads.
+	 * @param lastArrival the latest arrival that one of these threads has taken
+	 */
+	Tally serve(AtomicLong lastArrival) throws InterruptedException {
+		while (true) {
+			double seconds = ThreadLocalRandom.current().nextExponential() / this.turn.scenario().rate();
+			long arrival = lastArrival.addAndGet((long) (seconds * 1e9));
+			if (arrival - this.turn.end() >= 0 || System.nanoTime() - this.turn.end() >= 0) {
+				return this.tally;
+			}
+			Caller.sleepUntil(arrival);
+			call();
+		}
+	}
+
+	/**
 	 * Pauses for an exponentially distributed time, unless the turn would end first.
 	 */
 	private boolean pause() {
@@ -61,8 +77,9 @@ final class FleetCaller {
 
 	private void call() throws InterruptedException {
 		long began = System.nanoTime();
+		Duration waitTime = this.turn.scenario().hasRate() ? FleetInstance.RUSH_WAIT_TIME : FleetInstance.WAIT_TIME;
 		try {
-			if (!this.instance.tryRun(this.key, this.turn.fair(), () -> hold(began))) {
+			if (!this.instance.tryRun(this.key, this.turn.kind(), waitTime, () -> hold(began))) {
 				this.tally.add(Count.TIMEOUTS, recordWait(began, System.nanoTime()) ? 1 : 0);
 			}
 		}
@@ -76,13 +93,14 @@ final class FleetCaller {
 
 	private void hold(long began) {
 		long now = System.nanoTime();
-		this.tally.add(Count.VIOLATIONS, this.memory.enter(SLOT) ? 0 : 1);
+		int permits = this.turn.kind().permits();
+		this.tally.add(Count.VIOLATIONS, (this.memory.addHolders(1) > permits) ? 1 : 0);
 		this.tally.add(Count.CYCLES, 1);
 		if (recordWait(began, now) && now - this.turn.end() < 0) {
 			this.tally.add(Count.CYCLES_WITHIN_TURN, 1);
 		}
-		Caller.sleepUntil(now + TimeUnit.MILLISECONDS.toNanos(this.turn.scenario().holdMillis()));
-		this.memory.leave(SLOT);
+		Caller.sleepUntil(now + permits * TimeUnit.MILLISECONDS.toNanos(this.turn.scenario().holdMillis()));
+		this.memory.addHolders(-1);
 	}
 
 	private boolean recordWait(long began, long now) {

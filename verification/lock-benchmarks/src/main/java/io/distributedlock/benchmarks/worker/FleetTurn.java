@@ -1,5 +1,6 @@
 package io.distributedlock.benchmarks.worker;
 
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 
 /**
@@ -8,17 +9,17 @@ import io.distributedlock.benchmarks.plan.FleetScenario;
  * {@link System#nanoTime()}.
  *
  * @param scenario the worker's part of the fleet
- * @param fair whether the lock is fair
+ * @param kind the kind of lock
  * @param start when the measurement starts
  * @param end when no further call begins
  */
-public record FleetTurn(FleetScenario scenario, boolean fair, long start, long end) {
+public record FleetTurn(FleetScenario scenario, FleetLock kind, long start, long end) {
 
 	static FleetTurn parse(String line) {
 		String[] fields = line.split(" ");
 		FleetScenario scenario = new FleetScenario(Integer.parseInt(fields[0]), Integer.parseInt(fields[1]),
-				Integer.parseInt(fields[2]), Integer.parseInt(fields[3]));
-		return new FleetTurn(scenario, Boolean.parseBoolean(fields[4]), Long.parseLong(fields[5]),
+				Integer.parseInt(fields[2]), Integer.parseInt(fields[3]), Integer.parseInt(fields[7]));
+		return new FleetTurn(scenario, FleetLock.valueOf(fields[4]), Long.parseLong(fields[5]),
 				Long.parseLong(fields[6]));
 	}
 
@@ -27,7 +28,7 @@ public record FleetTurn(FleetScenario scenario, boolean fair, long start, long e
 	 */
 	public String toLine() {
 		return this.scenario.instances() + " " + this.scenario.threads() + " " + this.scenario.holdMillis() + " "
-				+ this.scenario.pauseMillis() + " " + this.fair + " " + this.start + " " + this.end;
+				+ this.scenario.pauseMillis() + " " + this.kind + " " + this.start + " " + this.end + " " + this.scenario.rate();
 	}
 
 }

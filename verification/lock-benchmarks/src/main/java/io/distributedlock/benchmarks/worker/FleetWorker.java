@@ -8,7 +8,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
 import io.distributedlock.benchmarks.plan.Group;
@@ -51,8 +53,11 @@ public final class FleetWorker {
 			throws Exception {
 		int size = turn.scenario().instances();
 		List<Future<Tally>> callers = new ArrayList<>();
+		List<AtomicLong> arrivals = Stream.generate(() -> new AtomicLong(System.nanoTime())).limit(size).toList();
 		for (int i = 0; i < size * turn.scenario().threads(); i++) {
-			callers.add(threads.submit(new FleetCaller(instances.get(i % size), memory, turn)::loop));
+			FleetCaller caller = new FleetCaller(instances.get(i % size), memory, turn);
+			AtomicLong lastArrival = arrivals.get(i % size);
+			callers.add(threads.submit(() -> turn.scenario().hasRate() ? caller.serve(lastArrival) : caller.loop()));
 		}
 		long compiledBefore = compilerMillisAt(turn.start());
 		long compiled = compilerMillisAt(turn.end()) - compiledBefore;

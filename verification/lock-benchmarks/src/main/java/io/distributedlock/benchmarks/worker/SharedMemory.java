@@ -25,6 +25,9 @@ final class SharedMemory {
 
 	private static final int CACHE_LINE = 64;
 
+	/** The second word of the first slot, which no key uses. */
+	private static final int HOLDERS_OFFSET = Long.BYTES;
+
 	private final ByteBuffer memory;
 
 	SharedMemory(Path file) throws IOException {
@@ -45,6 +48,11 @@ final class SharedMemory {
 
 	void leave(long key) {
 		LONG.compareAndSet(this.memory, offset(key), key, 0L);
+	}
+
+	/** Changes the number of a fleet's holders, and returns the new number. */
+	long addHolders(long change) {
+		return (long) LONG.getAndAdd(this.memory, HOLDERS_OFFSET, change) + change;
 	}
 
 	long get(Signal signal) {

@@ -83,7 +83,7 @@ class OptionsTests {
 	void mixedFleetNeedsARelease() {
 		Path out = Path.of("results.json");
 		assertThat(FleetOptions.parse(List.of(), out).contenders()).map(FleetContender::id)
-			.containsExactly("ours", "ours-fair", "redisson", "redisson-fair", "si");
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "redisson", "redisson-fair", "redisson-semaphore", "si");
 		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).map(FleetContender::id)
 			.contains("release", "mixed");
 		assertThatIllegalArgumentException().isThrownBy(() -> FleetOptions.parse(List.of("--contenders", "mixed"), out))
@@ -94,7 +94,7 @@ class OptionsTests {
 	void fleetOnADatabaseHasThePeersOfThatStore() {
 		assertThat(FleetOptions.parse(List.of("--store", "mysql"), Path.of("results.json")).contenders())
 			.map(FleetContender::id)
-			.containsExactly("ours", "ours-fair", "si", "native");
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "si", "native");
 	}
 
 	private static Options parse(String... arguments) {

@@ -58,6 +58,19 @@ class FleetReportTests {
 		assertThat(directory.resolve("benchmarks/fleet.svg")).hasContent(chart);
 	}
 
+	@Test
+	void rushHasASeparateChartAndSection(@TempDir Path directory) throws Exception {
+		Path page = directory.resolve("benchmarks.md");
+		Path tables = directory.resolve("tables.md");
+		Row row = row("ours-semaphore", 100, 200, 0);
+		Row rush = new Row(FleetScenario.ALL.stream().filter(FleetScenario::hasRate).findFirst().orElseThrow(),
+				row.contender(), "Redis", 100, 200, 0, 2, 1, 50, row.shares(), 0, 0, 0, true);
+		FleetReport.write(List.of(this.results), page, tables);
+		FleetReport.write(List.of(new FleetResults(this.results.environment(), List.of(rush))), page, tables);
+		assertThat(tables).content().contains("| 80x4 | mixed |", "| rush-100 | ours-semaphore | 100 |");
+		assertThat(directory.resolve("benchmarks/rush.svg")).content().containsOnlyOnce("<circle");
+	}
+
 	private static Row onDatabase(String id, double calls, double longestWait, long timeouts) {
 		Row row = row(id, calls, longestWait, 0);
 		return new Row(row.scenario(), row.contender(), "MySQL 9", calls, longestWait, timeouts, 0, 0, 50, row.shares(),

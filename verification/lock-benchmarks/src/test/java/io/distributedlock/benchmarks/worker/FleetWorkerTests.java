@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.worker.Tally.Count;
 import org.junit.jupiter.api.Tag;
@@ -20,18 +21,18 @@ class FleetWorkerTests {
 	@Test
 	void overlapsTimeoutsAndErrorsAreCountedForEachInstance(@TempDir Path directory) throws Exception {
 		SharedMemory memory = new SharedMemory(directory.resolve("shared"));
-		FleetInstance overlapping = (key, fair, section) -> {
-			memory.enter(1);
+		FleetInstance overlapping = (key, kind, waitTime, section) -> {
+			memory.addHolders(1);
 			section.run();
 			return true;
 		};
-		FleetInstance timingOut = (key, fair, section) -> false;
-		FleetInstance failing = (key, fair, section) -> {
+		FleetInstance timingOut = (key, kind, waitTime, section) -> false;
+		FleetInstance failing = (key, kind, waitTime, section) -> {
 			throw new IllegalStateException("Expected by the test");
 		};
 		// In a turn that has already ended, each thread calls exactly once.
 		long now = System.nanoTime();
-		FleetTurn turn = new FleetTurn(new FleetScenario(3, 2, 0, 0), false, now, now);
+		FleetTurn turn = new FleetTurn(new FleetScenario(3, 2, 0, 0), FleetLock.ORDINARY, now, now);
 		ExecutorService thread = Executors.newSingleThreadExecutor();
 		try {
 			List<Tally> tallies = FleetWorker.run(turn, List.of(overlapping, timingOut, failing), memory, thread);
