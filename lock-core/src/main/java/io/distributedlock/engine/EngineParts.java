@@ -64,8 +64,9 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		ExecutorService losses = EngineThreads.executor(8, name + "-loss");
 		Executor trackedCallbacks = (task) -> callbacks.execute(clock.scheduler().track(task));
 		EngineState state = new EngineState();
-		EngineContext context = new EngineContext(state, clock, new Overloads(), new Timers(clock.scheduler(), name + "-timer"),
-				configuration.options(), configuration.handoff(), listeners, policies,
+		EngineContext context = new EngineContext(state, clock, new Overloads(),
+				new Timers(clock.scheduler(), name + "-timer"), configuration.options(), configuration.handoff(),
+				listeners, policies,
 				new Watchdog(state, clock, configuration.options(), listeners, trackedCallbacks, name + "-watchdog"),
 				trackedCallbacks, (task) -> losses.execute(clock.scheduler().track(task)));
 		AcquireContext callers = new AcquireContext(context, new DeadlockDetector(context), hotKeys);

@@ -40,9 +40,10 @@ import org.jspecify.annotations.Nullable;
  * that has callers here is waited for alone: they hand it on to each other without the
  * store, and a try that does not wait would only be refused (rule S5).
  * <p>
- * An overloaded lock is awaited first, so that rejected callers do not acquire and release
- * the locks before it. Those are then tried without waiting, and if one is refused, the
- * overloaded lock is released. A caller therefore still never waits for a smaller lock.
+ * An overloaded lock is awaited first, so that rejected callers do not acquire and
+ * release the locks before it. Those are then tried without waiting, and if one is
+ * refused, the overloaded lock is released. A caller therefore still never waits for a
+ * smaller lock.
  * <p>
  * Duplicate checks come before all other locks and are tried without waiting. They can be
  * part of a cycle only if other code waits for the same key.
@@ -95,7 +96,9 @@ final class MultiPlan {
 			Target hot = sorted.get(i);
 			if (this.context.timeouts.isOverloaded(hot.key(), this.startedAt)) {
 				// The outage of another store must not keep the overloaded lock unused.
-				return sorted.subList(0, i).stream().allMatch((each) -> each.gates() == hot.gates() && isFreeHere(each, false)) ? i : 0;
+				return sorted.subList(0, i)
+					.stream()
+					.allMatch((each) -> each.gates() == hot.gates() && isFreeHere(each, false)) ? i : 0;
 			}
 		}
 		return 0;

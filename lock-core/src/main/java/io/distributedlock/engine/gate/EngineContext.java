@@ -25,6 +25,7 @@ import io.distributedlock.engine.time.Timers;
  * threads
  * @param losses tells of lost locks; a callback that hangs keeps back no others
  */
-public record EngineContext(EngineState state, Clock clock, Overloads overloads, Timers timers, EngineOptions options, HandoffRules handoff,
-		Listeners listeners, Policies policies, Watchdog watchdog, Executor callbacks, Executor losses) {
+public record EngineContext(EngineState state, Clock clock, Overloads overloads, Timers timers, EngineOptions options,
+		HandoffRules handoff, Listeners listeners, Policies policies, Watchdog watchdog, Executor callbacks,
+		Executor losses) {
 }

@@ -158,8 +158,8 @@ class OverloadRulesTests extends VirtualTimeFixture {
 	void callerWithoutAnEntryReportsAnOutageOfItsKey() {
 		overload(FAIR);
 		StoreException outage = new StoreException("No route.", false, true, null);
-		this.faults
-			.otherwise((command) -> (command == CommandKind.ACQUIRE_IN_ORDER) ? Fault.failBefore(outage) : Fault.none());
+		this.faults.otherwise(
+				(command) -> (command == CommandKind.ACQUIRE_IN_ORDER) ? Fault.failBefore(outage) : Fault.none());
 		start(FAIR, 1);
 		CompletableFuture<Lease> second = this.engine.acquireAsync(FAIR.withWaitTime(Duration.ofMillis(1)));
 		this.engine.acquire(LockRequest.of("other")).close();

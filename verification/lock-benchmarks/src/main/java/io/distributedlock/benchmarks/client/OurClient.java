@@ -115,7 +115,10 @@ final class OurClient implements LockClient, FleetInstance {
 
 	@Override
 	public boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) {
-		return tryRun(LockRequest.of(NAME, key).withFair(kind == FleetLock.FAIR).withPermits(kind.permits()).withWaitTime(waitTime), section);
+		return tryRun(LockRequest.of(NAME, key)
+			.withFair(kind == FleetLock.FAIR)
+			.withPermits(kind.permits())
+			.withWaitTime(waitTime), section);
 	}
 
 	private boolean tryRun(LockRequest request, Runnable section) {

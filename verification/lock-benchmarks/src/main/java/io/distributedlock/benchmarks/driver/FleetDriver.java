@@ -118,7 +118,8 @@ public final class FleetDriver {
 	private void warmUp(List<FleetContender> contenders) throws IOException {
 		long turns = this.options.common().warmUp().dividedBy(WARM_UP_TURN);
 		for (int i = 0; i < turns; i++) {
-			runUnmeasured(WARM_UPS.get(i % WARM_UPS.size()), contenders.get(i / WARM_UPS.size() % contenders.size()), WARM_UP_TURN);
+			runUnmeasured(WARM_UPS.get(i % WARM_UPS.size()), contenders.get(i / WARM_UPS.size() % contenders.size()),
+					WARM_UP_TURN);
 		}
 	}
 

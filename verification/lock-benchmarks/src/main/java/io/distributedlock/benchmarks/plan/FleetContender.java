@@ -13,9 +13,12 @@ import java.util.stream.Collectors;
 public record FleetContender(List<Library> libraries, FleetLock kind) {
 
 	/** All contenders in the order of a run. */
-	public static final List<FleetContender> ALL = List.of(of(FleetLock.ORDINARY, Library.OURS), of(FleetLock.FAIR, Library.OURS), of(FleetLock.SEMAPHORE, Library.OURS),
-			of(FleetLock.ORDINARY, Library.RELEASE), of(FleetLock.FAIR, Library.RELEASE), of(FleetLock.ORDINARY, Library.OURS, Library.RELEASE),
-			of(FleetLock.FAIR, Library.OURS, Library.RELEASE), of(FleetLock.SEMAPHORE, Library.OURS, Library.RELEASE), of(FleetLock.ORDINARY, Library.REDISSON), of(FleetLock.FAIR, Library.REDISSON), of(FleetLock.SEMAPHORE, Library.REDISSON),
+	public static final List<FleetContender> ALL = List.of(of(FleetLock.ORDINARY, Library.OURS),
+			of(FleetLock.FAIR, Library.OURS), of(FleetLock.SEMAPHORE, Library.OURS),
+			of(FleetLock.ORDINARY, Library.RELEASE), of(FleetLock.FAIR, Library.RELEASE),
+			of(FleetLock.ORDINARY, Library.OURS, Library.RELEASE), of(FleetLock.FAIR, Library.OURS, Library.RELEASE),
+			of(FleetLock.SEMAPHORE, Library.OURS, Library.RELEASE), of(FleetLock.ORDINARY, Library.REDISSON),
+			of(FleetLock.FAIR, Library.REDISSON), of(FleetLock.SEMAPHORE, Library.REDISSON),
 			of(FleetLock.ORDINARY, Library.SPRING_INTEGRATION), of(FleetLock.ORDINARY, Library.NATIVE));
 
 	private static FleetContender of(FleetLock kind, Library... libraries) {
@@ -33,8 +36,7 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 	 * Returns the name in the chart.
 	 */
 	public String title() {
-		return this.libraries.stream().map(Library::title).collect(Collectors.joining(" and "))
-				+ suffix(", ");
+		return this.libraries.stream().map(Library::title).collect(Collectors.joining(" and ")) + suffix(", ");
 	}
 
 	private String suffix(String separator) {

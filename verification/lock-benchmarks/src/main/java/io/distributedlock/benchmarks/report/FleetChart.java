@@ -59,7 +59,9 @@ final class FleetChart {
 		return chart.svg + "</svg>\n";
 	}
 
-	/** Returns the served against the offered load, with a panel for each kind of lock. */
+	/**
+	 * Returns the served against the offered load, with a panel for each kind of lock.
+	 */
 	static String ofRush(List<Row> rows) {
 		FleetChart chart = new FleetChart(rows);
 		chart.begin("Served against offered calls per second");
@@ -85,7 +87,8 @@ final class FleetChart {
 			text(left - 6, y + 4, "end", Integer.toString(i * RUSH_CAPACITY / STEPS));
 		}
 		List<FleetScenario> scenarios = FleetScenario.ALL.stream().filter(FleetScenario::hasRate).toList();
-		scenarios.forEach((each) -> text(left + rushX(each), BOTTOM + 18, "middle", Integer.toString(each.offeredLoad())));
+		scenarios
+			.forEach((each) -> text(left + rushX(each), BOTTOM + 18, "middle", Integer.toString(each.offeredLoad())));
 		text(left + RUSH_WIDTH / 2, BOTTOM + 38, "middle", "Offered calls/s (logarithmic)");
 		int legend = left;
 		for (FleetContender contender : this.contenders.stream().filter((each) -> each.kind() == kind).toList()) {

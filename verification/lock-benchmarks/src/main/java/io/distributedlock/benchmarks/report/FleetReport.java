@@ -95,15 +95,16 @@ public final class FleetReport {
 		if (!redis.isEmpty()) {
 			Files.writeString(charts.resolve("fleet.svg"), FleetChart.of(redis));
 		}
-		List<Row> rush = runs.stream().flatMap((run) -> run.rows().stream()).filter((row) -> row.onRedis() && row.scenario().hasRate()).toList();
+		List<Row> rush = runs.stream()
+			.flatMap((run) -> run.rows().stream())
+			.filter((row) -> row.onRedis() && row.scenario().hasRate())
+			.toList();
 		if (!rush.isEmpty()) {
 			Files.writeString(charts.resolve("rush.svg"), FleetChart.ofRush(rush));
 		}
-		DocsPage.writeSections(tables, INTRODUCTION,
-				runs.stream()
-					.map((run) -> "\n## %s (%s)\n\n%s".formatted(heading(run),
-							run.environment().network(), tables(run, false)))
-					.toList());
+		DocsPage.writeSections(tables, INTRODUCTION, runs.stream()
+			.map((run) -> "\n## %s (%s)\n\n%s".formatted(heading(run), run.environment().network(), tables(run, false)))
+			.toList());
 	}
 
 	private static String heading(FleetResults run) {

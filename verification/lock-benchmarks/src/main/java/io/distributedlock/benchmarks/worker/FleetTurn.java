@@ -28,7 +28,8 @@ public record FleetTurn(FleetScenario scenario, FleetLock kind, long start, long
 	 */
 	public String toLine() {
 		return this.scenario.instances() + " " + this.scenario.threads() + " " + this.scenario.holdMillis() + " "
-				+ this.scenario.pauseMillis() + " " + this.kind + " " + this.start + " " + this.end + " " + this.scenario.rate();
+				+ this.scenario.pauseMillis() + " " + this.kind + " " + this.start + " " + this.end + " "
+				+ this.scenario.rate();
 	}
 
 }

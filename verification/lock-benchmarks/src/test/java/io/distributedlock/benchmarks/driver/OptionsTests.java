@@ -83,7 +83,8 @@ class OptionsTests {
 	void mixedFleetNeedsARelease() {
 		Path out = Path.of("results.json");
 		assertThat(FleetOptions.parse(List.of(), out).contenders()).map(FleetContender::id)
-			.containsExactly("ours", "ours-fair", "ours-semaphore", "redisson", "redisson-fair", "redisson-semaphore", "si");
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "redisson", "redisson-fair", "redisson-semaphore",
+					"si");
 		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).map(FleetContender::id)
 			.contains("release", "mixed");
 		assertThatIllegalArgumentException().isThrownBy(() -> FleetOptions.parse(List.of("--contenders", "mixed"), out))
