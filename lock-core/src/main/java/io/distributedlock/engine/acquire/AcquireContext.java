@@ -92,8 +92,12 @@ public final class AcquireContext {
 	/** Tells listeners why a caller did not get a lock. */
 	void tellOfFailure(LockKey key, String store, Throwable failure, Duration waited) {
 		if (failure instanceof LockNotAcquiredException refused) {
-			if (refused.reason() == Reason.TIMED_OUT || refused.reason() == Reason.PREDICTED_TIMEOUT) {
-				this.timeouts.add(key, clock().now());
+			if (refused.reason() == Reason.TIMED_OUT) {
+				this.timeouts.add(key, waited.toNanos(), clock().now());
+			}
+			else if (refused.reason() == Reason.PREDICTED_TIMEOUT) {
+				// Such a caller has not waited, but others do.
+				this.timeouts.add(key, RecentTimeouts.PERIOD, clock().now());
 			}
 			listeners().notify((listener) -> listener.onRefused(key, store, refused, waited));
 		}

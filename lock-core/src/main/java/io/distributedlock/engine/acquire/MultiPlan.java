@@ -98,7 +98,7 @@ final class MultiPlan {
 				// The outage of another store must not keep the overloaded lock unused.
 				return sorted.subList(0, i)
 					.stream()
-					.allMatch((each) -> each.gates() == hot.gates() && isFreeHere(each, false)) ? i : 0;
+					.allMatch((each) -> each.gates() == hot.gates() && isFreeHere(each, true)) ? i : 0;
 			}
 		}
 		return 0;
@@ -168,11 +168,11 @@ final class MultiPlan {
 		return new Step(List.of(target.withWait(Math.max(1, this.deadline - this.context.clock().now()))), true);
 	}
 
-	private boolean isFreeHere(Target target, boolean laterSlice) {
+	private boolean isFreeHere(Target target, boolean evenIfBusy) {
 		// A batch is never deferred, so it is not used while the store is busy (rule
 		// E20). Later slices continue, or the call could time out on free keys.
 		return target.profile().isAlone() && target.gates().find(target.key().id()) == null
-				&& (laterSlice || !target.gates().isBusy())
+				&& (evenIfBusy || !target.gates().isBusy())
 				|| this.context.reenters(target.gates(), target.key(), this.owner);
 	}
 

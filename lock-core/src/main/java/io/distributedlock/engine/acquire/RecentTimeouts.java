@@ -6,25 +6,30 @@ import io.distributedlock.LockKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds keys on which two callers have timed out within the last second. A race, or two
- * keys in one slot, can only hide a timeout.
+ * Finds keys on which concurrent callers have timed out within the last second. A race,
+ * or two keys in one slot, can only hide a timeout.
  */
 final class RecentTimeouts {
 
 	private static final int SLOTS = 256;
 
-	private static final long PERIOD = 1_000_000_000;
+	static final long PERIOD = 1_000_000_000;
 
 	private final AtomicReferenceArray<@Nullable Entry> entries = new AtomicReferenceArray<>(SLOTS);
 
-	void add(LockKey key, long now) {
+	void add(LockKey key, long waited, long now) {
 		Entry known = find(key);
-		this.entries.set(slot(key), new Entry(key.id(), (known != null) ? known.latest() : -PERIOD, now));
+		long overlapAt = -PERIOD;
+		if (known != null) {
+			// One caller that retries is no overload.
+			overlapAt = (now - waited < known.latest()) ? now : known.overlapAt();
+		}
+		this.entries.set(slot(key), new Entry(key.id(), overlapAt, now));
 	}
 
 	boolean isOverloaded(LockKey key, long now) {
 		Entry known = find(key);
-		return known != null && now - known.previous() < PERIOD;
+		return known != null && now - known.overlapAt() < PERIOD;
 	}
 
 	private @Nullable Entry find(LockKey key) {
@@ -36,7 +41,7 @@ final class RecentTimeouts {
 		return Math.floorMod(key.id().hashCode(), SLOTS);
 	}
 
-	private record Entry(String keyId, long previous, long latest) {
+	private record Entry(String keyId, long overlapAt, long latest) {
 	}
 
 }

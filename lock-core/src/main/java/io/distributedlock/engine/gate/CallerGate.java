@@ -181,7 +181,7 @@ final class CallerGate extends KeyGate {
 		transition((effects) -> {
 			Seat seat = waiter.seat;
 			if (waiter.busy && outage(waiter) == null) {
-				this.overload.departed(waiter, this.waiting.size(), now());
+				this.overload.departed(waiter, firstWaiter(), this.waiting.size(), now());
 				context().overloads().retain(this.gates, this.id, this.overload);
 			}
 			if (seat != null && !seat.asked) {

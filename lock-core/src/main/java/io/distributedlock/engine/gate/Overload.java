@@ -25,7 +25,8 @@ final class Overload {
 
 	private long symptomAt = -DURATION;
 
-	private long departedAt = -MEMORY;
+	/** The latest departures, newest first. */
+	private final long[] departedAt = new long[MIN_DEPARTURES];
 
 	/** Recent departures, less a quarter for each acquisition. */
 	private double departures;
@@ -42,17 +43,20 @@ final class Overload {
 	private long slowReplyAt = Long.MAX_VALUE;
 
 	/** A caller has timed out or cancelled while the lock was held. */
-	void departed(Waiter waiter, int waiting, long now) {
-		if (now - this.departedAt > MEMORY) {
+	void departed(Waiter waiter, @Nullable Waiter first, int waiting, long now) {
+		if (now - this.departedAt[0] > MEMORY) {
 			this.departures = 0;
 		}
 		// The waits must overlap, so that one caller that retries does not count.
-		if (waiter.enteredAt < this.departedAt) {
+		// Behind a more patient caller, they waste no reservation, so more must overlap.
+		boolean impatient = first != null && first.enteredAt <= waiter.enteredAt && first.deadline > waiter.deadline;
+		if (waiter.enteredAt < this.departedAt[impatient ? MIN_DEPARTURES - 1 : 0]) {
 			int threshold = MIN_DEPARTURES + waiting / 4;
 			this.departures = Math.min(this.departures + 1, 2 * threshold);
 			this.symptomAt = (this.departures >= threshold) ? now : this.symptomAt;
 		}
-		this.departedAt = now;
+		System.arraycopy(this.departedAt, 0, this.departedAt, 1, MIN_DEPARTURES - 1);
+		this.departedAt[0] = now;
 	}
 
 	void granted(Waiter waiter, long now) {

@@ -50,7 +50,8 @@ final class Seat {
 	 * lock that the store may have granted has one.
 	 */
 	boolean suits(Waiter other, long now) {
-		boolean onlyQueued = !this.attempt.granted && !this.attempt.isHaunted(now) && !this.asked;
+		boolean onlyQueued = !this.attempt.granted && !this.asked && this.attempt.outage == null
+				&& !this.attempt.isHaunted(now);
 		return this.waiter.waits() && other.profile.permits() == this.waiter.profile.permits()
 				&& (onlyQueued || other.profile.storeTtl() == this.waiter.profile.storeTtl());
 	}

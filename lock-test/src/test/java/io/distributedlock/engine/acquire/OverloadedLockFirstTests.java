@@ -44,8 +44,8 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 
 	@BeforeEach
 	void overload() {
-		this.engine.tryAcquire(stock().withWaitTime(BRIEF));
-		this.engine.tryAcquire(stock().withWaitTime(BRIEF));
+		this.engine.acquireAsync(stock().withWaitTime(BRIEF));
+		this.engine.tryAcquire(stock().withWaitTime(BRIEF.multipliedBy(2)));
 	}
 
 	@ParameterizedTest
@@ -88,8 +88,10 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 	}
 
 	@Test
-	void usualOrderReturnsAfterOneSecond() {
-		this.clock.sleep(Duration.ofSeconds(1));
+	void usualOrderReturnsAlthoughOneCallerRetries() {
+		for (int i = 0; i < 10; i++) {
+			this.engine.tryAcquire(stock().withWaitTime(Duration.ofMillis(100)));
+		}
 		start(true);
 		assertThat(this.engine.held()).hasSize(2);
 	}

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
@@ -38,11 +39,13 @@ class OverloadRulesTests extends VirtualTimeFixture {
 
 	private final Lease held = this.other.acquire(stock().withOwner(LockOwner.create("holder")));
 
-	@Test
-	void callerThatRetriesIsNoOverload() {
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2, 4 })
+	void fewCallersThatRetryAreNoOverload(int count) {
 		List<CompletableFuture<Lease>> callers = startOnBoth();
 		for (int i = 0; i < 50; i++) {
-			assertThat(this.engine.tryAcquire(FAIR.withWaitTime(BRIEF))).isEmpty();
+			start(FAIR.withWaitTime(BRIEF), count);
+			this.clock.sleep(BRIEF.multipliedBy(2));
 		}
 		callers.addAll(startOnBoth());
 		assertServedInOrder(callers);
@@ -51,6 +54,8 @@ class OverloadRulesTests extends VirtualTimeFixture {
 	@Test
 	void fewDeparturesFromALongQueueAreNoOverload() {
 		List<CompletableFuture<Lease>> callers = start(FAIR, 40);
+		overload(FAIR);
+		overload(FAIR);
 		overload(FAIR);
 		callers.addAll(startOnBoth());
 		assertServedInOrder(callers);
@@ -164,6 +169,37 @@ class OverloadRulesTests extends VirtualTimeFixture {
 		CompletableFuture<Lease> second = this.engine.acquireAsync(FAIR.withWaitTime(Duration.ofMillis(1)));
 		this.engine.acquire(LockRequest.of("other")).close();
 		assertThatException().isThrownBy(second::join).withCauseInstanceOf(LockStoreException.class);
+	}
+
+	@Test
+	void attemptWithoutAReplyIsNotPassedToACallerWithAnotherTtl() {
+		overload(FAIR);
+		CompletableFuture<Lease> leaving = this.engine.acquireAsync(FAIR);
+		CompletableFuture<Lease> next = this.engine.acquireAsync(FAIR.withTtl(SHORT_TTL));
+		this.faults.next(CommandKind.ACQUIRE_IN_ORDER, Fault.dropReply());
+		this.held.release();
+		this.clock.sleep(Duration.ofMillis(500));
+		overload(FAIR);
+		overload(FAIR);
+		// The command has timed out after one second, and its retry is not yet due.
+		this.clock.sleep(Duration.ofMillis(421));
+		leaving.cancel(false);
+		next.join();
+		assertThat(storedTtl()).isLessThanOrEqualTo(SHORT_TTL);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void readersWithoutRenewalShareOneEntryAtAnyLoad(boolean overloaded) {
+		LockRequest read = stock().withMode(LockMode.READ).withRenew(false);
+		if (overloaded) {
+			overload(read);
+		}
+		List<CompletableFuture<Lease>> readers = start(read, 5);
+		this.other.acquireAsync(stock());
+		this.held.release();
+		this.clock.sleep(Duration.ofSeconds(1));
+		assertThat(readers).filteredOn(CompletableFuture::isDone).hasSize(1);
 	}
 
 	private void overload(LockRequest request) {

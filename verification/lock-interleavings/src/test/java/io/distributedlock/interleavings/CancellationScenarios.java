@@ -168,9 +168,9 @@ final class CancellationScenarios extends Scenarios {
 		LockEngine a = world.engine();
 		LockEngine b = world.engine();
 		Lease held = b.acquire(Y);
-		for (int i = 0; i < 2; i++) {
-			cycleUnless(world, a, Y.withWaitTime(Duration.ofMillis(1)), Reason.TIMED_OUT);
-		}
+		CompletableFuture<Lease> brief = a.acquireAsync(Y.withWaitTime(Duration.ofMillis(1)));
+		cycleUnless(world, a, Y.withWaitTime(Duration.ofMillis(12)), Reason.TIMED_OUT);
+		brief.exceptionally((ex) -> null).join();
 		for (LockEngine engine : List.of(a, b)) {
 			world.thread((engine == a) ? "reversed" : "ordered", () -> {
 				try (MultiLease both = engine.acquireAll(List.of(X, Y))) {
