@@ -125,8 +125,9 @@ class ReadmeTests {
 		List<List<String>> tasks = tasks(README, "Task");
 		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(10);
 		project.add("Tasks", TASKS.formatted(tasks.stream().map((code) -> code.get(0)).toArray()));
-		String[] arguments = { "--" + tasks.get(8).get(1), "--" + tasks.get(9).get(0), "--distributed-lock.locks.pdf.wait-time=0s",
-				"--distributed-lock.locks.account.wait-time=0s", "--distributed-lock.locks.stock.wait-time=0s" };
+		String[] arguments = { "--" + tasks.get(8).get(1), "--" + tasks.get(9).get(0),
+				"--distributed-lock.locks.pdf.wait-time=0s", "--distributed-lock.locks.account.wait-time=0s",
+				"--distributed-lock.locks.stock.wait-time=0s" };
 		ExampleInstance first = project.start(WebApplicationType.NONE, arguments);
 		ExampleInstance second = project.start(WebApplicationType.NONE, arguments);
 		jobRunsOncePerDay(first, second);
