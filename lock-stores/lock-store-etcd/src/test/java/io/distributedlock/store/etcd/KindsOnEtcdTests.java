@@ -17,6 +17,11 @@ import org.slf4j.LoggerFactory;
 import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spi.AbandonCommand;
+import io.distributedlock.spi.AcquireCommand;
+import io.distributedlock.spi.AcquireReply.Refused;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.test.KindsContractTests;
@@ -67,6 +72,25 @@ class KindsOnEtcdTests extends KindsContractTests {
 		// The longest lease that the record of a shared lock can be on lives for 3 s, the
 		// ttl in whole seconds, and a margin of 2 s.
 		return Duration.ofSeconds(6);
+	}
+
+	@Test
+	void fairRequestThatOverlapsItsAbandonmentLeavesNoQueueEntry() {
+		EtcdLockStore store = closing((EtcdLockStore) createStore("overlapping"));
+		// The store queues callers only after an engine has subscribed to it.
+		closing(LockEngine.builder().store(store).build());
+		try (Lease held = acquire(jvm(0), request("overlap").withFair(true))) {
+			AttemptId attempt = AttemptId.random();
+			List<AcquireCommand> request = List.of(new AcquireCommand(held.key(), attempt, PERIOD, 1, false, PERIOD));
+			AbandonCommand abandon = new AbandonCommand(held.key(), attempt, PERIOD);
+			eventually().until(
+					() -> store.acquireInOrder(request).toCompletableFuture().join().get(0) instanceof Refused refused
+							&& refused.queued());
+			store.abandon(abandon);
+			store.acquireInOrder(request).toCompletableFuture().join();
+			store.abandon(abandon).toCompletableFuture().join();
+			assertThat(etcd.etcdctl("get", "/distributed-lock/q/", "--prefix", "--keys-only")).isBlank();
+		}
 	}
 
 	@Test

@@ -66,9 +66,9 @@ public final class ExclusiveScripts {
 			Duration timeout) {
 		List<AttemptId> attempts = commands.stream().map(AcquireCommand::attempt).toList();
 		AcquireCommand first = commands.get(0);
-		attempts.forEach((attempt) -> context.attempts().open(first.key(), attempt).scripted());
 		Duration longest = commands.stream().map(AcquireCommand::ttl).max(Duration::compareTo).orElseThrow();
-		return new Script<>(context, first.key(), timeout, attempts, longest, (draft) -> acquire(draft, commands));
+		return new Script<>(context, first.key(), timeout, attempts, longest, (draft) -> acquire(draft, commands))
+			.withScriptedAttempts();
 	}
 
 	private static Decision<List<AcquireReply>> acquire(Draft draft, List<AcquireCommand> commands) {

@@ -46,6 +46,9 @@ public final class Script<R> extends Operation<R> {
 
 	private final Duration life;
 
+	/** Whether only a script can remove what these attempts leave in etcd. */
+	private volatile boolean scripted;
+
 	private final Function<Draft, Decision<R>> rules;
 
 	private final long startedAt = System.nanoTime();
@@ -76,12 +79,24 @@ public final class Script<R> extends Operation<R> {
 		this(context, key, timeout, List.of(), Duration.ZERO, rules);
 	}
 
+	/**
+	 * Marks the attempts as scripted, also if one is abandoned and tracked again while
+	 * this script runs. Its queue entry would otherwise never be removed.
+	 */
+	Script<R> withScriptedAttempts() {
+		this.scripted = true;
+		return this;
+	}
+
 	@Override
 	void step() {
 		List<CompletableFuture<Void>> ending = new ArrayList<>(0);
 		List<TrackedAttempt> opened = new ArrayList<>(this.attempts.size());
 		for (AttemptId id : this.attempts) {
 			TrackedAttempt tracked = this.context.attempts().open(this.key, id);
+			if (this.scripted) {
+				tracked.scripted();
+			}
 			opened.add(tracked);
 			if (tracked.isOver()) {
 				ending.add(tracked.gone());

@@ -33,9 +33,9 @@ public final class ShareScripts {
 
 	public static Script<AcquireReply> acquire(Context context, SharedAcquireCommand command) {
 		AttemptId attempt = command.attempt();
-		context.attempts().open(command.key(), attempt).scripted();
 		return new Script<>(context, command.key(), command.timeout(), List.of(attempt), command.ttl(),
-				(draft) -> acquire(draft, command, attempt));
+				(draft) -> acquire(draft, command, attempt))
+			.withScriptedAttempts();
 	}
 
 	private static Decision<AcquireReply> acquire(Draft draft, SharedAcquireCommand command, AttemptId attempt) {
