@@ -24,7 +24,6 @@ import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.CacheManager;
-import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -176,12 +175,6 @@ final class PoolApplication implements AutoCloseable {
 		@DistributedLock(name = "article", lockAll = { "#key", "#key + '-second'" })
 		public void lockedTwice(String key, Runnable work) {
 			work.run();
-		}
-
-		@Cacheable(cacheNames = "articles", key = "#key", sync = true)
-		public String load(String key, Runnable work) {
-			work.run();
-			return key;
 		}
 
 	}

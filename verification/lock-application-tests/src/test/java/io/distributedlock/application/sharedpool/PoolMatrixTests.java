@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.DetachedLocks;
 import io.distributedlock.Lease;
+import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockRequest;
 import org.apache.ibatis.annotations.Update;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.mybatis.spring.SqlSessionFactoryBean;
 import org.mybatis.spring.SqlSessionTemplate;
 
+import org.springframework.cache.CacheManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.ThrowingSupplier;
 
@@ -179,9 +181,18 @@ class PoolMatrixTests {
 			}
 			case LISTENER -> inListener(() -> annotated(key, body));
 			case LISTENER_WITH_LOCK_ALL -> inListener(() -> application.service.lockedTwice(key, work));
-			case CACHE -> application.service.load(key, work);
+			case CACHE -> load(key, work);
 			default -> withLease(call, request, work);
 		}
+	}
+
+	// On Spring Boot 3.2, a Redis cache loads only one value at a time.
+	private void load(String key, Runnable work) {
+		application.context.getBean(CacheManager.class).getCache(key).get(key, () -> {
+			assertThat(LockContext.leases()).hasSize(1);
+			work.run();
+			return key;
+		});
 	}
 
 	private void withLease(Call call, LockRequest request, Runnable work) {
