@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 import io.etcd.jetcd.ByteSequence;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.Share;
+import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.records.QueueEntry;
 import io.distributedlock.store.etcd.records.ShareRecord;
@@ -41,6 +43,9 @@ final class Draft {
 
 	/** How many keys of shares that no longer count one transaction deletes. */
 	private static final int MOST_CLEANED = 8;
+
+	/** How many queue entries of other abandoned attempts one transaction deletes. */
+	private static final int MOST_ABANDONED = 24;
 
 	final Context context;
 
@@ -251,6 +256,19 @@ final class Draft {
 
 	void leaveQueue(Predicate<QueueEntry> who) {
 		this.queue.removeIf(who);
+	}
+
+	/**
+	 * Removes the entries of attempts that this instance is abandoning. Their scripts
+	 * then need no write.
+	 */
+	void removeAbandonedEntries() {
+		// While the lock is taken, serving needs none of its three operations per entry.
+		int most = MOST_ABANDONED + ((this.alone != null) ? 3 * MOST_SERVED : 0);
+		this.queue.removeAll(this.queue.stream().filter((entry) -> {
+			TrackedAttempt tracked = this.context.attempts().find(entry.attempt());
+			return tracked != null && tracked.isScripted() && tracked.isOver();
+		}).limit(most).collect(Collectors.toSet()));
 	}
 
 	/**

@@ -94,6 +94,9 @@ final class DraftWriter {
 	}
 
 	private void compareQueue() {
+		if (this.draft.queue.equals(this.draft.base.lock().queue())) {
+			return;
+		}
 		Map<ByteSequence, QueueEntry> before = new HashMap<>();
 		this.draft.base.lock().queue().forEach((place) -> before.put(place.key(), place));
 		for (QueueEntry place : this.draft.queue) {

@@ -5,15 +5,23 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
+import org.jspecify.annotations.Nullable;
+
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.etcd.commands.Script.Decision;
 import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.records.LockView;
 import io.distributedlock.store.etcd.records.ShareRecord;
+import io.distributedlock.store.etcd.records.WholeLock;
 
 /**
  * Lets the {@link Script}s of this JVM for one lock take turns: else each would make the
@@ -56,10 +64,10 @@ public final class Scripts {
 	 * Ends a turn, or stops waiting for one.
 	 */
 	void leave(Script<?> script) {
-		Script<?> next = null;
+		Line line;
 		this.mutex.lock();
 		try {
-			Line line = this.lines.get(script.key.id());
+			line = this.lines.get(script.key.id());
 			if (line == null) {
 				return;
 			}
@@ -67,19 +75,31 @@ public final class Scripts {
 				line.waiting.remove(script);
 				return;
 			}
-			next = line.waiting.poll();
-			if (next != null) {
-				line.current = next;
-			}
-			else {
+			Script<?> next = line.waiting.poll();
+			if (next == null) {
 				this.lines.remove(script.key.id());
+				return;
 			}
+			line.current = next;
+			WholeLock latest = script.latest();
+			// The future also catches an Error, which must not end the loop below.
+			CompletableFuture<@Nullable Void> start = new CompletableFuture<>();
+			start.thenRun(() -> next.turn(latest)).exceptionally((ex) -> {
+				next.failed(StoreFailures.outcomeUnknown("The etcd lock store failed unexpectedly: " + ex, ex));
+				return null;
+			});
+			line.starts.add(start);
 		}
 		finally {
 			this.mutex.unlock();
 		}
-		if (next != null) {
-			next.turn(script.latest());
+		// Hundreds of scripts can end without a request, so recursion would overflow the
+		// stack. The call that raises the count from zero runs all starts.
+		if (line.pendingStarts.getAndIncrement() == 0) {
+			do {
+				line.starts.remove().complete(null);
+			}
+			while (line.pendingStarts.decrementAndGet() > 0);
 		}
 	}
 
@@ -150,6 +170,9 @@ public final class Scripts {
 				draft.shares.remove(attempt);
 			}
 			draft.leaveQueue((place) -> place.attempt().equals(attempt));
+			if (draft.queue.size() < draft.base.lock().queue().size()) {
+				draft.removeAbandonedEntries();
+			}
 			draft.cleans = true;
 			draft.serve((place) -> false);
 			return (done) -> true;
@@ -164,6 +187,10 @@ public final class Scripts {
 		private Script<?> current;
 
 		private final Deque<Script<?>> waiting = new ArrayDeque<>(2);
+
+		private final Queue<CompletableFuture<@Nullable Void>> starts = new ConcurrentLinkedQueue<>();
+
+		private final AtomicInteger pendingStarts = new AtomicInteger();
 
 		Line(Script<?> current) {
 			this.current = current;
