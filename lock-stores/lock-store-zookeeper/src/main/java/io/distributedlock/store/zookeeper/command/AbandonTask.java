@@ -3,6 +3,7 @@ package io.distributedlock.store.zookeeper.command;
 import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.spi.AbandonCommand;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.zookeeper.key.Grant;
 import io.distributedlock.store.zookeeper.key.KeyTask;
 import io.distributedlock.store.zookeeper.key.LocalKey;
@@ -21,6 +22,11 @@ public final class AbandonTask extends KeyTask<Boolean> {
 	public AbandonTask(StoreContext context, AbandonCommand command) {
 		super(context, command.key(), command.timeout());
 		this.command = command;
+	}
+
+	@Override
+	protected AttemptId abandons() {
+		return this.command.attempt();
 	}
 
 	@Override

@@ -10,6 +10,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 
 import io.distributedlock.spi.AcquireReply;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.store.zookeeper.key.Grant;
@@ -43,6 +44,9 @@ import io.distributedlock.store.zookeeper.session.SessionKeeper;
  */
 public final class ShareTask extends KeyTask<AcquireReply> {
 
+	/** How many queued requests can share one rejection. */
+	private static final int MOST_REJECTED = 256;
+
 	private final SharedAcquireCommand command;
 
 	private final SessionKeeper keeper;
@@ -69,6 +73,29 @@ public final class ShareTask extends KeyTask<AcquireReply> {
 
 	@Override
 	protected CompletableFuture<AcquireReply> work() {
+		if (!isSingleTry()) {
+			return acquire();
+		}
+		// These requests precede the read of this one, so its rejection applies to them.
+		List<ShareTask> alike = queued().limit(MOST_REJECTED)
+			.takeWhile((task) -> task instanceof ShareTask next && next.isSingleTry()
+					&& next.command.share().equals(this.command.share()))
+			.map(ShareTask.class::cast)
+			.toList();
+		return acquire().thenApply((reply) -> {
+			if (reply instanceof AcquireReply.Refused) {
+				alike.forEach((task) -> task.reply().complete(reply));
+			}
+			return reply;
+		});
+	}
+
+	private boolean isSingleTry() {
+		AttemptId attempt = this.command.attempt();
+		return !this.command.queue() && local().grant(attempt) == null && local().place(attempt) == null;
+	}
+
+	private CompletableFuture<AcquireReply> acquire() {
 		return connection(this.keeper).thenCompose((session) -> {
 			Grant mine = local().grant(this.command.attempt());
 			if (mine != null && mine.isAlive()) {

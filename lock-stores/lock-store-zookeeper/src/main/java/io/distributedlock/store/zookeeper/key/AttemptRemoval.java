@@ -1,8 +1,12 @@
 package io.distributedlock.store.zookeeper.key;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.zookeeper.Op;
 
@@ -33,10 +37,14 @@ final class AttemptRemoval {
 
 	private final Session session;
 
+	/** The attempts that the command has yet to remove through this session. */
+	private final Set<AttemptId> remaining;
+
 	private int rounds;
 
 	AttemptRemoval(StoreContext context, LockKey key, LocalKey local, AttemptId attempt, SessionKeeper keeper,
-			Session session) {
+			Session session, Set<AttemptId> remaining) {
+		this.remaining = remaining;
 		this.context = context;
 		this.key = key;
 		this.local = local;
@@ -56,11 +64,23 @@ final class AttemptRemoval {
 		boolean reserved = waiting.isReservedFor(this.attempt);
 		boolean shared = waiting.share(this.attempt) != null;
 		boolean queued = waiting.entry(this.context.options().instanceId(), this.attempt) != null;
+		Set<AttemptId> entries = waiting.queue().stream().map(WaitRecord.Entry::attempt).collect(Collectors.toSet());
+		// Attempts that have nothing need no read of their own.
+		finish(this.remaining.stream()
+			.filter((other) -> !entries.contains(other) && holdsNothing(other, view))
+			.toList());
 		if (view.fence() == null || !(held || reserved || shared || queued)) {
 			forget();
 			return CompletableFuture.completedFuture(true);
 		}
-		WaitRecord rest = waiting.without(this.context.options().instanceId(), this.attempt).withoutShare(this.attempt);
+		// One write also serves the other removals that would only delete an entry.
+		Set<AttemptId> leaving = Stream
+			.concat(this.remaining.stream(),
+					this.context.commands().open(this.local.id()).stream().map(KeyTask::abandons))
+			.filter((other) -> other != null && entries.contains(other) && holdsNothing(other, view))
+			.collect(Collectors.toSet());
+		String instance = this.context.options().instanceId();
+		WaitRecord rest = waiting.without(instance, leaving).without(instance, this.attempt).withoutShare(this.attempt);
 		// Those behind a place that is given up may be next.
 		boolean free = view.held() == null && waiting.state() == WaitRecord.State.NONE;
 		List<Op> last = new ArrayList<>();
@@ -78,8 +98,20 @@ final class AttemptRemoval {
 						: CompletableFuture.failedFuture(this.context.failures().of(result.outcome().code()));
 			}
 			forget();
+			finish(leaving);
 			return CompletableFuture.completedFuture(true);
 		});
+	}
+
+	private boolean holdsNothing(AttemptId other, KeyView view) {
+		WaitRecord waiting = view.waitingOrEmpty();
+		return this.local.grant(other) == null && !waiting.isReservedFor(other) && waiting.share(other) == null
+				&& (view.held() == null || !view.held().attempt().equals(other));
+	}
+
+	private void finish(Collection<AttemptId> removed) {
+		removed.forEach(this.local::removePlace);
+		removed.forEach(this.remaining::remove);
 	}
 
 	private void forget() {

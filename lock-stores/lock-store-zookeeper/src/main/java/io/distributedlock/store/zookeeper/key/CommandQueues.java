@@ -70,6 +70,16 @@ public final class CommandQueues {
 		});
 	}
 
+	/** Returns the running command of a key, followed by its queued commands. */
+	List<KeyTask<?>> open(String keyId) {
+		List<KeyTask<?>> open = new ArrayList<>();
+		this.keys.computeIfPresent(keyId, (id, local) -> {
+			open.addAll(local.tasks());
+			return local;
+		});
+		return open;
+	}
+
 	void removeIfUnused(String keyId) {
 		this.keys.computeIfPresent(keyId, (id, local) -> local.isUnused() ? null : local);
 	}
@@ -82,10 +92,7 @@ public final class CommandQueues {
 	/** Returns those of all keys that are at work or wait for their turn. */
 	public List<KeyTask<?>> open() {
 		List<KeyTask<?>> open = new ArrayList<>();
-		this.keys.keySet().forEach((key) -> this.keys.computeIfPresent(key, (id, local) -> {
-			open.addAll(local.tasks());
-			return local;
-		}));
+		this.keys.keySet().forEach((key) -> open.addAll(open(key)));
 		return open;
 	}
 

@@ -2,13 +2,16 @@ package io.distributedlock.store.zookeeper.key;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.apache.zookeeper.Op;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +109,16 @@ public abstract class KeyTask<R> {
 	 */
 	protected @Nullable TakeBack takeBack() {
 		return null;
+	}
+
+	/** Returns the attempt that this task abandons, or null. */
+	protected @Nullable AttemptId abandons() {
+		return null;
+	}
+
+	/** Returns the commands that are queued behind the running command. */
+	protected final Stream<KeyTask<?>> queued() {
+		return this.context.commands().open(id()).stream().skip(1);
 	}
 
 	final void run() {
@@ -307,17 +320,20 @@ public abstract class KeyTask<R> {
 	protected final TakeBack removal(List<AttemptId> attempts, SessionKeeper keeper) {
 		return new TakeBack(attempts, keeper, (session) -> {
 			CompletableFuture<Boolean> all = done(true);
+			Set<AttemptId> remaining = new HashSet<>(attempts);
 			for (AttemptId attempt : attempts) {
-				all = all.thenCompose((done) -> remove(attempt, keeper, session));
+				all = all.thenCompose(
+						(done) -> remaining.remove(attempt) ? remove(attempt, keeper, session, remaining) : done(true));
 			}
 			return all;
 		});
 	}
 
-	private CompletableFuture<Boolean> remove(AttemptId attempt, SessionKeeper keeper, Session session) {
+	private CompletableFuture<Boolean> remove(AttemptId attempt, SessionKeeper keeper, Session session,
+			Set<AttemptId> remaining) {
 		Grant grant = local().grant(attempt);
 		if (grant == null || !grant.isAlive() || !this.holders.contains(attempt)) {
-			return new AttemptRemoval(this.context, this.key, local(), attempt, keeper, session).run();
+			return new AttemptRemoval(this.context, this.key, local(), attempt, keeper, session, remaining).run();
 		}
 		// The failed task may have moved the lock to its own session.
 		MoveTask move = MoveTask.toNextSession(this.context, grant, keeper);

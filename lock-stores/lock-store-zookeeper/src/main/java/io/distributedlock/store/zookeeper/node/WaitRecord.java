@@ -81,6 +81,10 @@ public record WaitRecord(State state, @Nullable Entry whom, Duration time, Strin
 		return drop((entry) -> entry.instance().equals(instance) && entry.attempt().equals(attempt));
 	}
 
+	public WaitRecord without(String instance, Set<AttemptId> attempts) {
+		return drop((entry) -> entry.instance().equals(instance) && attempts.contains(entry.attempt()));
+	}
+
 	/** Returns the record without the places of a session that has ended. */
 	public WaitRecord withoutSession(String session) {
 		return drop((entry) -> entry.session().equals(session));
