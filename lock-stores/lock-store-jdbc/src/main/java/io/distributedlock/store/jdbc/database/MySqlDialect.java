@@ -109,6 +109,11 @@ class MySqlDialect implements SqlDialect {
 	}
 
 	@Override
+	public boolean sendsBatchesRowByRow() {
+		return true;
+	}
+
+	@Override
 	public boolean deletesSingleRows(Connection connection) throws SQLException {
 		try (Statement statement = connection.createStatement();
 				ResultSet result = statement.executeQuery("SELECT @@SESSION.sql_safe_updates")) {

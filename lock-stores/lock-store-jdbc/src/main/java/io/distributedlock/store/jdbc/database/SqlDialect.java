@@ -158,6 +158,14 @@ public interface SqlDialect {
 	}
 
 	/**
+	 * Returns whether a driver may need one round trip for each row of a JDBC batch.
+	 * @return whether queue entries should share a statement
+	 */
+	default boolean sendsBatchesRowByRow() {
+		return false;
+	}
+
+	/**
 	 * Returns whether the server may reject {@link #deleteByKey} for several rows.
 	 * @param connection the connection of the transaction
 	 * @return whether each row needs its own statement

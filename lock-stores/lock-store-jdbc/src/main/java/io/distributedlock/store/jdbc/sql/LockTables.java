@@ -183,7 +183,13 @@ public final class LockTables {
 		}
 		write(connection, this.updateRow,
 				rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList(), false);
-		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds));
+		ClaimTables.Writer writer = (sql, executions) -> batch(connection, sql, executions, timeoutSeconds);
+		if (this.dialect.sql().sendsBatchesRowByRow()) {
+			for (LockRow row : rows) {
+				new QueueWrites(this.names, this.dialect.sql()).write(connection, row, writer);
+			}
+		}
+		this.claims.write(rows, writer);
 	}
 
 	/**

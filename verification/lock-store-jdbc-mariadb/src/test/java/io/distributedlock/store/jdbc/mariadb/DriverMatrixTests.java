@@ -31,6 +31,7 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.store.jdbc.server.PostgresServer;
+import io.distributedlock.testsupport.LongQueue;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -141,6 +142,12 @@ class DriverMatrixTests {
 			competeInBatches(first, second);
 			renewAndReleaseInBatches(first);
 			competeForPermits(first, second);
+			try (LongQueue<JdbcLockStore> queue = new LongQueue<>(
+					JdbcLockStore.builder(source).queueEntryTtl(TTL).reservation(TTL).build(), 8)) {
+				queue.refresh();
+				queue.refresh();
+				queue.abandonAllButLast();
+			}
 			assertThat(states(source)).as("After a normal run").isEqualTo(before);
 			assertThat(statesAfterTimeout(source, first, second)).as("After a timeout").isEqualTo(before);
 			failWhileReadOnly(first);

@@ -17,7 +17,9 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.jdbc.JdbcLockStore;
+import io.distributedlock.testsupport.LongQueue;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -64,6 +66,20 @@ class DruidTests {
 				.containsOnly(RenewReply.RENEWED);
 			assertThat(holder.acquire(LockKey.of("stock", 4), held)).isInstanceOf(Granted.class);
 			assertThat(hasRun(pool, "LAST_INSERT_ID")).isTrue();
+			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
+		}
+	}
+
+	@Test
+	void firewallAcceptsTheStatementsForSeveralQueueEntries() throws SQLException {
+		try (DruidDataSource pool = pool("mysql");
+				LongQueue<JdbcLockStore> queue = new LongQueue<>(
+						JdbcLockStore.builder(pool).queueEntryTtl(Commands.TTL).reservation(Commands.TTL).build(),
+						20)) {
+			queue.refresh();
+			queue.refresh();
+			queue.abandonAllButLast();
+			assertThat(hasRun(pool, "attempt IN")).isTrue();
 			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
 		}
 	}

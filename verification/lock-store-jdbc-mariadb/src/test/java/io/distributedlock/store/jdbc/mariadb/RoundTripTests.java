@@ -1,5 +1,6 @@
 package io.distributedlock.store.jdbc.mariadb;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -8,6 +9,7 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.store.jdbc.JdbcLockStore;
 import io.distributedlock.testsupport.CallRoundTrips;
+import io.distributedlock.testsupport.LongQueue;
 import io.distributedlock.testsupport.RoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +66,27 @@ class RoundTripTests {
 							13, "first waiter", 3, "re-check", 2, "yield", 1, "handoff", 5, "handoff with successor",
 							3))
 					.containsEntry("leave", 2);
+			}
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "mysql, 60, 0", "mysql, 600, 0", "mariadb, 600, 0", "mysql, 60, 1" })
+	void entriesOfALongQueueShareTheirStatements(String driver, int count, int safeUpdates) {
+		MariaDbServer server = MariaDbServer.shared();
+		try (HikariDataSource direct = server.pool(driver, "&sessionVariables=sql_safe_updates=" + safeUpdates);
+				TcpProxy proxy = new TcpProxy(server.port());
+				HikariDataSource proxied = new HikariDataSource()) {
+			proxied.setJdbcUrl(direct.getJdbcUrl().replace(":" + server.port(), ":" + proxy.port()));
+			proxied.setMaximumPoolSize(1);
+			try (LongQueue<JdbcLockStore> queue = new LongQueue<>(store(CallRoundTrips.commandsOnly(proxied, direct)),
+					count)) {
+				queue.refresh();
+				proxy.delayRequests(() -> Duration.ofMillis(2));
+				int before = proxy.roundTrips();
+				queue.refresh();
+				queue.abandonAllButLast();
+				assertThat(proxy.roundTrips() - before).isLessThan(90 + count / 4 + safeUpdates * count);
 			}
 		}
 	}
