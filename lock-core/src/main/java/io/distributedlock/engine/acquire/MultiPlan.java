@@ -16,6 +16,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.gate.Gate;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.store.StoreBatch;
@@ -94,7 +95,9 @@ final class MultiPlan {
 	private int freeLocksBeforeOverload(List<Target> sorted) {
 		for (int i = 0; i < Math.min(sorted.size(), BatchTry.SLICE); i++) {
 			Target hot = sorted.get(i);
-			if (this.context.timeouts.isOverloaded(hot.key(), this.startedAt)) {
+			Gate gate = (i > 0) ? hot.gates().find(hot.key().id()) : null;
+			if (this.context.timeouts.isOverloaded(hot.key(), this.startedAt)
+					|| (gate != null && gate.isOverloaded(this.waitTime))) {
 				// The outage of another store must not keep the overloaded lock unused.
 				return sorted.subList(0, i)
 					.stream()

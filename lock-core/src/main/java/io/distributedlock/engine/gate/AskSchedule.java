@@ -127,9 +127,14 @@ final class AskSchedule {
 		return this.resting.isEmpty() ? Long.MAX_VALUE : this.resting.first().dueAt;
 	}
 
-	/** Returns whether a seat that waits is ready. */
-	boolean hasPatient() {
-		return !this.ready.isEmpty();
+	/** Returns the first ready seat whose caller has a wait time. */
+	@Nullable Seat firstReady() {
+		return this.ready.isEmpty() ? null : this.ready.first();
+	}
+
+	/** Returns the ready seats behind the given one, the last one first. */
+	Iterable<Seat> readyBehind(Seat seat) {
+		return this.ready.tailSet(seat, false).descendingSet();
 	}
 
 	/** Takes the first of the ready ones that wait, in the order in which they came. */

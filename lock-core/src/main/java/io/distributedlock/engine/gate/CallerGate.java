@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * replies can arrive in either order.</li>
  * <li>Deadlines count from before sending; a grant that is answered later than that is
  * abandoned, and its caller waits on with a new attempt.</li>
+ * <li>The first request for a share may wait for room in the {@link RequestWindow}. Each
+ * result makes room and sends the next requests, so no seat is forgotten.</li>
  * <li>During an {@link Overload}, few seats have a queue entry, and waiting callers
  * {@linkplain Seats#exchange change seats} so that these entries outlive them (rule E22).
  * Commands, replies and signals belong to the seat. The store does not know the caller,
@@ -69,6 +71,8 @@ final class CallerGate extends KeyGate {
 	private final AskSchedule schedule = new AskSchedule();
 
 	private final Overload overload;
+
+	private final RequestWindow window = new RequestWindow();
 
 	/** The latest result of any seat, which also applies to callers without a reply. */
 	private @Nullable StoreException lastFailure;
@@ -137,6 +141,7 @@ final class CallerGate extends KeyGate {
 		endOverloadIfOver();
 		// A thread that knows this before it parks is not woken by the store's refusal.
 		waiter.busy = isInStrictOrder() && isFirstRefused();
+		this.backlogged &= !this.waiting.isEmpty();
 		Seat seat = new Seat(waiter);
 		sit(seat);
 		if (!seat.placed) {
@@ -193,12 +198,13 @@ final class CallerGate extends KeyGate {
 
 	@Override
 	protected @Nullable StoreException outage(Waiter waiter) {
-		Attempt attempt = (waiter.seat != null) ? waiter.seat.attempt : null;
-		if (attempt == null) {
+		Seat seat = waiter.seat;
+		if (seat == null) {
 			return null;
 		}
+		Attempt attempt = seat.attempt;
 		// A caller that had to wait for its place may have no reply yet.
-		boolean unconfirmed = waiter.busy && !attempt.refused && attempt.outage == null;
+		boolean unconfirmed = (waiter.busy || !seat.asked) && !attempt.refused && attempt.outage == null;
 		if (!unconfirmed) {
 			return attempt.outage;
 		}
@@ -279,7 +285,7 @@ final class CallerGate extends KeyGate {
 		if (result.reply() instanceof AcquireReply.Granted granted) {
 			if (!attempt.refused) {
 				// The lock had room, so the limit on entries may have delayed callers.
-				this.schedule.raiseLimit(isForReaders() ? AskSchedule.PLACES : seat.waiter.profile.permits());
+				this.schedule.raiseLimit(capacity(seat));
 			}
 			attempt.mayHaveTraces = true;
 			attempt.outage = null;
@@ -360,6 +366,9 @@ final class CallerGate extends KeyGate {
 		Attempt attempt = seat.attempt;
 		attempt.refused(no);
 		this.lastHolder = attempt.holder;
+		if (!isInStrictOrder() && seat.waiter.waits()) {
+			shareRefusal(seat, effects);
+		}
 		if (!seat.waiter.isWaiting()) {
 			passEntryOn(seat, effects);
 		}
@@ -387,6 +396,21 @@ final class CallerGate extends KeyGate {
 				due = Math.min(due, Clock.plus(now, no.freeIn().toNanos() + MIN_PAUSE));
 			}
 			dueAt(seat, Math.max(now + MIN_PAUSE, due));
+		}
+	}
+
+	/** Lets later callers time out although their requests have not been sent. */
+	private void shareRefusal(Seat refused, Effects effects) {
+		for (Seat later : this.schedule.readyBehind(refused)) {
+			if (later.behindRefusal) {
+				return;
+			}
+			later.behindRefusal = true;
+			if (!later.waiter.busy) {
+				later.waiter.busy = true;
+				later.waiter.waitedFor = this.lastHolder.holder();
+				effects.deliver(later.waiter);
+			}
 		}
 	}
 
@@ -529,7 +553,7 @@ final class CallerGate extends KeyGate {
 	}
 
 	private void endOverloadIfOver() {
-		if (this.schedule.isLimited() && this.overload.hasEnded(firstWaiter(), now())) {
+		if (this.schedule.isLimited() && this.overload.hasEnded(firstWaiter(), this.waiting.size(), now())) {
 			this.schedule.liftLimit();
 		}
 	}
@@ -571,6 +595,7 @@ final class CallerGate extends KeyGate {
 		}
 		endOverloadIfOver();
 		askDue(effects);
+		this.backlogged |= result.reply() != null && this.schedule.firstReady() != null && !canAsk();
 		dieIfIdle();
 	}
 
@@ -585,20 +610,31 @@ final class CallerGate extends KeyGate {
 	 */
 	private void askDue(Lane lane, int arrivals, Effects effects) {
 		this.schedule.takeImpatient().forEach((seat) -> askAlone(seat, budget().immediate(), effects));
-		if (this.asking || !this.schedule.hasPatient()) {
+		if (this.asking || !canAsk()) {
 			return;
 		}
 		int slots = lane.freeSlots();
 		if (!isInStrictOrder()) {
-			this.schedule.takePatient(Math.max(lane.unreservedSlots(), Math.min(slots, arrivals)))
-				.forEach((seat) -> askAlone(seat, lane, effects));
+			for (int left = Math.max(lane.unreservedSlots(), Math.min(slots, arrivals)); left > 0 && canAsk(); left--) {
+				askAlone(this.schedule.takePatient(1).get(0), lane, effects);
+			}
 		}
 		else if (slots > 0) {
 			askInStrictOrder(this.schedule.takePatient(Integer.MAX_VALUE), lane, effects);
 		}
-		if (this.schedule.hasPatient()) {
+		if (canAsk()) {
 			askWithinBudget(false, effects);
 		}
+	}
+
+	/** The window delays only first requests, whose seats follow all other seats. */
+	private boolean canAsk() {
+		Seat next = this.schedule.firstReady();
+		return next != null && (isInStrictOrder() || next.attempt.mayHaveTraces || this.window.hasRoom(capacity(next)));
+	}
+
+	private int capacity(Seat seat) {
+		return isForReaders() ? AskSchedule.PLACES : seat.waiter.profile.permits();
 	}
 
 	private long prepare(Seat seat, boolean queues) {
@@ -629,7 +665,11 @@ final class CallerGate extends KeyGate {
 					this.id.share(seat.waiter.profile), Duration.ofNanos(ttl), queues, timeout(ttl));
 			request = () -> calls().acquireShared(command);
 		}
+		int concurrent = queues ? this.window.begin() : 0;
 		sendAcquisition(request, ttl, lane, effects, (result, after) -> {
+			if (queues) {
+				this.window.end(concurrent, result.reply() != null, now() - result.sentAt(), timeoutNanos(ttl));
+			}
 			answered(seat, asked, result, executableUntil(result), after);
 			proceed(result, after);
 		});

@@ -17,13 +17,15 @@ final class Overload {
 
 	private static final int MIN_DEPARTURES = 4;
 
-	private static final int LONG_QUEUE = 8;
+	static final int LONG_QUEUE = 8;
 
 	private static final int MIN_INTERVALS = 4;
 
 	private static final int MAX_INTERVALS = 64;
 
 	private long symptomAt = -DURATION;
+
+	private int waitingAtSymptom;
 
 	/** The latest departures, newest first. */
 	private final long[] departedAt = new long[MIN_DEPARTURES];
@@ -40,7 +42,20 @@ final class Overload {
 
 	private long longestInterval;
 
-	private long slowReplyAt = Long.MAX_VALUE;
+	/** A command is slow if it takes longer than this. */
+	private long usualReply = Long.MAX_VALUE;
+
+	private long repliedAt;
+
+	/** The start of the current period, which ends with a reply. */
+	private long periodAt = -1;
+
+	/** For how long a slow command was in flight in this period. */
+	private long slowTime;
+
+	private int served;
+
+	private boolean congested;
 
 	/** A caller has timed out or cancelled while the lock was held. */
 	void departed(Waiter waiter, @Nullable Waiter first, int waiting, long now) {
@@ -53,7 +68,7 @@ final class Overload {
 		if (waiter.enteredAt < this.departedAt[impatient ? MIN_DEPARTURES - 1 : 0]) {
 			int threshold = MIN_DEPARTURES + waiting / 4;
 			this.departures = Math.min(this.departures + 1, 2 * threshold);
-			this.symptomAt = (this.departures >= threshold) ? now : this.symptomAt;
+			symptom(this.departures >= threshold, waiting, now);
 		}
 		System.arraycopy(this.departedAt, 0, this.departedAt, 1, MIN_DEPARTURES - 1);
 		this.departedAt[0] = now;
@@ -61,6 +76,7 @@ final class Overload {
 
 	void granted(Waiter waiter, long now) {
 		this.departures = Math.max(0, this.departures - 0.25);
+		this.served++;
 		if (waiter.enteredAt > this.grantedAt) {
 			this.intervals = 0;
 			this.intervalSum = 0;
@@ -78,14 +94,23 @@ final class Overload {
 		this.grantedAt = now;
 	}
 
-	/** Returns whether the queue entries have made the store too slow to refresh them. */
+	/** Returns whether the store is too busy with the queue entries to serve them. */
 	boolean replied(long sentAt, long recheck, int waiting, long now) {
-		boolean slow = waiting >= LONG_QUEUE && now - sentAt > recheck;
-		// A single pause cannot delay two consecutive commands.
-		boolean saturated = slow && sentAt >= this.slowReplyAt;
-		this.slowReplyAt = slow ? Math.min(this.slowReplyAt, now) : Long.MAX_VALUE;
-		this.symptomAt = saturated ? now : this.symptomAt;
-		return saturated;
+		// A moderate distance to the store and its jitter are no congestion.
+		this.usualReply = Math.min(this.usualReply, Math.min(now - sentAt + recheck / 10, recheck / 5));
+		this.slowTime += (now - sentAt > this.usualReply) ? now - Math.max(sentAt, this.repliedAt) : 0;
+		this.repliedAt = now;
+		this.periodAt = (this.periodAt < 0) ? sentAt : this.periodAt;
+		if (now - this.periodAt < recheck / 2) {
+			return false;
+		}
+		// A single pause cannot affect two periods.
+		boolean before = this.congested;
+		this.congested = waiting >= LONG_QUEUE && this.served < waiting / 4 && 2 * this.slowTime > now - this.periodAt;
+		this.periodAt = now;
+		this.slowTime = 0;
+		this.served = 0;
+		return symptom(before && this.congested, waiting, now);
 	}
 
 	/** Returns whether a new caller finds the key overloaded. */
@@ -95,16 +120,27 @@ final class Overload {
 			// Neither one long hold nor one short wait time is an overload.
 			double interval = (double) (this.intervalSum - this.longestInterval) / (this.intervals - 1);
 			double margin = 1 + 2 / Math.sqrt(Math.min(waiting, this.intervals));
-			if (waiting * interval / margin > Math.max(waiter.profile.waitTime(), first.profile.waitTime())) {
-				this.symptomAt = waiter.enteredAt;
-			}
+			long waitTime = Math.max(waiter.profile.waitTime(), first.profile.waitTime());
+			symptom(waiting * interval / margin > waitTime, waiting, waiter.enteredAt);
 		}
 		return waiter.enteredAt - this.symptomAt < DURATION;
 	}
 
-	/** The backlog must also be gone, or its entries would cause the next overload. */
-	boolean hasEnded(@Nullable Waiter first, long now) {
-		return now - this.symptomAt >= DURATION && (first == null || first.enteredAt > this.symptomAt);
+	/**
+	 * The backlog must also be gone, or its entries would cause the next overload. A
+	 * longer backlog in its place is a further symptom.
+	 */
+	boolean hasEnded(@Nullable Waiter first, int waiting, long now) {
+		return now - this.symptomAt >= DURATION && (first == null || first.enteredAt > this.symptomAt)
+				&& !symptom(waiting >= LONG_QUEUE && waiting > this.waitingAtSymptom, waiting, now);
+	}
+
+	private boolean symptom(boolean present, int waiting, long now) {
+		if (present) {
+			this.symptomAt = now;
+			this.waitingAtSymptom = waiting;
+		}
+		return present;
 	}
 
 }

@@ -38,6 +38,9 @@ final class Seat {
 	/** The caller has taken the seat over, so it may be ahead of earlier callers. */
 	boolean inherited;
 
+	/** The store has rejected an earlier seat while this one was ready. */
+	boolean behindRefusal;
+
 	@Nullable Hold hold;
 
 	Seat(Waiter waiter) {

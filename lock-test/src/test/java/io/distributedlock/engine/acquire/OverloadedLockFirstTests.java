@@ -96,6 +96,20 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 		assertThat(this.engine.held()).hasSize(2);
 	}
 
+	@ParameterizedTest
+	@ValueSource(ints = { 7, 8, 80 })
+	void longLocalQueueIsAnOverloadBeforeAnyCallerTimesOut(int waiting) {
+		this.clock.sleep(Duration.ofSeconds(2));
+		for (int i = 0; i < waiting; i++) {
+			this.engine.acquireAsync(stock().withWaitTime(Duration.ofMinutes(1)));
+		}
+		this.engine.acquireAllAsync(List.of(LockRequest.of("basket"), stock().withWaitTime(Duration.ofMillis(1))));
+		assertThat(this.engine.held()).as("a burst alone is no overload").hasSize(1);
+		this.clock.sleep(Duration.ofSeconds(1));
+		start(true);
+		assertThat(this.engine.held()).hasSize((waiting < 8) ? 2 : 0);
+	}
+
 	private Future<MultiLease> start(boolean async) {
 		LockOwner owner = LockOwner.create("buyer");
 		List<LockRequest> requests = List.of(CART.withOwner(owner), ORDER.withOwner(owner),

@@ -83,6 +83,31 @@ class OverloadRulesTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void overloadContinuesWhileTheQueueGrows() {
+		overload(FAIR);
+		List<CompletableFuture<Lease>> callers = start(FAIR, 10);
+		this.clock.sleep(Duration.ofSeconds(3));
+		assertThat(entries()).isEqualTo(1);
+		callers.addAll(start(FAIR, 9));
+		this.held.release();
+		serve(callers, 10, BRIEF);
+		assertThat(entries()).as("a queue of the same length ends the overload").isEqualTo(8);
+		assertServedInOrder(callers);
+	}
+
+	@Test
+	void distantStoreWithJitterIsNoOverload() {
+		this.faults.next(CommandKind.ACQUIRE_IN_ORDER, Fault.delay(Duration.ofMillis(25)));
+		this.faults.otherwise((command) -> Fault.delay(Duration.ofMillis(60)));
+		for (int i = 0; i < 100; i++) {
+			start(FAIR, 1);
+			this.clock.sleep(BRIEF);
+		}
+		this.clock.sleep(Duration.ofSeconds(1));
+		assertThat(entries()).isEqualTo(100);
+	}
+
+	@Test
 	void hopelessQueueIsAnOverloadBeforeAnyCallerTimesOut() {
 		List<CompletableFuture<Lease>> callers = start(FAIR, 150);
 		this.held.release();

@@ -24,6 +24,7 @@ import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -56,6 +57,8 @@ class OverloadSimulationTests extends VirtualTimeFixture {
 
 	private final AtomicInteger holders = new AtomicInteger();
 
+	private volatile long acquisitionTime = MILLIS;
+
 	static Stream<Setup> randomSetups() {
 		Random random = new Random(Seeds.fixed(22));
 		return Stream.of(Kind.values())
@@ -68,6 +71,14 @@ class OverloadSimulationTests extends VirtualTimeFixture {
 	@EnumSource(names = { "FAIR", "PERMITS" })
 	void keyServesCallersAtTenTimesItsCapacity(Kind kind) {
 		keyKeepsMostOfItsThroughput(new Setup(kind, 3, 10, 4, 200));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "PERMITS, 200", "PERMITS, 3000", "FAIR, 3000", "MANY_PERMITS, 200" })
+	void callersThatArriveFasterThanTheStoreRepliesSeeNoOutage(Kind kind, int waitMillis) {
+		this.acquisitionTime = 8 * MILLIS;
+		IntStream.range(0, 8).forEach((instance) -> connect(new Setup(kind, 8, 10, 1, waitMillis)));
+		assertThat(run(kind, 10, Duration.ofMillis(waitMillis), (1500 + waitMillis) * MILLIS)).hasSizeGreaterThan(50);
 	}
 
 	@Tag("long")
@@ -98,7 +109,8 @@ class OverloadSimulationTests extends VirtualTimeFixture {
 			.faulty(this.server.connect("instance-" + this.fleet.size(), this.timer, () -> oneWay));
 		store.otherwise((command) -> {
 			long now = this.clock.nanoTime();
-			long done = this.storeBusyUntil.updateAndGet((until) -> now + Math.max(0, until - now) + MILLIS);
+			long time = command.name().startsWith("ACQUIRE") ? this.acquisitionTime : MILLIS;
+			long done = this.storeBusyUntil.updateAndGet((until) -> now + Math.max(0, until - now) + time);
 			return Fault.delay(Duration.ofNanos(done - now));
 		});
 		this.fleet.add(engine((builder) -> builder.store(store.store())));

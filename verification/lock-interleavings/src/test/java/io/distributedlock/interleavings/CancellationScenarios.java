@@ -24,6 +24,7 @@ final class CancellationScenarios extends Scenarios {
 			new Scenario("cancelUncontended", CancellationScenarios::cancelUncontended),
 			new Scenario("leaveAgainstGrant", CancellationScenarios::leaveAgainstGrant),
 			new Scenario("overload", CancellationScenarios::overload),
+			new Scenario("requestWindow", CancellationScenarios::requestWindow),
 			new Scenario("overloadedLockFirst", CancellationScenarios::overloadedLockFirst),
 			new Scenario("leavePollingStore", CancellationScenarios::leavePollingStore));
 
@@ -158,6 +159,22 @@ final class CancellationScenarios extends Scenarios {
 			}
 		});
 		world.thread("closer", () -> {
+			world.exit(held);
+			held.close();
+		});
+	}
+
+	/** Callers leave a full window of requests while others wait for room (rule E22). */
+	private static void requestWindow(World world) {
+		LockEngine a = world.engine();
+		LockEngine b = world.sameOrAnother(a);
+		Lease held = a.acquire(X);
+		world.enter(held, X);
+		world.thread("earlier", () -> world.cycle(b, PERMIT));
+		List<CompletableFuture<Lease>> burst = Stream.generate(() -> b.acquireAsync(PERMIT)).limit(6).toList();
+		world.thread("later", () -> world.cycle(b, PERMIT));
+		world.sometime("closer", () -> {
+			burst.forEach((caller) -> caller.cancel(false));
 			world.exit(held);
 			held.close();
 		});
