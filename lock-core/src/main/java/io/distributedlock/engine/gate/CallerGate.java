@@ -590,7 +590,7 @@ final class CallerGate extends KeyGate {
 
 	/** Follows the result of each acquisition command. */
 	private void proceed(CommandResult<?> result, Effects effects) {
-		if (this.overload.replied(result.sentAt(), this.gates.recheck(), this.waiting.size(), now())) {
+		if (this.overload.replied(result.sentAt(), this.waiting.size(), now())) {
 			beginOverload(effects);
 		}
 		endOverloadIfOver();

@@ -15,6 +15,11 @@ final class Overload {
 	/** Departures that are further apart are unrelated. */
 	private static final long MEMORY = 3 * DURATION;
 
+	/** The shortest period in which slow commands are counted. */
+	private static final long PERIOD = 200_000_000;
+
+	private static final long JITTER = 40_000_000;
+
 	private static final int MIN_DEPARTURES = 4;
 
 	static final int LONG_QUEUE = 8;
@@ -95,13 +100,13 @@ final class Overload {
 	}
 
 	/** Returns whether the store is too busy with the queue entries to serve them. */
-	boolean replied(long sentAt, long recheck, int waiting, long now) {
+	boolean replied(long sentAt, int waiting, long now) {
 		// A moderate distance to the store and its jitter are no congestion.
-		this.usualReply = Math.min(this.usualReply, Math.min(now - sentAt + recheck / 10, recheck / 5));
+		this.usualReply = Math.min(this.usualReply, Math.min(now - sentAt + JITTER, 2 * JITTER));
 		this.slowTime += (now - sentAt > this.usualReply) ? now - Math.max(sentAt, this.repliedAt) : 0;
 		this.repliedAt = now;
 		this.periodAt = (this.periodAt < 0) ? sentAt : this.periodAt;
-		if (now - this.periodAt < recheck / 2) {
+		if (now - this.periodAt < PERIOD) {
 			return false;
 		}
 		// A single pause cannot affect two periods.

@@ -17,6 +17,7 @@ import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
+import io.distributedlock.test.FaultyLockStore;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,12 +96,16 @@ class OverloadRulesTests extends VirtualTimeFixture {
 		assertServedInOrder(callers);
 	}
 
-	@Test
-	void distantStoreWithJitterIsNoOverload() {
-		this.faults.next(CommandKind.ACQUIRE_IN_ORDER, Fault.delay(Duration.ofMillis(25)));
-		this.faults.otherwise((command) -> Fault.delay(Duration.ofMillis(60)));
+	@ParameterizedTest
+	@ValueSource(ints = { 100, 400 })
+	void distantStoreWithJitterIsNoOverload(int recheckMillis) {
+		FaultyLockStore distant = this.clock.faulty(this.server.connect("distant"));
+		LockEngine tuned = engine(
+				(builder) -> builder.store(distant.store()).recheck(Duration.ofMillis(recheckMillis)));
+		distant.next(CommandKind.ACQUIRE_IN_ORDER, Fault.delay(Duration.ofMillis(25)));
+		distant.otherwise((command) -> Fault.delay(Duration.ofMillis(60)));
 		for (int i = 0; i < 100; i++) {
-			start(FAIR, 1);
+			tuned.acquireAsync(FAIR);
 			this.clock.sleep(BRIEF);
 		}
 		this.clock.sleep(Duration.ofSeconds(1));
