@@ -12,10 +12,10 @@ readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-ap
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
   io.distributedlock.store.jdbc.mariadb.{FastPath,ConditionalWrite,RoundTrip,DriverOptions,DriverMatrix,ShardingSphere}Tests
-  io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,MySqlCrashDrill}
+  io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,ReserveTests,MySqlCrashDrill}
   io.distributedlock.application.mappings.RowComparisonTests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
-  io.distributedlock.application.sharedpool.PoolMatrixTests
+  io.distributedlock.application.sharedpool.{PoolMatrix,TenantConnection}Tests
   io.distributedlock.application.examples.OperatorRecipesTests
 )
 readonly REDIS_TESTS=(io.distributedlock.store.redis.client.Redis{Lettuce,Jedis}ContractTests)

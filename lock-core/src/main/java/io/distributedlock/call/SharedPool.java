@@ -2,16 +2,17 @@ package io.distributedlock.call;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when callers that wait for a store must return their idle connections to its
- * pool. That loses the state of these connections, so a pool that is only briefly full is
- * left alone. A race between threads can only shift the decision to another check.
+ * Tracks the waits of a store for a connection pool that the application may also use. A
+ * race between threads can only shift a decision to another check.
  */
 public final class SharedPool {
 
@@ -19,7 +20,10 @@ public final class SharedPool {
 	public static final String ADVICE = "If the pool is exhausted, give the lock store a dedicated pool (with Spring"
 			+ " Boot, a @LockDataSource bean). If it already has one, enlarge that pool.";
 
-	private static final long TOLERATED_WAIT = 200_000_000;
+	/** A pool that is full for less time does not count as exhausted. */
+	public static final Duration TOLERATED_WAIT = Duration.ofMillis(200);
+
+	private static final Duration CHECK_INTERVAL = Duration.ofMillis(2);
 
 	/** For this long after an exhaustion, no wait of the store is tolerated. */
 	private static final Duration OVERLOAD = Duration.ofSeconds(10);
@@ -27,30 +31,15 @@ public final class SharedPool {
 	/** The store's threads that are waiting for a connection, and since when. */
 	private final Map<Thread, Long> borrowers = new ConcurrentHashMap<>();
 
-	private final Object source;
-
 	private final BooleanSupplier full;
 
-	private volatile Supplier<@Nullable IdleConnection> finder = () -> null;
+	private final BooleanSupplier reserved;
 
 	private volatile @Nullable Long exhaustedAt;
 
-	public SharedPool(Object source, BooleanSupplier full) {
-		this.source = source;
+	public SharedPool(BooleanSupplier full, BooleanSupplier reserved) {
 		this.full = full;
-	}
-
-	public Object source() {
-		return this.source;
-	}
-
-	public void setFinder(Supplier<@Nullable IdleConnection> finder) {
-		this.finder = finder;
-	}
-
-	/** Returns the idle connection that the current thread has from this pool. */
-	public @Nullable IdleConnection idleConnection() {
-		return this.finder.get();
+		this.reserved = reserved;
 	}
 
 	public void beginBorrowing() {
@@ -61,12 +50,37 @@ public final class SharedPool {
 		this.borrowers.remove(Thread.currentThread());
 	}
 
-	public boolean needsConnection() {
-		long limit = System.nanoTime() - TOLERATED_WAIT;
-		if (this.borrowers.values().stream().anyMatch((since) -> since - limit < 0)) {
-			return checkExhausted();
+	public Stream<Thread> borrowers(Duration minimumWait) {
+		long limit = System.nanoTime() - minimumWait.toNanos();
+		return this.borrowers.entrySet().stream().filter((each) -> each.getValue() - limit <= 0).map(Map.Entry::getKey);
+	}
+
+	public boolean isAwaited(Duration minimumWait) {
+		return borrowers(minimumWait).findAny().isPresent();
+	}
+
+	private boolean needsConnection() {
+		return isAwaited(TOLERATED_WAIT) ? checkExhausted()
+				: wasExhaustedWithin(OVERLOAD) && isAwaited(Duration.ZERO) && this.full.getAsBoolean();
+	}
+
+	/**
+	 * Returns whether a command cannot obtain a connection. Without a reserve, this
+	 * method waits until that is known, which the command timeout limits.
+	 */
+	public boolean blocks(CompletableFuture<?> reply) {
+		if (this.reserved.getAsBoolean()) {
+			return false;
 		}
-		return !this.borrowers.isEmpty() && wasExhaustedWithin(OVERLOAD) && this.full.getAsBoolean();
+		Thread caller = Thread.currentThread();
+		reply.thenRun(() -> LockSupport.unpark(caller));
+		while (!reply.isDone() && !caller.isInterrupted()) {
+			LockSupport.parkNanos(this, CHECK_INTERVAL.toNanos());
+			if (!reply.isDone() && needsConnection()) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	/** Returns whether all connections are in use, and records that. */
@@ -81,19 +95,6 @@ public final class SharedPool {
 	public boolean wasExhaustedWithin(Duration period) {
 		Long at = this.exhaustedAt;
 		return at != null && System.nanoTime() - at < period.toNanos();
-	}
-
-	/**
-	 * A connection that its thread does not use during a wait.
-	 */
-	public interface IdleConnection {
-
-		/**
-		 * Returns the connection to its pool if that is safe. Never throws.
-		 * @return the action that the thread must run after its wait, if any
-		 */
-		@Nullable Runnable giveUp();
-
 	}
 
 }

@@ -469,7 +469,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * acquired is read again from the database under the lock.
 	 * @param releaseIdleConnection Whether a thread that requests a lock releases the
 	 * database connection that JPA holds for it outside a transaction, for example with
-	 * spring.jpa.open-in-view.
+	 * spring.jpa.open-in-view. If not set, connections that appear to have a tenant are
+	 * kept.
 	 */
 	public record Transaction(@DefaultValue("defer") OnActiveTransaction onActiveTransaction,
 			@DefaultValue("100ms") Duration commitMargin, @DefaultValue("true") boolean forgetEarlierReads,

@@ -24,7 +24,6 @@ import io.distributedlock.LockContext;
 import jakarta.persistence.OptimisticLockException;
 import org.hibernate.JDBCException;
 import org.hibernate.SessionEventListener;
-import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
@@ -100,9 +99,7 @@ final class RoutedSession implements SessionEventListener {
 
 	/** Returns null if the session's data source leads to one database. */
 	static @Nullable RoutedSession of(SessionImplementor session) {
-		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
-		DataSource dataSource = (provider != null && provider.isUnwrappableAs(DataSource.class))
-				? provider.unwrap(DataSource.class) : null;
+		DataSource dataSource = HibernateSessions.dataSource(session);
 		return Database.isSingle(dataSource, false) ? null
 				: open.computeIfAbsent(session, (key) -> new RoutedSession(session, dataSource));
 	}

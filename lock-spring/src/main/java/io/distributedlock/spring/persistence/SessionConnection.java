@@ -233,7 +233,7 @@ final class SessionConnection implements SessionEventListener {
 	private void endUse(boolean transaction, @Nullable Settings settings) {
 		Database used = this.current;
 		if (!transaction && this.borrowed) {
-			HibernateSessions.giveConnectionBack(this.session, false);
+			HibernateSessions.giveConnectionBack(this.session, null);
 		}
 		else if (!transaction) {
 			HibernateSessions.endReading(this.session);
@@ -279,7 +279,7 @@ final class SessionConnection implements SessionEventListener {
 			// After the release, a view continues to read from the database of its
 			// entities.
 			else if (this.moved || write || !LockContext.leases().isEmpty()) {
-				HibernateSessions.giveConnectionBack(this.session, false);
+				HibernateSessions.giveConnectionBack(this.session, null);
 			}
 		}
 	}

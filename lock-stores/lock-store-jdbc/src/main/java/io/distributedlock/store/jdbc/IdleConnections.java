@@ -1,6 +1,5 @@
 package io.distributedlock.store.jdbc;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -94,18 +93,9 @@ final class IdleConnections implements AutoCloseable {
 
 	private boolean use(AtomicBoolean underWay, Runnable meanwhile) {
 		underWay.set(true);
-		try (Connection connection = this.sessions.source().getConnection()) {
-			boolean autoCommit = Session.settle(connection);
-			if (isUsable(connection)) {
-				if (!autoCommit) {
-					// Drivers may have begun a transaction to find out.
-					connection.commit();
-				}
+		try (Session session = this.sessions.openForUpkeep(CHECK_TIMEOUT)) {
+			if (session.verify()) {
 				meanwhile.run();
-			}
-			else {
-				// Not every pool looks at what it is given back.
-				this.sessions.discard(connection);
 			}
 			return true;
 		}
@@ -114,28 +104,6 @@ final class IdleConnections implements AutoCloseable {
 		}
 		finally {
 			underWay.set(false);
-		}
-	}
-
-	/**
-	 * A connection to a read-only former primary is valid, but would fail the next
-	 * command.
-	 */
-	private boolean isUsable(Connection connection) throws SQLException {
-		if (!this.sessions.isValid(connection)) {
-			return false;
-		}
-		int networkTimeout = this.sessions.limit(connection, System.nanoTime() + CHECK_TIMEOUT.toNanos());
-		try {
-			boolean readOnly = this.sessions.isReadOnly(connection);
-			Sessions.restoreLimit(connection, networkTimeout);
-			return !readOnly;
-		}
-		catch (SQLException | RuntimeException ex) {
-			if (!this.sessions.discard(connection)) {
-				Sessions.restoreLimit(connection, networkTimeout);
-			}
-			throw ex;
 		}
 	}
 

@@ -67,13 +67,13 @@ class TransactionTests {
 	private final LockKey key = LockKey.of("stock", AttemptId.random().toString());
 
 	@Test
-	void noConnectionIsHeldWhileALockIsHeld() {
+	void onlyTheReserveIsHeldWhileALockIsHeld() {
 		try (HikariDataSource pool = Databases.pool(server.url(), 10);
 				LockEngine engine = LockEngine.builder()
 					.store(JdbcLockStore.builder(pool).listen(false).build())
 					.build()) {
 			try (Lease lease = engine.acquire(request())) {
-				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
+				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 1);
 				assertThat(lease.isHeld()).isTrue();
 			}
 		}

@@ -2,8 +2,6 @@ package io.distributedlock.application.sharedpool;
 
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -19,12 +17,9 @@ import org.hibernate.Session;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -37,7 +32,6 @@ import static org.awaitility.Awaitility.await;
  * reported.
  */
 @Tag("all")
-@ExtendWith(OutputCaptureExtension.class)
 class ExhaustedPoolTests {
 
 	private static final int ALL = PoolApplication.CONNECTIONS;
@@ -52,27 +46,28 @@ class ExhaustedPoolTests {
 		this.application.close();
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "distributed-lock.enabled=true, dataSource, 7",
-			"distributed-lock.transaction.release-idle-connection=false, dataSource, 8",
-			"distributed-lock.locks.article.store=redis, dataSource, 8",
-			"spring.profiles.active=dedicated, dedicated, 9" })
-	void requestKeepsItsConnection(String property, String pool, int occupied) {
-		underLock(property, (lease) -> {
-			Object connection = connection();
-			closeWhileOccupied(lease, pool, occupied);
-			assertThat(connection()).isSameAs(connection);
-		});
-	}
-
 	@Test
-	void requestKeepsAConnectionWithAnotherSchema() {
-		underLock("spring.datasource.hikari.schema=public", (lease) -> {
-			this.application.entities.unwrap(Session.class).doWork((connection) -> connection.setSchema("pg_catalog"));
+	@Tag("gate")
+	void requestKeepsItsConnection() {
+		underLock("distributed-lock.enabled=true", (lease) -> {
 			Object connection = connection();
 			closeWhileOccupied(lease, "dataSource", ALL - 1);
 			assertThat(connection()).isSameAs(connection);
 		});
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1, false", "2, false", "2, true" })
+	void openInViewWorksOnASmallPool(int size, boolean listen) {
+		this.application = new PoolApplication("spring.datasource.hikari.maximum-pool-size=" + size,
+				"distributed-lock.jdbc.listen=" + listen);
+		this.application.occupy("dataSource", listen ? 0 : size - 1);
+		for (int i = 0; i < 20; i++) {
+			this.application.openInView(() -> this.application.service.lockedWithJpa("small",
+					() -> this.application.entities.find(Article.class, 0L).sold++));
+		}
+		assertThat(this.application.sold()).isEqualTo(20);
+		assertThat(this.application.store().failed()).isZero();
 	}
 
 	@Test
@@ -89,7 +84,7 @@ class ExhaustedPoolTests {
 
 	@ParameterizedTest
 	@CsvSource({ "spring.datasource.hikari.auto-commit=true, dataSource", "spring.profiles.active=routed, main" })
-	void lossIsReportedAndLazyLoadingReadsTheSameDatabase(String property, String pool, CapturedOutput output) {
+	void lossIsReportedAndLazyLoadingReadsTheSameDatabase(String property, String pool) {
 		underLock(property, (lease) -> {
 			Article article = this.application.entities.find(Article.class, 0L);
 			this.application.jdbc.update("DELETE FROM distributed_lock WHERE lock_key = ?", lease.key().id());
@@ -100,21 +95,9 @@ class ExhaustedPoolTests {
 			PoolApplication.ROUTING_KEY.set("other");
 			assertThat(article.labels).containsExactly("new");
 		});
-		assertThat(output).containsOnlyOnce("State on these connections");
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "other, main, 9", "main, other, 8" })
-	void requestKeepsAConnectionThatItsRoutingKeyDoesNotSelect(String during, String after, int occupied) {
-		underLock("spring.profiles.active=routed", (lease) -> {
-			PoolApplication.ROUTING_KEY.set(during);
-			Object connection = connection();
-			PoolApplication.ROUTING_KEY.set(after);
-			closeWhileOccupied(lease, "main", occupied);
-			assertThat(connection()).isSameAs(connection);
-		});
-	}
-
+	@Tag("gate")
 	@ParameterizedTest
 	@CsvSource({ "true, default, dataSource", "false, default, dataSource", "false, routed, main" })
 	void listenerKeepsEarlierWritesAndItsIsolationAndCanRollBack(boolean jpa, String profile, String pool) {
@@ -138,13 +121,13 @@ class ExhaustedPoolTests {
 	}
 
 	@Test
-	void acquisitionsAndRenewalsInsideTransactionsNameTheDedicatedPool() {
+	@Tag("gate")
+	void acquisitionsAndRenewalsInsideTransactionsWithoutAReserveNameTheDedicatedPool() {
 		this.application = new PoolApplication("distributed-lock.ttl=6s", "distributed-lock.wait-time=0s",
-				"spring.main.web-application-type=servlet");
+				"spring.main.web-application-type=servlet", "spring.datasource.hikari.maximum-pool-size=1", "distributed-lock.jdbc.listen=false");
 		Lease lease = this.application.locks.acquire(this.request.withWaitTime(Duration.ofSeconds(10)));
 		this.application.transactions(false).executeWithoutResult((status) -> {
 			this.application.jdbc.update("UPDATE pool_article SET sold = 1 WHERE id = 0");
-			this.application.occupy("dataSource", ALL - 1);
 			assertThatExceptionOfType(LockStoreException.class)
 				.isThrownBy(() -> this.application.locks.acquire(LockRequest.of("inside")))
 				.withMessageContaining("@LockDataSource");
@@ -152,7 +135,6 @@ class ExhaustedPoolTests {
 			await().until(() -> !lease.isHeld() && this.application.store().outage() != null);
 			status.setRollbackOnly();
 		});
-		this.application.vacate();
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(lease::close)
 			.withMessageContaining("@LockDataSource");
 		assertThat(this.application.sold()).isZero();
@@ -167,12 +149,10 @@ class ExhaustedPoolTests {
 		this.application.openInView(() -> work.accept(this.application.locks.acquire(this.request)));
 	}
 
-	// No condition shows that a connection stays, so the pool is occupied for longer than
-	// the store tolerates.
 	private void closeWhileOccupied(Lease lease, String pool, int connections) {
 		this.application.occupy(pool, connections);
-		CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS).execute(this.application::vacate);
 		lease.close();
+		assertThat(this.application.store().failed()).isZero();
 	}
 
 	private Object connection() {

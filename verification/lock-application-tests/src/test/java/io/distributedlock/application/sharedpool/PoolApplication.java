@@ -53,8 +53,8 @@ import org.springframework.web.context.request.ServletWebRequest;
  */
 final class PoolApplication implements AutoCloseable {
 
-	/** On PostgreSQL, the store keeps one of the ten connections for notifications. */
-	static final int CONNECTIONS = TransactionDatabase.url().startsWith("jdbc:postgresql") ? 9 : 10;
+	/** The store keeps one of the ten connections in reserve. */
+	static final int CONNECTIONS = 9;
 
 	static final ThreadLocal<String> ROUTING_KEY = new ThreadLocal<>();
 

@@ -47,7 +47,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @Tag("gate")
 class PoolMatrixTests {
 
-	/** The other calls wait for the store while the caller's transaction is active. */
+	/** The other calls would release their lock before the caller's commit. */
 	private static final Set<Call> RELEASED_AFTER_COMPLETION = EnumSet.range(Call.ANNOTATION, Call.THROWING);
 
 	private static PoolApplication application;
@@ -116,8 +116,7 @@ class PoolMatrixTests {
 		this.transaction = transaction;
 		long failed = application.store().failed();
 		int sold = application.sold();
-		// An acquisition inside a transaction needs a free connection.
-		int count = (transaction == Transaction.CALLER) ? PoolApplication.CONNECTIONS - 1 : this.requests;
+		int count = this.requests;
 		List<Callable<Object>> callers = IntStream.range(0, count).mapToObj((id) -> Executors.callable(() -> {
 			if (persistence == Persistence.OPEN_IN_VIEW) {
 				application.openInView(() -> request(call, id));
@@ -134,7 +133,6 @@ class PoolMatrixTests {
 		}
 		finally {
 			threads.shutdownNow();
-			application.vacate();
 		}
 		assertThat(application.store().failed() - failed).as("failed commands").isZero();
 		assertThat(this.arrivals).hasValueGreaterThanOrEqualTo(count);
@@ -257,9 +255,7 @@ class PoolMatrixTests {
 	}
 
 	private void arrive() {
-		int spare = (this.transaction == Transaction.CALLER) ? 1 : 0;
-		if (this.arrivals.incrementAndGet() == PoolApplication.CONNECTIONS - spare) {
-			application.occupy("dataSource", spare);
+		if (this.arrivals.incrementAndGet() == PoolApplication.CONNECTIONS) {
 			this.barrier.countDown();
 		}
 		assertThat(ThrowingSupplier.of(() -> this.barrier.await(20, TimeUnit.SECONDS)).get()).as("barrier").isTrue();

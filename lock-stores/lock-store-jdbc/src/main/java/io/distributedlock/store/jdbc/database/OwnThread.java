@@ -5,6 +5,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.internal.DaemonThreads;
@@ -89,6 +91,15 @@ public final class OwnThread {
 			logger.debug("Could not start a thread for {}", name, ex);
 			return null;
 		}
+	}
+
+	/** Waits up to half a second for a thread of the store to meet a condition. */
+	public static boolean awaitBriefly(BooleanSupplier condition) {
+		long end = System.nanoTime() + 500_000_000;
+		while (!condition.getAsBoolean() && end - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+			LockSupport.parkNanos(1_000_000);
+		}
+		return condition.getAsBoolean();
 	}
 
 	public static Thread start(String name, Runnable task) {

@@ -89,7 +89,7 @@ public final class PostgresDialect implements SqlDialect {
 	@Override
 	public void limitTransaction(Connection connection, int keys, long timeoutMillis) throws SQLException {
 		try (PreparedStatement statement = connection.prepareStatement(LIMITS)) {
-			bindLimits(statement, keys, timeoutMillis);
+			bindLimits(statement, lockTimeout(keys), timeoutMillis);
 			statement.execute();
 		}
 	}
@@ -97,13 +97,14 @@ public final class PostgresDialect implements SqlDialect {
 	/**
 	 * Binds the three parameters of a statement that starts with {@link #LIMITS}.
 	 * @param statement the statement
-	 * @param keys the number of rows to lock
+	 * @param lockTimeout the longest wait for a row, in milliseconds
 	 * @param timeoutMillis the remaining time
 	 * @throws SQLException if the statement is closed
 	 */
-	public static void bindLimits(PreparedStatement statement, int keys, long timeoutMillis) throws SQLException {
+	public static void bindLimits(PreparedStatement statement, long lockTimeout, long timeoutMillis)
+			throws SQLException {
 		statement.setString(1, timeoutMillis + "ms");
-		statement.setString(2, lockTimeout(keys) + "ms");
+		statement.setString(2, lockTimeout + "ms");
 		statement.setString(3, Math.max(timeoutMillis, SHORTEST_IDLE) + "ms");
 	}
 
@@ -113,7 +114,11 @@ public final class PostgresDialect implements SqlDialect {
 	 * @param keys the number of rows to lock
 	 * @return milliseconds, or 0 for no limit
 	 */
-	public static long lockTimeout(int keys) {
+	public static long lockTimeout(Session session, int keys) {
+		return session.isReserve() ? 10 : lockTimeout(keys);
+	}
+
+	private static long lockTimeout(int keys) {
 		return (keys > 1) ? 100 : 0;
 	}
 

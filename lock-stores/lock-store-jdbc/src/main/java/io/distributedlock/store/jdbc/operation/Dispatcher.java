@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.StoreException;
@@ -120,13 +122,11 @@ public final class Dispatcher implements AutoCloseable {
 		try {
 			for (Batch batch = this.waiting.take(LONG); batch != null; batch = this.waiting.take(this.idle)) {
 				if (!batch.operations().isEmpty()) {
-					serve(batch);
-					continue;
+					if (!serve(batch)) {
+						return;
+					}
 				}
-				Thread relief = OwnThread.relieve(self.getName(),
-						ThreadRecovery.restarting(this::work, this.deadlines::isClosed));
-				if (relief != null) {
-					this.workers.add(relief);
+				else if (replace(self, () -> true)) {
 					this.workers.remove(self);
 					return;
 				}
@@ -137,21 +137,44 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private void serve(Batch batch) {
+	/**
+	 * Starts the successor of a worker, and returns whether that was possible.
+	 * @param first runs once on the new thread, and returns whether that thread continues
+	 */
+	private boolean replace(Thread worker, BooleanSupplier first) {
+		AtomicBoolean restarted = new AtomicBoolean();
+		Thread successor = OwnThread.relieve(worker.getName(), ThreadRecovery.restarting(() -> {
+			if (restarted.getAndSet(true) || first.getAsBoolean()) {
+				work();
+			}
+		}, this.deadlines::isClosed));
+		return successor != null && this.workers.add(successor);
+	}
+
+	/** Returns false if another thread has taken over the batch and this worker's job. */
+	private boolean serve(Batch batch) {
 		List<Operation<?>> left = List.of();
+		boolean replaced = false;
 		try {
 			left = run(batch);
+		}
+		catch (ReplacedException ex) {
+			replaced = true;
+			this.workers.remove(Thread.currentThread());
 		}
 		catch (Throwable ex) {
 			// Also an Error: the callers have to be answered.
 			fail(batch.operations(), StoreFailures.outcomeUnknown("The lock store failed: " + ex, ex));
 		}
 		finally {
-			this.waiting.ended(batch);
+			if (!replaced) {
+				this.waiting.ended(batch);
+			}
 		}
 		if (!left.isEmpty()) {
 			this.waiting.add(Lane.LOOK, left);
 		}
+		return !replaced;
 	}
 
 	private static void answer(List<Runnable> answers) {
@@ -169,7 +192,7 @@ public final class Dispatcher implements AutoCloseable {
 	 * Runs a batch until each operation has a reply, has failed or needs another batch.
 	 * @return the operations that need another batch
 	 */
-	private List<Operation<?>> run(Batch batch) throws InterruptedException {
+	private List<Operation<?>> run(Batch batch) throws InterruptedException, ReplacedException {
 		List<Operation<?>> operations = batch.operations();
 		Iterator<Route> remaining = this.routes.iterator();
 		Route route = null;
@@ -184,7 +207,7 @@ public final class Dispatcher implements AutoCloseable {
 				route = next.accepts(batch.lane(), operations) ? next : null;
 			}
 			List<Runnable> answers = new ArrayList<>();
-			Failure failure = attempt(route, batch.lane(), operations, answers);
+			Failure failure = attempt(route, batch, operations, answers);
 			if (failure == null) {
 				// The next commands of these callers can then be part of the next batch.
 				answer(answers);
@@ -199,6 +222,10 @@ public final class Dispatcher implements AutoCloseable {
 			if (failure.kind().isTransient() && (alone || tries < TRIES_TOGETHER)) {
 				pause(tries++);
 			}
+			else if (failure.polls() && operations.stream().map(Operation::id).distinct().count() == 1) {
+				pause(LONGEST_PAUSE_DOUBLINGS);
+				return operations;
+			}
 			else if (!alone && failure.kind().isAnswer() && failure.kind() != JdbcErrors.READ_ONLY) {
 				// One operation must not make the others fail.
 				operations.forEach(Operation::markAlone);
@@ -211,7 +238,8 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private @Nullable Failure attempt(Route route, Lane lane, List<Operation<?>> operations, List<Runnable> answers) {
+	private @Nullable Failure attempt(Route route, Batch batch, List<Operation<?>> operations, List<Runnable> answers)
+			throws ReplacedException {
 		long deadline = operations.stream()
 			.mapToLong(Operation::deadline)
 			.reduce((a, b) -> (a - b > 0) ? a : b)
@@ -220,8 +248,7 @@ public final class Dispatcher implements AutoCloseable {
 		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
-			session = route.isDurable(operations) ? this.sessions.open(autoCommit, deadline)
-					: this.sessions.openWithoutCommitCheck(autoCommit, deadline);
+			session = open(route, batch, operations, deadline);
 			this.open.add(session);
 			List<Operation<?>> awaited = operations.stream()
 				.filter((operation) -> !operation.isLate() && operation.markSent())
@@ -232,7 +259,7 @@ public final class Dispatcher implements AutoCloseable {
 				}
 			}
 			else {
-				boolean wait = lane == Lane.LOOK
+				boolean wait = batch.lane() == Lane.LOOK
 						&& awaited.stream().allMatch((each) -> each.id().equals(awaited.get(0).id()));
 				answers.addAll(route.run(session, awaited, wait, deadline));
 				if (session.phase() == Phase.COMMITTING) {
@@ -253,7 +280,10 @@ public final class Dispatcher implements AutoCloseable {
 				}
 			}
 			operations.forEach(kind.mayHaveExecuted(phase) ? Operation::markPossiblyExecuted : Operation::markUnsent);
-			return new Failure(kind, kind.exception(ex, phase, this.sessions.address(), this.sessions.dialect()));
+			// The reserve does not wait for a locked row, so the command polls for it.
+			boolean polls = kind == JdbcErrors.BUSY && session != null && session.isReserve();
+			return new Failure(kind, polls,
+					kind.exception(ex, phase, this.sessions.address(), this.sessions.dialect()));
 		}
 		finally {
 			if (session != null) {
@@ -261,6 +291,32 @@ public final class Dispatcher implements AutoCloseable {
 				session.close();
 			}
 		}
+	}
+
+	private Session open(Route route, Batch batch, List<Operation<?>> operations, long deadline)
+			throws SQLException, ReplacedException {
+		Thread self = Thread.currentThread();
+		this.sessions.reserve().beginOpening(() -> replace(self, () -> serve(batch)));
+		Session session;
+		try {
+			session = route.isDurable(operations) ? this.sessions.open(route.usesAutoCommit(), deadline)
+					: this.sessions.openWithoutCommitCheck(route.usesAutoCommit(), deadline);
+		}
+		catch (SQLException | RuntimeException | Error ex) {
+			if (this.sessions.reserve().endOpening()) {
+				throw ex;
+			}
+			throw new ReplacedException();
+		}
+		if (this.sessions.reserve().endOpening()) {
+			return session;
+		}
+		if (!route.usesAutoCommit()) {
+			session.rollback();
+		}
+		session.done();
+		session.close();
+		throw new ReplacedException();
 	}
 
 	private static void fail(List<? extends Operation<?>> operations, StoreException failure) {
@@ -298,7 +354,15 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private record Failure(JdbcErrors kind, StoreException exception) {
+	/**
+	 * Ends a worker that was replaced while it waited for the pool.
+	 */
+	@SuppressWarnings("serial")
+	private static final class ReplacedException extends Exception {
+
+	}
+
+	private record Failure(JdbcErrors kind, boolean polls, StoreException exception) {
 	}
 
 }

@@ -1,6 +1,5 @@
 package io.distributedlock.store.jdbc.operation;
 
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -98,13 +97,12 @@ public final class LockTransaction implements Route {
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
-		Connection connection = session.connection();
 		List<String> keys = operations.stream().map(Operation::id).distinct().toList();
 		long millis = Math.max(1, (deadline - System.nanoTime()) / 1_000_000);
 		long sent = System.nanoTime();
 		LockReader.Reading reading = (wait && operations.stream().anyMatch(Operation::isForbiddenLate))
-				? this.reader.readToAcquire(connection, keys.get(0), millis)
-				: this.reader.read(connection, keys, wait, millis);
+				? this.reader.readToAcquire(session, keys.get(0), millis)
+				: this.reader.read(session, keys, wait, millis);
 		this.clock.observe(reading.now(), reading.sent(sent), System.nanoTime());
 		Map<String, LockRow> rows = reading.rows();
 		Rules rules = Rules.of(this.options, this.signals.areWanted());

@@ -84,6 +84,10 @@ public final class SnapshotDecisions implements Route {
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
+		if (session.isReserve() && operations.get(0).expectation() != Expectation.REJECTION) {
+			// The conditional writes would wait for a locked row.
+			return List.of();
+		}
 		if (operations.get(0) instanceof Operations.Abandon abandon && (this.writes == null
 				|| !this.writes.leave(session, abandon.id(), this.options.instanceId(), abandon.attempt(), deadline))) {
 			return List.of();

@@ -83,24 +83,9 @@ final class ListenerServerCheck {
 		return server;
 	}
 
-	/**
-	 * Uses the pool directly. A session would record a borrow that is interrupted after
-	 * the short timeout as the reason for the next outage.
-	 */
 	private Server serverOfPool() {
-		try (Connection connection = this.sessions.source().getConnection()) {
-			boolean autoCommit = Session.settle(connection);
-			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
-			try {
-				Server server = server(connection);
-				if (!autoCommit) {
-					connection.commit();
-				}
-				return server;
-			}
-			finally {
-				Sessions.restoreLimit(connection, networkTimeout);
-			}
+		try (Session session = this.sessions.openForUpkeep(this.timeout)) {
+			return server(session.connection());
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException("Could not identify the server of the pool", ex);

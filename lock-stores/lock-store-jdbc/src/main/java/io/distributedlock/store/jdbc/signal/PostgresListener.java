@@ -10,17 +10,16 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-import javax.sql.DataSource;
-
 import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.DaemonThreads;
-import io.distributedlock.store.jdbc.database.AbortGuard;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
+import io.distributedlock.store.jdbc.database.NextSession;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
+import io.distributedlock.store.jdbc.database.Reserve;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.database.TableNames;
@@ -53,9 +52,7 @@ public final class PostgresListener implements AutoCloseable {
 
 	private static final Duration IMPATIENT = Duration.ofMillis(100);
 
-	private static final Duration PATIENCE_OF_CLOSE = Duration.ofMillis(250);
-
-	private final DataSource source;
+	private final NextSession next;
 
 	private final Sessions sessions;
 
@@ -81,7 +78,7 @@ public final class PostgresListener implements AutoCloseable {
 
 	private volatile boolean suspended;
 
-	private volatile @Nullable AbortGuard current;
+	private volatile @Nullable Session current;
 
 	private volatile @Nullable String trouble;
 
@@ -101,7 +98,7 @@ public final class PostgresListener implements AutoCloseable {
 	 */
 	public PostgresListener(Sessions sessions, TableNames names, Signals signals, StoreOptions options, String store,
 			ConnectionIntervals intervals, Duration turn) {
-		this.source = sessions.source();
+		this.next = new NextSession(sessions, options.commandTimeout());
 		this.sessions = sessions;
 		this.channel = Notifications.channel(names, options.instanceId());
 		this.signals = signals;
@@ -157,11 +154,19 @@ public final class PostgresListener implements AutoCloseable {
 					}
 				}
 			}
+			finally {
+				if (!pause.isZero() || !isWanted()) {
+					this.next.cancel();
+					this.sessions.reserve().withdraw();
+				}
+			}
 			this.settled.countDown();
 			if (!this.closed) {
 				LockSupport.parkNanos(this, pause.toNanos());
 			}
 		}
+		this.next.cancel();
+		this.sessions.reserve().withdraw();
 	}
 
 	/**
@@ -171,11 +176,10 @@ public final class PostgresListener implements AutoCloseable {
 	private Duration listen() throws SQLException {
 		boolean known = this.useful;
 		this.useful = false;
-		Connection connection = this.source.getConnection();
-		AbortGuard guard = new AbortGuard(() -> this.sessions.abort(connection));
-		this.current = guard;
+		Session session = this.next.take();
+		Connection connection = session.connection();
+		this.current = session;
 		try {
-			boolean autoCommit = Session.settle(connection);
 			if (!known && !hasAnother()) {
 				return refused("The pool at " + this.address
 						+ " has no spare connection for LISTEN, so this instance polls for released locks."
@@ -183,20 +187,16 @@ public final class PostgresListener implements AutoCloseable {
 						+ " distributed-lock.jdbc.listen=false. If the pool is only slow to connect, no action is"
 						+ " needed, because LISTEN is retried.");
 			}
-			int networkTimeout = this.sessions.limit(connection, System.nanoTime() + this.timeout.toNanos());
-			connection.setAutoCommit(true);
 			this.server.requireWritable(connection);
 			String obstacle = (known || hearsItself(connection)) ? null : pooled(connection);
 			if (obstacle == null) {
 				hear(connection);
 			}
-			connection.setAutoCommit(autoCommit);
-			Sessions.restoreLimit(connection, networkTimeout);
 			this.useful = obstacle == null;
 			return this.useful ? Duration.ZERO : refused(obstacle);
 		}
 		catch (SQLException | RuntimeException ex) {
-			this.sessions.discard(connection);
+			session.broken();
 			if (JdbcErrors.of(ex, Session.Phase.WORKING) == JdbcErrors.REJECTED) {
 				return refused("A SQL firewall rejects LISTEN at " + this.address + ", so this instance polls for"
 						+ " released locks. Set distributed-lock.jdbc.listen=false to accept that.");
@@ -205,17 +205,12 @@ public final class PostgresListener implements AutoCloseable {
 		}
 		catch (VirtualMachineError ex) {
 			// The connection may still listen, or have an incomplete reply.
-			this.sessions.discard(connection);
+			session.broken();
 			throw ex;
 		}
 		finally {
-			try {
-				guard.beforeReturn();
-				connection.close();
-			}
-			finally {
-				this.current = null;
-			}
+			session.close();
+			this.current = null;
 		}
 	}
 
@@ -274,13 +269,9 @@ public final class PostgresListener implements AutoCloseable {
 	 */
 	private boolean overAnother(Duration patience, @Nullable Use use) {
 		return OwnThread.callWithin(patience, this.thread.getName() + "-other", () -> {
-			try (Connection other = this.source.getConnection()) {
-				boolean autoCommit = Session.settle(other);
+			try (Session other = this.sessions.openForUpkeep(this.timeout)) {
 				if (use != null) {
-					use.with(other);
-				}
-				if (!autoCommit) {
-					other.commit();
+					use.with(other.connection());
 				}
 				return true;
 			}
@@ -294,11 +285,8 @@ public final class PostgresListener implements AutoCloseable {
 		Duration quiet = quiet(connection);
 		execute(connection, "LISTEN " + this.channel);
 		subscribed();
-		long end = System.nanoTime() + this.turn.toNanos();
 		try {
-			for (long left = this.turn.toNanos(); left > 0 && isWanted(); left = end - System.nanoTime()) {
-				receive(connection, Duration.ofNanos(Math.min(quiet.toNanos(), left)));
-			}
+			receive(connection, quiet.toNanos());
 		}
 		finally {
 			this.listening = false;
@@ -334,13 +322,35 @@ public final class PostgresListener implements AutoCloseable {
 
 	/**
 	 * Waits for notifications. If none comes for a while, it asks for a sign of life,
-	 * which also keeps the connection from being forgotten on its way.
+	 * which also keeps the connection from being forgotten on its way. The connection is
+	 * also the reserve, so its turn ends only when the next one has arrived.
 	 */
-	private void receive(Connection connection, Duration quiet) throws SQLException {
-		List<String> texts = PostgresDriver.notifications(connection, quiet);
-		deliver(texts);
-		if (texts.isEmpty() && isWanted()) {
-			this.server.requireServerOfPool(connection);
+	private void receive(Connection connection, long quiet) throws SQLException {
+		long start = System.nanoTime();
+		long heardAt = start;
+		long turn = this.turn.toNanos();
+		while (isWanted() && (System.nanoTime() - start < turn || !this.next.request())) {
+			boolean lent = this.sessions.reserve().lend(connection);
+			if (lent) {
+				// A full pool prevents the comparison of the servers, so the connection
+				// is replaced instead.
+				turn = Math.min(turn, quiet);
+			}
+			List<String> texts = PostgresDriver.notifications(connection,
+					lent ? Duration.ofMillis(1) : Reserve.INTERVAL);
+			deliver(texts);
+			if (!texts.isEmpty()) {
+				heardAt = System.nanoTime();
+			}
+			else if (System.nanoTime() - heardAt >= quiet && isWanted()) {
+				if (lent) {
+					this.server.requireWritable(connection);
+				}
+				else {
+					this.server.requireServerOfPool(connection);
+				}
+				heardAt = System.nanoTime();
+			}
 		}
 	}
 
@@ -379,21 +389,12 @@ public final class PostgresListener implements AutoCloseable {
 	}
 
 	/**
-	 * Wakes the thread with a message of its own, so that the connection goes back in one
-	 * piece; only if that does not help is it cut.
+	 * Waits until the thread has returned the connection, and otherwise aborts it.
 	 */
 	private void returnConnection() {
-		AbortGuard connection = this.current;
-		if (connection == null) {
-			return;
-		}
-		overAnother(PATIENCE_OF_CLOSE, (other) -> Notifications.send(other, this.channel, ""));
-		long end = System.nanoTime() + PATIENCE_OF_CLOSE.toNanos();
-		while (this.current == connection && end - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
-			LockSupport.parkNanos(this, 1_000_000);
-		}
-		if (this.current == connection) {
-			connection.abort();
+		Session session = this.current;
+		if (session != null && !OwnThread.awaitBriefly(() -> this.current != session)) {
+			session.abort();
 		}
 	}
 

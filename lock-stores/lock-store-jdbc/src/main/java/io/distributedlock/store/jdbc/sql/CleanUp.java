@@ -167,7 +167,7 @@ public final class CleanUp implements AutoCloseable {
 	}
 
 	private Session open(boolean autoCommit) throws SQLException {
-		return this.sessions.open(autoCommit, System.nanoTime() + this.timeout.toNanos());
+		return this.sessions.openWithoutReserve(autoCommit, this.timeout);
 	}
 
 	private long before(Session session) throws SQLException {

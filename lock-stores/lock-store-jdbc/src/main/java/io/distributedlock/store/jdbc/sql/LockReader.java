@@ -1,10 +1,11 @@
 package io.distributedlock.store.jdbc.sql;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+
+import io.distributedlock.store.jdbc.database.Session;
 
 import io.distributedlock.store.jdbc.row.LockRow;
 
@@ -35,14 +36,14 @@ public interface LockReader {
 	 * @param keys sorted
 	 * @param wait whether rows that somebody else has locked may be waited for
 	 */
-	Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis) throws SQLException;
+	Reading read(Session session, List<String> keys, boolean wait, long timeoutMillis) throws SQLException;
 
 	/**
 	 * Locks and reads one lock that is about to be acquired. The reader may insert a
 	 * missing row.
 	 */
-	default Reading readToAcquire(Connection connection, String key, long timeoutMillis) throws SQLException {
-		return read(connection, List.of(key), true, timeoutMillis);
+	default Reading readToAcquire(Session session, String key, long timeoutMillis) throws SQLException {
+		return read(session, List.of(key), true, timeoutMillis);
 	}
 
 	/**

@@ -89,7 +89,7 @@ public final class MySqlLockStatements implements LockStatements {
 	}
 
 	private List<Done> acquire(Session session, List<Request> requests, long deadline) throws SQLException {
-		if (requests.size() > 1 && !areAvailable(session, requests, deadline)) {
+		if ((requests.size() > 1 || session.isReserve()) && !areAvailable(session, requests, deadline)) {
 			return List.of();
 		}
 		long limit = requests.stream().mapToLong((request) -> this.clock.at(request.deadline())).min().orElse(0);

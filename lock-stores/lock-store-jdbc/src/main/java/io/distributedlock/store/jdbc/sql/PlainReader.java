@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
+import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.SqlDialect;
 import io.distributedlock.store.jdbc.row.LockRow;
 
@@ -21,8 +22,9 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked) implements Loc
 	}
 
 	@Override
-	public Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis)
-			throws SQLException {
+	public Reading read(Session session, List<String> keys, boolean mayWait, long timeoutMillis) throws SQLException {
+		Connection connection = session.connection();
+		boolean wait = mayWait && !session.isReserve();
 		SqlDialect dialect = this.tables.dialect().sql();
 		dialect.limitTransaction(connection, keys.size(), timeoutMillis);
 		int seconds = dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
@@ -32,6 +34,9 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked) implements Loc
 			rows = this.tables.rows(connection, List.copyOf(rows.keySet()), false, seconds);
 		}
 		Set<String> locked = wait ? Set.of() : locked(connection, keys, rows);
+		if (mayWait && !locked.isEmpty()) {
+			throw new SQLException("The row of " + keys.get(0) + " is locked", "55P03");
+		}
 		long sent = System.nanoTime();
 		long now = this.tables.now(connection, true);
 		List<String> waited = rows.values().stream().filter((row) -> row.read().wasWaited()).map(LockRow::key).toList();

@@ -173,7 +173,7 @@ public final class PostgresLockStatements implements LockStatements {
 			sql = (requests.size() == 1) ? this.rejectingOne : this.rejectingMany;
 		}
 		try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
-			bind(statement, session.connection(), kind, requests, deadline);
+			bind(statement, session, kind, requests, deadline);
 			long sent = System.nanoTime();
 			// The statement is its own commit.
 			session.committing();
@@ -226,15 +226,15 @@ public final class PostgresLockStatements implements LockStatements {
 			.prepare(session.connection());
 	}
 
-	private void bind(PreparedStatement statement, Connection connection, Kind kind, List<Request> requests,
-			long deadline) throws SQLException {
+	private void bind(PreparedStatement statement, Session session, Kind kind, List<Request> requests, long deadline)
+			throws SQLException {
 		statement.setLong(1, Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
-		statement.setLong(2, PostgresDialect.lockTimeout(requests.size()));
+		statement.setLong(2, PostgresDialect.lockTimeout(session, requests.size()));
 		if (requests.size() == 1) {
 			bindOne(statement, requests.get(0));
 		}
 		else {
-			bindMany(statement, connection, requests);
+			bindMany(statement, session.connection(), requests);
 		}
 		if (kind == Kind.ACQUIRE) {
 			// The earliest limit holds for all. Whom it refuses too early is looked at

@@ -12,6 +12,7 @@ import java.util.Set;
 
 import io.distributedlock.store.jdbc.database.PostgresDialect;
 import io.distributedlock.store.jdbc.database.PostgresDriver;
+import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.row.LockRow;
 
 /**
@@ -38,22 +39,22 @@ final class PostgresReader implements LockReader {
 	}
 
 	@Override
-	public Reading read(Connection connection, List<String> keys, boolean wait, long timeoutMillis)
-			throws SQLException {
-		return read(connection, keys, List.of(), timeoutMillis);
+	public Reading read(Session session, List<String> keys, boolean wait, long timeoutMillis) throws SQLException {
+		return read(session, keys, List.of(), timeoutMillis);
 	}
 
 	@Override
-	public Reading readToAcquire(Connection connection, String key, long timeoutMillis) throws SQLException {
-		return read(connection, List.of(key), List.of(key), timeoutMillis);
+	public Reading readToAcquire(Session session, String key, long timeoutMillis) throws SQLException {
+		return read(session, List.of(key), List.of(key), timeoutMillis);
 	}
 
-	private Reading read(Connection connection, List<String> keys, List<String> inserted, long timeoutMillis)
+	private Reading read(Session session, List<String> keys, List<String> inserted, long timeoutMillis)
 			throws SQLException {
+		Connection connection = session.connection();
 		Map<String, LockRow> rows = new LinkedHashMap<>();
 		Array array = connection.createArrayOf("varchar", keys.toArray());
 		try (PreparedStatement statement = LockTables.query(connection, this.sql)) {
-			PostgresDialect.bindLimits(statement, keys.size(), timeoutMillis);
+			PostgresDialect.bindLimits(statement, PostgresDialect.lockTimeout(session, keys.size()), timeoutMillis);
 			statement.setArray(4, connection.createArrayOf("varchar", inserted.toArray()));
 			statement.setArray(5, array);
 			statement.setArray(6, array);

@@ -105,7 +105,7 @@ public final class StartupChecks {
 			tryTables(session, advice);
 			advice.addAll(this.tables.dialect().sql().checkSettings(session, this.tables.names(), this.address));
 			// Last, because it changes the planner settings of the transaction.
-			this.reader.read(session.connection(), List.of(newKey()), true, READ_TIMEOUT_MILLIS);
+			this.reader.read(session, List.of(newKey()), true, READ_TIMEOUT_MILLIS);
 			session.rollback();
 			return advice;
 		}

@@ -29,22 +29,26 @@ enum Pool {
 	static final int SIZE = 3;
 
 	DataSource open(String url, String initSql) throws Exception {
+		return open(url, initSql, SIZE);
+	}
+
+	DataSource open(String url, String initSql, int size) throws Exception {
 		return switch (this) {
-			case HIKARI -> hikari(url, initSql, true);
-			case HIKARI_WITHOUT_AUTO_COMMIT -> hikari(url, initSql, false);
-			case DRUID -> druid(url, initSql);
-			case TOMCAT -> tomcat(url, initSql);
-			case DBCP2 -> dbcp2(url, initSql);
-			case C3P0 -> c3p0(url);
-			case AGROAL -> agroal(url, initSql);
+			case HIKARI -> hikari(url, size, initSql, true);
+			case HIKARI_WITHOUT_AUTO_COMMIT -> hikari(url, size, initSql, false);
+			case DRUID -> druid(url, size, initSql);
+			case TOMCAT -> tomcat(url, size, initSql);
+			case DBCP2 -> dbcp2(url, size, initSql);
+			case C3P0 -> c3p0(url, size);
+			case AGROAL -> agroal(url, size, initSql);
 			case SHARDING_SPHERE -> shardingSphere(List.of(url), initSql, "");
 		};
 	}
 
-	private static DataSource hikari(String url, String initSql, boolean autoCommit) {
+	private static DataSource hikari(String url, int size, String initSql, boolean autoCommit) {
 		HikariDataSource pool = new HikariDataSource();
 		pool.setJdbcUrl(url);
-		pool.setMaximumPoolSize(SIZE);
+		pool.setMaximumPoolSize(size);
 		pool.setConnectionInitSql(initSql);
 		pool.setAutoCommit(autoCommit);
 		// Commits the setting, which PostgreSQL would otherwise roll back.
@@ -52,10 +56,10 @@ enum Pool {
 		return pool;
 	}
 
-	private static DataSource druid(String url, String initSql) throws SQLException {
+	private static DataSource druid(String url, int size, String initSql) throws SQLException {
 		DruidDataSource pool = new DruidDataSource();
 		pool.setUrl(url);
-		pool.setMaxActive(SIZE);
+		pool.setMaxActive(size);
 		pool.setMaxWait(30_000);
 		pool.setConnectionInitSqls(List.of(initSql));
 		pool.setValidationQuery("SELECT 1");
@@ -63,14 +67,14 @@ enum Pool {
 		return pool;
 	}
 
-	private static DataSource tomcat(String url, String initSql) throws SQLException {
+	private static DataSource tomcat(String url, int size, String initSql) throws SQLException {
 		org.apache.tomcat.jdbc.pool.DataSource pool = new org.apache.tomcat.jdbc.pool.DataSource();
 		pool.setUrl(url);
 		pool.setDriverClassName(DriverManager.getDriver(url).getClass().getName());
 		pool.setInitialSize(1);
 		pool.setMinIdle(1);
-		pool.setMaxIdle(SIZE);
-		pool.setMaxActive(SIZE);
+		pool.setMaxIdle(size);
+		pool.setMaxActive(size);
 		pool.setInitSQL(initSql);
 		// The settings of Spring Boot.
 		pool.setTestOnBorrow(true);
@@ -78,28 +82,28 @@ enum Pool {
 		return pool;
 	}
 
-	private static DataSource dbcp2(String url, String initSql) {
+	private static DataSource dbcp2(String url, int size, String initSql) {
 		BasicDataSource pool = new BasicDataSource();
 		pool.setUrl(url);
-		pool.setMaxTotal(SIZE);
+		pool.setMaxTotal(size);
 		pool.setMaxWait(Duration.ofSeconds(30));
 		pool.setConnectionInitSqls(List.of(initSql));
 		return pool;
 	}
 
 	/** This pool has no setting for an initial statement. */
-	private static DataSource c3p0(String url) {
+	private static DataSource c3p0(String url, int size) {
 		ComboPooledDataSource pool = new ComboPooledDataSource();
 		pool.setJdbcUrl(url);
-		pool.setMaxPoolSize(SIZE);
+		pool.setMaxPoolSize(size);
 		pool.setCheckoutTimeout(30_000);
 		return pool;
 	}
 
 	/** With its defaults, this pool never checks a connection. */
-	private static DataSource agroal(String url, String initSql) throws SQLException {
+	private static DataSource agroal(String url, int size, String initSql) throws SQLException {
 		return AgroalDataSource
-			.from(new AgroalDataSourceConfigurationSupplier().connectionPoolConfiguration((pool) -> pool.maxSize(SIZE)
+			.from(new AgroalDataSourceConfigurationSupplier().connectionPoolConfiguration((pool) -> pool.maxSize(size)
 				.acquisitionTimeout(Duration.ofSeconds(30))
 				.connectionFactoryConfiguration((factory) -> factory.jdbcUrl(url).initialSql(initSql))));
 	}
