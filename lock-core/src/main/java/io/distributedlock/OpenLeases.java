@@ -41,10 +41,6 @@ final class OpenLeases {
 	/** The leases that other owners are nested in; null until there is one. */
 	private @Nullable Map<Entry, EnclosingLease> enclosing;
 
-	void add(Lease lease) {
-		add(lease, true, false);
-	}
-
 	/**
 	 * Adds a lease.
 	 * @param encloses whether work that starts while it is open is nested in it

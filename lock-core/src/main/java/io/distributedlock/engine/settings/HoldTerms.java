@@ -21,10 +21,6 @@ import io.distributedlock.engine.time.Clock;
 public record HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor, long keepFor, boolean work,
 		boolean backgroundRelease) {
 
-	public HoldTerms(long ttl, boolean renew, long minHold, long maxHold, long floor) {
-		this(ttl, renew, minHold, maxHold, floor, 0, false, false);
-	}
-
 	/**
 	 * The owner has entered again: what it asks for can only lengthen the hold (rule
 	 * E11).

@@ -20,13 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record Profile(HoldTerms terms, long waitTime, boolean reads, boolean fair, int permits, boolean sheds) {
 
-	/**
-	 * Of a caller that wants to be alone.
-	 */
-	public Profile(HoldTerms terms, long waitTime) {
-		this(terms, waitTime, false, false, 1, false);
-	}
-
 	public static Profile of(LockRequest request, LockSettings settings, HoldTerms.Known known) {
 		HoldTerms terms = new HoldTerms(nanos(settings.ttl()), Objects.requireNonNull(settings.renew(), "renew"),
 				nanos(settings.minHold()), nanos(settings.maxHold()), 0, keepFor(settings), request.isWork(),

@@ -18,7 +18,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class AskScheduleTests {
 
-	private static final HoldTerms TERMS = new HoldTerms(10_000_000_000L, true, 0, 3_600_000_000_000L, 0);
+	private static final HoldTerms TERMS = new HoldTerms(10_000_000_000L, true, 0, 3_600_000_000_000L, 0, 0, false,
+			false);
 
 	private static final int ALL = Integer.MAX_VALUE;
 
@@ -31,8 +32,8 @@ class AskScheduleTests {
 	private final Seat third = seat(1_000_000_000);
 
 	private static Seat seat(long waitTime) {
-		return new Seat(Waiter.asynchronous(LockOwner.create("test"), true, new Profile(TERMS, waitTime), 0,
-				1_000_000_000, new CompletableFuture<>()));
+		return new Seat(Waiter.asynchronous(LockOwner.create("test"), true,
+				new Profile(TERMS, waitTime, false, false, 1, false), 0, 1_000_000_000, new CompletableFuture<>()));
 	}
 
 	private void allAsked() {

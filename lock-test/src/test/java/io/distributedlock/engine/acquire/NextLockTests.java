@@ -143,7 +143,7 @@ class NextLockTests extends EngineFixture {
 	void whoLeavesWhileItIsPutBackInLineDoesLeave() throws Exception {
 		LeaseHandle lease = (LeaseHandle) this.engine.acquire(stock());
 		LeaseHandle another = (LeaseHandle) this.engine.acquire(stock());
-		Profile profile = new Profile(lease.hold().terms(), 1);
+		Profile profile = new Profile(lease.hold().terms(), 1, false, false, 1, false);
 		Profile fair = new Profile(lease.hold().terms(), TimeUnit.MINUTES.toNanos(1), false, true, 1, false);
 		KeyGate gate = gates(this.engine).enter(LockKey.of("other"), waiter(fair));
 		for (int i = 0; i < 2_000; i++) {

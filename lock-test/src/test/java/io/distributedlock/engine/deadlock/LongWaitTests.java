@@ -15,7 +15,7 @@ class LongWaitTests extends EngineFixture {
 	void waitIsNotOverBeforeItsCallerHasTakenTheLock() {
 		LeaseHandle lease = (LeaseHandle) this.engine.acquire(stock());
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("waiter"), false,
-				new Profile(lease.hold().terms(), 1), 0, 0, null);
+				new Profile(lease.hold().terms(), 1, false, false, 1, false), 0, 0, null);
 		LongWait wait = new LongWait(gates(this.engine), lease.gate(), waiter, 0);
 		waiter.grant(lease);
 		assertThat(wait.isBlocked()).isFalse();

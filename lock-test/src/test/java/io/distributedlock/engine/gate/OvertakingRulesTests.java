@@ -46,8 +46,8 @@ class OvertakingRulesTests extends EngineFixture {
 	}
 
 	private static Profile profile(Duration ttl, boolean renew, Duration wait) {
-		HoldTerms terms = new HoldTerms(ttl.toNanos(), renew, 0, Duration.ofHours(1).toNanos(), 0);
-		return new Profile(terms, wait.toNanos());
+		HoldTerms terms = new HoldTerms(ttl.toNanos(), renew, 0, Duration.ofHours(1).toNanos(), 0, 0, false, false);
+		return new Profile(terms, wait.toNanos(), false, false, 1, false);
 	}
 
 	private Waiter sleeper(Profile profile) {

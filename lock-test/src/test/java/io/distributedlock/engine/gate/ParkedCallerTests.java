@@ -81,7 +81,7 @@ class ParkedCallerTests extends EngineFixture {
 	@Tag("E4")
 	void aCallerThatParksAfterItsGrantAndBeforeItIsToldIsUnparked() {
 		LeaseHandle lease = (LeaseHandle) this.engine.acquire(stock());
-		Profile profile = new Profile(lease.hold.terms(), 1);
+		Profile profile = new Profile(lease.hold.terms(), 1, false, false, 1, false);
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("caller"), false, profile, 0, 0, null);
 		assertThat(waiter.grant(lease)).isTrue();
 		waiter.parkedOn(new Scheduler());

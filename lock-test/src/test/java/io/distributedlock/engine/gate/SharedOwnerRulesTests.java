@@ -138,10 +138,11 @@ class SharedOwnerRulesTests extends EngineFixture {
 	/** A caller whose thread does not look at what became of it. */
 	private Waiter sleeper() {
 		StoreGates gates = gates(this.quick);
-		HoldTerms terms = new HoldTerms(Duration.ofSeconds(30).toNanos(), true, 0, Duration.ofHours(1).toNanos(), 0);
+		HoldTerms terms = new HoldTerms(Duration.ofSeconds(30).toNanos(), true, 0, Duration.ofHours(1).toNanos(), 0, 0,
+				false, false);
 		Waiter waiter = Waiter.blocking(Thread.currentThread(), LockOwner.create("sleeper"), false,
-				new Profile(terms, Duration.ofSeconds(5).toNanos()), gates.context().clock().now(), 1_000_000_000,
-				null);
+				new Profile(terms, Duration.ofSeconds(5).toNanos(), false, false, 1, false),
+				gates.context().clock().now(), 1_000_000_000, null);
 		gates.enter(key(), waiter);
 		return waiter;
 	}

@@ -23,7 +23,9 @@ class WaiterTests extends EngineFixture {
 
 	private static Waiter waiter() {
 		return Waiter.blocking(Thread.currentThread(), LockOwner.create("waiter"), false,
-				new Profile(new HoldTerms(600_000_000, true, 0, 3_600_000_000_000L, 0), 1), 0, 0, null);
+				new Profile(new HoldTerms(600_000_000, true, 0, 3_600_000_000_000L, 0, 0, false, false), 1, false,
+						false, 1, false),
+				0, 0, null);
 	}
 
 	private static LockNotAcquiredException refusal(Reason reason) {

@@ -23,7 +23,7 @@ class StoreAnswersTests {
 
 	private final ManualTicker ticker = new ManualTicker();
 
-	private final StoreAnswers answers = new StoreAnswers(new Clock(this.ticker));
+	private final StoreAnswers answers = new StoreAnswers(new Clock(this.ticker), () -> null);
 
 	@Test
 	void afterAnyRunOfWordsAnOutageLastsFromTheFirstFailureAfterTheLastAnswer() {

@@ -187,7 +187,8 @@ class MessagesTests {
 	void messagesAreNotTakenForWaitersOrWords() throws Exception {
 		try (JdbcLockStore store = store("jvm"); Connection connection = this.pool.getConnection()) {
 			this.table.insert(connection, List.of(new Message("jvm", "1p;lost")), 1, Long.MAX_VALUE);
-			assertThat(new LockTables(Dialect.H2, new TableNames(TableNames.DEFAULT)).readWord(connection, "jvm"))
+			assertThat(
+					new LockTables(Dialect.H2, new TableNames(TableNames.DEFAULT), false).readWord(connection, "jvm"))
 				.isEmpty();
 			assertThat(store.inspect(LockKey.of("stock"), Duration.ofSeconds(5)).toCompletableFuture().get()).isEmpty();
 			assertThat(rows()).isOne();

@@ -26,10 +26,6 @@ public final class KeyLayout {
 		this.prefix = prefix;
 	}
 
-	String prefix() {
-		return this.prefix;
-	}
-
 	/**
 	 * Returns the key of a lock's record, which exists unless the lock is free.
 	 */

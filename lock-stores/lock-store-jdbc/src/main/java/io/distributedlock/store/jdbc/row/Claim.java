@@ -37,10 +37,6 @@ public record Claim(Kind kind, State state, String instance, String attempt, int
 		return this.state == State.HELD;
 	}
 
-	boolean isReserved() {
-		return this.state == State.RESERVED;
-	}
-
 	/**
 	 * Names the place in the queue. JVMs that want the lock for themselves have one each,
 	 * and so have JVMs with readers; callers that want strict order or a permit have one

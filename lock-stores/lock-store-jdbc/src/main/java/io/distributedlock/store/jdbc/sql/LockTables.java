@@ -46,10 +46,6 @@ public final class LockTables {
 
 	private final LockingServer lockingServer = new LockingServer();
 
-	public LockTables(Dialect dialect, TableNames names) {
-		this(dialect, names, false);
-	}
-
 	public LockTables(Dialect dialect, TableNames names, boolean routed) {
 		// Without a table, the query could read the clock of any shard or replica.
 		this.clock = dialect.sql().clock()

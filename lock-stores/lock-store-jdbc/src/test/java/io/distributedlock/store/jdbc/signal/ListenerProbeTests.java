@@ -44,7 +44,7 @@ class ListenerProbeTests {
 		StoreOptions options = StoreOptions.defaults().withCommandTimeout(TIMEOUT);
 		TableNames names = new TableNames(TableNames.DEFAULT);
 		Sessions sessions = new Sessions(pool(), Dialect.POSTGRESQL, "here");
-		Signals signals = new Signals(new LockTables(Dialect.POSTGRESQL, names), TIMEOUT);
+		Signals signals = new Signals(new LockTables(Dialect.POSTGRESQL, names, false), TIMEOUT);
 		ConnectionIntervals intervals = new ConnectionIntervals(TIMEOUT, Duration.ofMillis(10), TIMEOUT, TIMEOUT);
 		try (PostgresListener listener = new PostgresListener(sessions, names, signals, options, "jdbc", intervals,
 				TIMEOUT)) {

@@ -52,7 +52,7 @@ class DialectTests {
 	void theStatementsAreUnderstoodInTheCompatibilityModeOfH2(Dialect dialect, String mode) throws SQLException {
 		JdbcDataSource source = new JdbcDataSource();
 		source.setURL("jdbc:h2:mem:" + mode + ";MODE=" + mode);
-		LockTables tables = new LockTables(dialect, new TableNames("locks"));
+		LockTables tables = new LockTables(dialect, new TableNames("locks"), false);
 		List<String> statements = new ArrayList<>();
 		try (Connection connection = recorded(source, statements).getConnection()) {
 			for (String sql : dialect.schema(tables.names())) {

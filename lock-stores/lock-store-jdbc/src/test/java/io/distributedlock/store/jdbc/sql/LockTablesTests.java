@@ -34,7 +34,7 @@ class LockTablesTests {
 
 	private static PostgresServer server;
 
-	private final LockTables tables = new LockTables(Dialect.POSTGRESQL, new TableNames(TableNames.DEFAULT));
+	private final LockTables tables = new LockTables(Dialect.POSTGRESQL, new TableNames(TableNames.DEFAULT), false);
 
 	@BeforeAll
 	static void start() {

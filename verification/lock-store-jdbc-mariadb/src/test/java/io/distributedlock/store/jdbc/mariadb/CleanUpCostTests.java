@@ -230,7 +230,7 @@ class CleanUpCostTests {
 		try (Connection connection = this.pool.getConnection()) {
 			sessions.learn(connection);
 		}
-		CleanUp cleanUp = new CleanUp(sessions, new LockTables(this.dialect, new TableNames(TableNames.DEFAULT)),
+		CleanUp cleanUp = new CleanUp(sessions, new LockTables(this.dialect, new TableNames(TableNames.DEFAULT), false),
 				Duration.ofHours(1), Commands.TIMEOUT, "test");
 		this.resources.add(cleanUp);
 		return cleanUp;
