@@ -65,7 +65,6 @@ import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.ShareAcquireOperation;
 import io.distributedlock.store.redis.operation.ShareExtendOperation;
 import io.distributedlock.store.redis.operation.ShareReleaseOperation;
-import io.distributedlock.store.redis.operation.ShareRenewOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.replica.ReplicaRule;
@@ -196,13 +195,13 @@ public final class RedisLockStore
 	@Override
 	public CompletionStage<List<RenewReply>> renew(List<RenewCommand> commands) {
 		return sendAll(commands,
-				(context, command) -> new RenewOperation(context, command, deadline(command.timeout())));
+				(context, command) -> new RenewOperation(context, command, false, deadline(command.timeout())));
 	}
 
 	@Override
 	public CompletionStage<List<RenewReply>> renewShared(List<RenewCommand> commands) {
 		return sendAll(commands,
-				(context, command) -> new ShareRenewOperation(context, command, deadline(command.timeout())));
+				(context, command) -> new RenewOperation(context, command, true, deadline(command.timeout())));
 	}
 
 	private CompletionStage<List<RenewReply>> sendAll(List<RenewCommand> commands,

@@ -10,25 +10,35 @@ import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 
 /**
- * Keeps a grant alive.
+ * Keeps a grant or a share alive.
  */
 public final class RenewOperation extends StoreOperation<RenewReply> {
 
 	private final RenewCommand command;
 
-	public RenewOperation(StoreContext context, RenewCommand command, long deadline) {
-		super(context, LockScript.RENEW, command.key(), deadline);
+	private final boolean shared;
+
+	public RenewOperation(StoreContext context, RenewCommand command, boolean shared, long deadline) {
+		super(context, shared ? LockScript.SHARE_RENEW : LockScript.RENEW, command.key(), deadline);
 		this.command = command;
+		this.shared = shared;
 	}
 
 	@Override
 	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		// Nothing is common to all.
+		if (this.shared) {
+			// Only so that in a Cluster all keys begin with one of the bucket.
+			keys.add(context().layout().mark(bucket()));
+		}
 	}
 
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		keys.add(context().layout().record(id()));
+		if (this.shared) {
+			keys.add(context().layout().shares(id()));
+			keys.add(context().layout().owners(id()));
+		}
 		arguments.add(Ascii.bytes(this.command.attempt().toString() + this.command.ttl().toMillis()));
 	}
 

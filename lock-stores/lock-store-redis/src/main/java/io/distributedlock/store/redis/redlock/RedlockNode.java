@@ -323,7 +323,7 @@ final class RedlockNode implements AutoCloseable {
 	List<CompletableFuture<RenewReply>> renew(List<RenewCommand> commands, long deadline) {
 		// Late, it must not take away what a later one has promised: the majority that
 		// answered that one may need this server.
-		return sendAll(commands, deadline, (context, command) -> new RenewOperation(context, command, deadline),
+		return sendAll(commands, deadline, (context, command) -> new RenewOperation(context, command, false, deadline),
 				Dispatcher::submitAll);
 	}
 
