@@ -1,6 +1,7 @@
 package io.distributedlock.call;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ForkJoinPool;
@@ -45,6 +46,12 @@ public final class Futures {
 			Thread.currentThread().interrupt();
 		}
 		return future.join();
+	}
+
+	/** Returns the failure that a dependent stage has wrapped, or else the argument. */
+	public static Throwable cause(Throwable thrown) {
+		Throwable cause = thrown.getCause();
+		return (thrown instanceof CompletionException && cause != null) ? cause : thrown;
 	}
 
 	private static void await(CompletableFuture<?> future) throws InterruptedException {

@@ -12,6 +12,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import io.distributedlock.call.Futures;
 import io.distributedlock.engine.deadlock.LongWait;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
@@ -19,7 +20,6 @@ import io.distributedlock.engine.gate.Refusals;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.engine.store.Waits;
 import io.distributedlock.engine.time.Clock;
 import org.jspecify.annotations.Nullable;
 
@@ -195,7 +195,7 @@ public final class AsyncAcquire {
 			granted(lease, waited);
 			return;
 		}
-		Throwable failure = Waits.cause((thrown != null) ? thrown : new IllegalStateException("No lease"));
+		Throwable failure = Futures.cause((thrown != null) ? thrown : new IllegalStateException("No lease"));
 		if (lost != null && AcquireContext.isContention(failure)) {
 			failure = lost;
 		}
@@ -229,7 +229,7 @@ public final class AsyncAcquire {
 				else {
 					lease.cancelMinHold();
 					lease.releaseAsync();
-					this.result.completeExceptionally(Waits.cause(thrown));
+					this.result.completeExceptionally(Futures.cause(thrown));
 				}
 			}, this.context.callbacks());
 		}

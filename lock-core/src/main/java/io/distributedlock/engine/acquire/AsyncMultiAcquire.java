@@ -9,8 +9,8 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.MultiLease;
+import io.distributedlock.call.Futures;
 import io.distributedlock.engine.gate.LeaseHandle;
-import io.distributedlock.engine.store.Waits;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +85,7 @@ public final class AsyncMultiAcquire {
 				run(this.plan.next());
 			}
 			else {
-				end(Waits.cause((thrown != null) ? thrown : new IllegalStateException("No lease")));
+				end(Futures.cause((thrown != null) ? thrown : new IllegalStateException("No lease")));
 			}
 		}, this.executor);
 	}
@@ -125,7 +125,7 @@ public final class AsyncMultiAcquire {
 				lengthen(tooShort);
 			}
 			else {
-				end(Waits.cause(thrown));
+				end(Futures.cause(thrown));
 			}
 		}, this.executor);
 	}

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
+import io.distributedlock.call.Futures;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.MultiLockStore;
@@ -177,7 +178,7 @@ public final class StoreBatch {
 		private static <R> void pass(CompletionStage<R> stage, CompletableFuture<R> answer) {
 			stage.whenComplete((reply, thrown) -> {
 				if (thrown != null) {
-					answer.completeExceptionally(Waits.cause(thrown));
+					answer.completeExceptionally(Futures.cause(thrown));
 				}
 				else {
 					answer.complete(reply);

@@ -23,12 +23,8 @@ public final class Waits {
 			return Futures.join(future);
 		}
 		catch (CompletionException ex) {
-			throw unwrap(cause(ex));
+			throw unwrap(Futures.cause(ex));
 		}
-	}
-
-	public static Throwable cause(Throwable failure) {
-		return (failure instanceof CompletionException && failure.getCause() != null) ? failure.getCause() : failure;
 	}
 
 	/**

@@ -1,9 +1,9 @@
 package io.distributedlock.spring.held;
 
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionException;
 
 import io.distributedlock.LockOwner;
+import io.distributedlock.call.Futures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +24,7 @@ public final class AbandonedWork {
 	 * @param failure its failure, or that its lock was lost
 	 */
 	public static void failed(LockOwner owner, Throwable failure) {
-		Throwable cause = (failure instanceof CompletionException && failure.getCause() != null) ? failure.getCause()
-				: failure;
+		Throwable cause = Futures.cause(failure);
 		if (!(cause instanceof CancellationException)) {
 			logger.warn(
 					"{} failed after its caller had stopped waiting (because of a timeout, a"

@@ -2,7 +2,6 @@ package io.distributedlock.spring.held;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 
 import io.distributedlock.Lease;
@@ -10,6 +9,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
+import io.distributedlock.call.Futures;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +50,8 @@ public final class Acquisition {
 	 * Says what to do with the locks, or with what kept the caller from having them.
 	 */
 	public void whenComplete(BiConsumer<? super @Nullable HeldLocks, ? super @Nullable Throwable> action) {
-		this.future.whenComplete((had, thrown) -> action.accept(held(had), (thrown != null) ? cause(thrown) : null));
+		this.future
+			.whenComplete((had, thrown) -> action.accept(held(had), (thrown != null) ? Futures.cause(thrown) : null));
 	}
 
 	/**
@@ -74,11 +75,6 @@ public final class Acquisition {
 			return new HeldLocks.Several(all, this.requests);
 		}
 		return (had instanceof Lease lease) ? new HeldLocks.One(lease) : null;
-	}
-
-	private static Throwable cause(Throwable thrown) {
-		Throwable cause = thrown.getCause();
-		return (thrown instanceof CompletionException && cause != null) ? cause : thrown;
 	}
 
 }

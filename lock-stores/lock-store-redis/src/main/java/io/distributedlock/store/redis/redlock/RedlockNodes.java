@@ -4,10 +4,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
+import io.distributedlock.call.Futures;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 
@@ -112,8 +112,7 @@ record RedlockNodes(List<RedlockNode> all, long nodeTimeout) {
 	 * Returns a failure of a server's stage as the exception that it should be.
 	 */
 	static StoreException failure(Throwable thrown) {
-		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
-				: thrown;
+		Throwable cause = Futures.cause(thrown);
 		return (cause instanceof StoreException known) ? known
 				: StoreFailures.outcomeUnknownRetryable("A request to a Redlock server failed: " + cause, cause);
 	}

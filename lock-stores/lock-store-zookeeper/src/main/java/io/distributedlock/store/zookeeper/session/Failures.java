@@ -1,7 +1,6 @@
 package io.distributedlock.store.zookeeper.session;
 
-import java.util.concurrent.CompletionException;
-
+import io.distributedlock.call.Futures;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.text.Printable;
@@ -79,8 +78,7 @@ public final class Failures {
 	}
 
 	public StoreException unexpected(Throwable thrown) {
-		Throwable cause = (thrown instanceof CompletionException && thrown.getCause() != null) ? thrown.getCause()
-				: thrown;
+		Throwable cause = Futures.cause(thrown);
 		if (cause instanceof StoreException known) {
 			return known.getMessage().contains(this.address) ? known
 					: StoreFailures.reworded(known, withAddress(known.getMessage()), known.getCause());
