@@ -24,9 +24,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class SpringTransactionRule implements TransactionRule {
 
-	private static final String MOVE_OUT = "Call the method outside that transaction, or begin the transaction"
-			+ " inside the lock. To do so, move @Transactional from the caller to"
-			+ " the locked method, or to a method that is called under the lock.";
+	private static final String MOVE_OUT = "If the locked method may commit separately from its caller,"
+			+ " call it outside that transaction, and move @Transactional to the locked method.";
+
+	private static final String LOCK_FIRST = "To keep one transaction, also put the same lock on the method that"
+			+ " begins it. " + MOVE_OUT;
 
 	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
 
@@ -88,14 +90,14 @@ final class SpringTransactionRule implements TransactionRule {
 		// A read-only follow-up discards changes, like any other read-only transaction.
 		boolean begunByCaller = !open.stream().allMatch((each) -> each.isFollowUp() && each.writes());
 		if (begunByCaller) {
-			rejectIfConfigured(call.location(), call.lockName());
+			rejectIfConfigured(call.location(), call.lockName(), LOCK_FIRST);
 		}
 		if (this.rejectsSnapshots && !separate && DatabaseResources.JDBC
 				&& TransactionSnapshot.isTaken(call.lockName())) {
 			throw rejection(call.location(), call.lockName(),
 					" at REPEATABLE READ that has already executed a statement. Its snapshot can be older"
 							+ " than the lock, so the call could overwrite the changes of the previous holder. "
-							+ MOVE_OUT + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
+							+ LOCK_FIRST + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
 							+ " on the method that begins the transaction (with JTA, make it the default level"
 							+ " of the connections instead). If the transaction acquires several locks in a loop, use"
 							+ " @DistributedLock(lockAll = ...) on the method that begins it, because the loop can deadlock."
@@ -109,7 +111,7 @@ final class SpringTransactionRule implements TransactionRule {
 							+ " active. The lock is held until that transaction completes. While"
 							+ " the caller waits for the lock, it keeps its database connection."
 							+ " At REPEATABLE READ, and in every MongoDB transaction, it can read data that is"
-							+ " older than the lock. " + MOVE_OUT,
+							+ " older than the lock. " + LOCK_FIRST,
 					call.location());
 		}
 	}
@@ -118,7 +120,7 @@ final class SpringTransactionRule implements TransactionRule {
 	public void checkAsynchronous(String location, String lockName) {
 		ThreadTransactions thread = this.rejectsActive ? ThreadTransactions.current() : null;
 		if (thread != null && !thread.open().stream().allMatch(ThreadTransaction::isFollowUp)) {
-			rejectIfConfigured(location, lockName);
+			rejectIfConfigured(location, lockName, MOVE_OUT);
 		}
 	}
 
@@ -130,12 +132,12 @@ final class SpringTransactionRule implements TransactionRule {
 
 	@Override
 	public void checkReactive(String location, String lockName) {
-		rejectIfConfigured(location, lockName);
+		rejectIfConfigured(location, lockName, LOCK_FIRST);
 		this.warnings.warn(lockName,
 				"{} acquires the lock '{}' inside a reactive transaction that"
 						+ " is already active. The lock is released before that"
 						+ " transaction commits, so the next holder can read stale data. With keepFor, the key is"
-						+ " kept even if that transaction rolls back, so a retry is rejected. " + MOVE_OUT,
+						+ " kept even if that transaction rolls back, so a retry is rejected. " + LOCK_FIRST,
 				location);
 	}
 
@@ -160,11 +162,11 @@ final class SpringTransactionRule implements TransactionRule {
 		}
 	}
 
-	private void rejectIfConfigured(String location, String lockName) {
+	private void rejectIfConfigured(String location, String lockName, String remedy) {
 		if (this.rejectsActive) {
 			throw rejection(location, lockName,
 					" that is already active, and distributed-lock.transaction.on-active-transaction is REJECT. "
-							+ MOVE_OUT);
+							+ remedy);
 		}
 	}
 

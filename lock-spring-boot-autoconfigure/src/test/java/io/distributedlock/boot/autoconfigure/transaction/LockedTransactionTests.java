@@ -442,7 +442,7 @@ class LockedTransactionTests {
 		assertThat(output).containsOnlyOnce("Shop.buy(String) acquires the lock 'stock' inside a transaction")
 			.containsOnlyOnce("Shop.plain(String) acquires the lock 'plain' inside a transaction")
 			.contains("REPEATABLE READ")
-			.contains("Call the method outside that transaction, or begin the transaction inside the lock")
+			.containsSubsequence("same lock on the method that begins it", "may commit separately")
 			.doesNotContain("put @Transactional on");
 	}
 
