@@ -175,8 +175,9 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the callers of lock '{{ $labels.lock_name }}' are timing out"
           runbook_url: docs/reference/operations.md#lockcontention
 
+      # Keep the threshold below max-waiters.
       - alert: LockWaitersPileUp
-        expr: max by (job, lock_name) (lock_waiting) > 100
+        expr: max by (job, lock_name) (lock_waiting) > 50
         for: 5m
         labels:
           severity: warning

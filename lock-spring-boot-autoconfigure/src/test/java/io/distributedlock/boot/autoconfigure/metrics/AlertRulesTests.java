@@ -89,7 +89,7 @@ class AlertRulesTests {
 				unserved("a job that nobody runs", 4620).with(BUSY, rising(EVER)).fires("LockAlwaysRefused", 2),
 				unserved("starving", 540).with(TIMED_OUT, rising(EVER)).fires("LockStarving", 2),
 				new Day("contention", 780).with(TIMED_OUT, rising(EVER)).fires("LockContention", 2),
-				new Day("waiters", 360).with("lock_waiting", (t) -> (t > BEGIN) ? 150 : 0)
+				new Day("waiters at the limit of the guide", 360).with("lock_waiting", (t) -> (t > BEGIN) ? 100 : 0)
 					.fires("LockWaitersPileUp", 2));
 	}
 
