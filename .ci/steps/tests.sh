@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the test command of README.md. With "gate" or "all", it runs only the tests that this level adds to the one below.
-# With "release", it runs those of the level "all" in the sample, on message brokers, and in applications on Spring Boot 3.
-# With "variants", it runs the tests that "all" omits because they have the tag "release".
+# With "release", it runs the tests that "all" omits: those with the tag "release", and those of the level "all" in the
+# sample, on message brokers, and in applications on Spring Boot 3.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
@@ -24,13 +24,11 @@ case ${1:-} in
   all)
     run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS & !release" -Dskip.release-tests -Dmaven.javadoc.skip
     ;;
-  variants)
-    run_tests variants "${MVN[@]}" verify -Pall "$FULL_TAGS & release" -Dskip.release-tests -Dmaven.javadoc.skip
-    ;;
   release)
-    run_tests release "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests
+    run_tests release-tag "${MVN[@]}" verify -Pall "$FULL_TAGS & release" -Dskip.release-tests -Dmaven.javadoc.skip
+    run_tests release-modules "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
-  *) fail "usage: tests.sh [gate | all | variants | release]" ;;
+  *) fail "usage: tests.sh [gate | all | release]" ;;
 esac
 [[ -z $(kotlin_daemons | grep -vxFf "$work/daemons") ]] || fail "the build left a Kotlin daemon running"

@@ -37,7 +37,6 @@ import static org.awaitility.Awaitility.await;
  * Locks whose ttl is longer than any session that the server allows.
  */
 @Tag("all")
-@Tag("release")
 class LongTtlTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(LongTtlTests.class);
@@ -99,6 +98,7 @@ class LongTtlTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void aHolderKeepsItsLockThoughItsSessionEndsAndCanRenewAndReleaseIt() throws Exception {
 		ZooKeeperLockStore store = store("jvm-1");
 		ZooKeeperLockStore other = store("jvm-2");
@@ -134,6 +134,7 @@ class LongTtlTests {
 	}
 
 	@Test
+	@Tag("gate")
 	void theLockOfADeadJvmIsKeptForItsTtlAndThenFreeAlsoForAJvmThatHasNeverSeenIt() throws InterruptedException {
 		ZooKeeperLockStore dead = store("jvm-1");
 		long began = System.nanoTime();

@@ -29,7 +29,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The contract of all stores, on a Cluster of three primaries with a replica each.
  */
 @Tag("all")
-@Tag("release")
 class RedisClusterContractTests extends LockStoreContractTests
 		implements RealTimeBench, OutcomesInGate, SignalContractTests, MessageContractTests, InspectQueueContractTests,
 		SharedContractTests, DowngradeContractTests, PermitContractTests, FairContractTests, MultiContractTests {

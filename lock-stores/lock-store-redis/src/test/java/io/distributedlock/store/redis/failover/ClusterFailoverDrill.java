@@ -40,6 +40,10 @@ class ClusterFailoverDrill {
 	@EnumSource
 	@Execution(ExecutionMode.CONCURRENT)
 	void formerPrimaryGrantsNoLocks(Fault fault) {
+		run(fault, ROUNDS);
+	}
+
+	void run(Fault fault, int rounds) {
 		List<Running> running = new ArrayList<>();
 		try (RedisClusterGroup redis = RedisClusterGroup.start()) {
 			try {
@@ -52,7 +56,7 @@ class ClusterFailoverDrill {
 					}
 				}
 				List<RedisServerProcess> shard = List.of(redis.nodes().get(0), redis.nodes().get(3));
-				for (int round = 0; round < ROUNDS; round++) {
+				for (int round = 0; round < rounds; round++) {
 					failOver(fault, shard.get(round % 2), shard.get((round + 1) % 2));
 				}
 			}
@@ -61,7 +65,7 @@ class ClusterFailoverDrill {
 			}
 		}
 		this.workloads
-			.forEach((variant, workload) -> logger.info("{} x {}, {}: {}", ROUNDS, fault, variant, workload.figures()));
+			.forEach((variant, workload) -> logger.info("{} x {}, {}: {}", rounds, fault, variant, workload.figures()));
 		this.workloads.forEach((variant, workload) -> SentinelExperiment.verify(variant, workload.figures()));
 	}
 

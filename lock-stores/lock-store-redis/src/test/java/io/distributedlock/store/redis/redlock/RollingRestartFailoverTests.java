@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Rule R15: the short version of {@link RollingRestartDrill}.
  */
 @Tag("all")
-@Tag("release")
 class RollingRestartFailoverTests {
 
 	@ParameterizedTest
