@@ -29,15 +29,15 @@
 #
 #   --only NAME,...            scenarios, such as 20x4,100x8
 #   --contenders NAME,...      contenders, such as ours,ours-fair,mixed; with --only, each runs in each selected scenario
-#   --store NAME               redis (default), postgres, mysql or mariadb
+#   --store NAME               redis (default), postgres, mysql, mariadb, etcd or zookeeper
 #   --rounds N                 how often each measurement is repeated (default: 1)
 #   --seconds N                the length of each measurement (default: 6)
 #   --warm-up SECONDS          the warm-up of a new JVM (default: 8)
 #
-# "shop" accepts --round-trip, --jvm, --out (default: target/benchmarks/shop/results.json) and these options:
+# "shop" accepts --round-trip, --release, --jvm, --out (default: target/benchmarks/shop/results.json) and these options:
 #
 #   --only NAME,...            scenarios, such as hot,hot-read-20
-#   --contenders NAME,...      ours, redisson, si or native
+#   --contenders NAME,...      ours, release, redisson, si or native
 #   --store NAME               redis (default), or postgres for locks on the application's pool
 #   --rounds N                 the measured rounds (default: 9)
 #   --turn MILLISECONDS        the time in which a contender begins new requests (default: 1000)

@@ -6,7 +6,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 
-import io.distributedlock.benchmarks.plan.FleetLock;
 import org.redisson.Redisson;
 import org.redisson.api.RPermitExpirableSemaphore;
 import org.redisson.api.RedissonClient;
@@ -45,14 +44,15 @@ final class RedissonLocks implements LockClient {
 		return (key, kind, waitTime, section) -> switch (kind) {
 			case ORDINARY -> PeerClients.tryRun(locks.lock(key), waitTime, section);
 			case FAIR -> PeerClients.tryRun(locks.fairLock(key), waitTime, section);
-			case SEMAPHORE -> locks.tryRunWithPermit(key, waitTime, section);
+			case SEMAPHORE, LARGE_SEMAPHORE -> locks.tryRunWithPermit(key, kind.permits(), waitTime, section);
 		};
 	}
 
-	private boolean tryRunWithPermit(String key, Duration waitTime, Runnable section) throws InterruptedException {
+	private boolean tryRunWithPermit(String key, int permits, Duration waitTime, Runnable section)
+			throws InterruptedException {
 		RPermitExpirableSemaphore semaphore = this.semaphores.computeIfAbsent(key, (absent) -> {
 			RPermitExpirableSemaphore created = this.redisson.getPermitExpirableSemaphore(this.prefix + key);
-			created.trySetPermits(FleetLock.SEMAPHORE.permits());
+			created.trySetPermits(permits);
 			return created;
 		});
 		String permit = semaphore.tryAcquire(waitTime.toMillis(), 30_000, TimeUnit.MILLISECONDS);

@@ -15,7 +15,7 @@ import io.distributedlock.benchmarks.plan.Library;
 /**
  * The options of {@code run.sh fleet}.
  *
- * @param store Redis or a database
+ * @param store the store
  * @param scenarios the selected scenarios
  * @param contenders the selected contenders
  * @param allCombinations whether each contender runs in each scenario
@@ -46,7 +46,7 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 		Options.requireKnown("scenario", only, FleetScenario.ALL.stream().map(FleetScenario::id).toList());
 		Group store = store(values.getOrDefault("--store", "redis"));
 		List<FleetContender> available = FleetContender.ALL.stream()
-			.filter((each) -> !each.libraries().contains((store == Group.REDIS) ? Library.NATIVE : Library.REDISSON))
+			.filter((each) -> supports(each.libraries().get(0), store))
 			.toList();
 		Options.requireKnown("contender", names, available.stream().map(FleetContender::id).toList());
 		String release = values.get("--release");
@@ -67,8 +67,18 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 				contenders, !only.isEmpty() && !names.isEmpty(), Options.number(values, "--rounds", 1, 1), common);
 	}
 
+	private static boolean supports(Library library, Group store) {
+		return switch (library) {
+			case REDISSON -> store == Group.REDIS;
+			case NATIVE -> store.isDatabase();
+			case SPRING_INTEGRATION -> store == Group.REDIS || store.isDatabase();
+			default -> true;
+		};
+	}
+
 	private static Group store(String id) {
-		List<Group> stores = List.of(Group.REDIS, Group.POSTGRES, Group.MYSQL, Group.MARIADB);
+		List<Group> stores = List.of(Group.REDIS, Group.POSTGRES, Group.MYSQL, Group.MARIADB, Group.ETCD,
+				Group.ZOOKEEPER);
 		List<String> ids = stores.stream().map(Group::id).toList();
 		Options.requireKnown("store", List.of(id), ids);
 		return stores.get(ids.indexOf(id));

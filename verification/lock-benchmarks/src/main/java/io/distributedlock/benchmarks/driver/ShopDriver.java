@@ -37,11 +37,13 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * Sends requests to two instances of the shop. All contenders share these JVMs, because
- * such an application needs minutes to warm up.
+ * such an application needs minutes to warm up. Only a release has separate JVMs.
  */
 public final class ShopDriver {
 
 	static final Contender OURS = Contender.of(Library.OURS, Client.DEFAULT);
+
+	static final Contender RELEASE = Contender.of(Library.RELEASE, Client.DEFAULT);
 
 	private static final int INSTANCES = 2;
 
@@ -70,9 +72,9 @@ public final class ShopDriver {
 
 	private final JdbcTemplate database;
 
-	private final Team team;
+	private final Shop current;
 
-	private final long[] ports;
+	private final Shop release;
 
 	private long confirmedSales;
 
@@ -94,13 +96,26 @@ public final class ShopDriver {
 		cleanUp.push(toRedis::close);
 		Network toPostgres = new Network(postgres.port(), options.common().roundTrip());
 		cleanUp.push(toPostgres::close);
-		this.team = new Team(OURS, options.database() ? Group.POSTGRES : Group.REDIS, toRedis.port(),
-				Group.POSTGRES.jdbcUrl(toPostgres.port()), new ClassPath(System.getProperty("java.class.path"), null),
-				options.common(), ShopWorker.class, Team.newSharedFile());
-		cleanUp.push(this.team::stop);
-		this.team.launch(INSTANCES);
-		this.team.awaitLaunched();
-		this.ports = queryInstances(ShopWorker.PORT);
+		this.current = launch(OURS, toRedis, toPostgres, cleanUp);
+		this.release = options.contenders().contains(RELEASE) ? launch(RELEASE, toRedis, toPostgres, cleanUp)
+				: this.current;
+	}
+
+	private Shop launch(Contender version, Network toRedis, Network toPostgres, Deque<Runnable> cleanUp)
+			throws IOException {
+		Options common = this.options.common();
+		Team team = new Team(version, this.options.database() ? Group.POSTGRES : Group.REDIS, toRedis.port(),
+				Group.POSTGRES.jdbcUrl(toPostgres.port()),
+				new ClassPath(System.getProperty("java.class.path"), common.release()), common, ShopWorker.class,
+				Team.newSharedFile());
+		cleanUp.push(team::stop);
+		team.launch(INSTANCES);
+		team.awaitLaunched();
+		return new Shop(team, queryInstances(team, ShopWorker.PORT));
+	}
+
+	private Shop shop(Contender contender) {
+		return contender.equals(RELEASE) ? this.release : this.current;
 	}
 
 	/**
@@ -161,15 +176,16 @@ public final class ShopDriver {
 	private Sample turn(ShopScenario scenario, Contender contender, Duration length)
 			throws IOException, InterruptedException {
 		this.database.execute("SELECT pg_stat_statements_reset()");
-		long compiled = compilerMillis();
+		Team team = shop(contender).team();
+		long compiled = compilerMillis(team);
 		LongSupplier serverCpu = cpuTimer(this.servers.stream().flatMap((each) -> each.processes().stream()).toList());
-		LongSupplier applicationCpu = cpuTimer(this.team.jvms(INSTANCES).stream().map(Process::toHandle).toList());
+		LongSupplier applicationCpu = cpuTimer(team.jvms(INSTANCES).stream().map(Process::toHandle).toList());
 		LongSupplier driverCpu = cpuTimer(List.of(ProcessHandle.current()));
 		long start = System.nanoTime();
 		LongSummaryStatistics responses = load(scenario, contender, start + length.toNanos());
 		Sample sample = new Sample(scenario.id(), contender, responses.getCount(), System.nanoTime() - start,
 				responses.getSum(), applicationCpu.getAsLong(), serverCpu.getAsLong(), driverCpu.getAsLong(),
-				compilerMillis() - compiled, queryDatabase(STATEMENTS));
+				compilerMillis(team) - compiled, queryDatabase(STATEMENTS));
 		this.confirmedSales += sample.requests() * scenario.sales();
 		long stored = queryDatabase("SELECT sum(sold) FROM product");
 		if (stored != this.confirmedSales) {
@@ -184,10 +200,11 @@ public final class ShopDriver {
 	 */
 	private LongSummaryStatistics load(ShopScenario scenario, Contender contender, long end)
 			throws IOException, InterruptedException {
+		Library library = contender.equals(RELEASE) ? Library.OURS : contender.library();
 		List<Callable<LongSummaryStatistics>> callers = new ArrayList<>();
 		for (int i = 0; i < scenario.connections(); i++) {
 			URL url = URI
-				.create("http://127.0.0.1:" + this.ports[i % INSTANCES] + scenario.request(contender.library()))
+				.create("http://127.0.0.1:" + shop(contender).ports()[i % INSTANCES] + scenario.request(library))
 				.toURL();
 			callers.add(() -> requestUntil(url, end));
 		}
@@ -230,22 +247,25 @@ public final class ShopDriver {
 		};
 	}
 
-	private long compilerMillis() throws IOException {
-		return Arrays.stream(queryInstances(ShopWorker.COMPILER_MILLIS)).sum();
+	private static long compilerMillis(Team team) throws IOException {
+		return Arrays.stream(queryInstances(team, ShopWorker.COMPILER_MILLIS)).sum();
 	}
 
-	private long[] queryInstances(String line) throws IOException {
+	private static long[] queryInstances(Team team, String line) throws IOException {
 		long[] replies = new long[INSTANCES];
 		for (int i = 0; i < INSTANCES; i++) {
-			Process jvm = this.team.jvms(INSTANCES).get(i);
+			Process jvm = team.jvms(INSTANCES).get(i);
 			Team.send(jvm, line);
-			replies[i] = Long.parseLong(this.team.reply(jvm));
+			replies[i] = Long.parseLong(team.reply(jvm));
 		}
 		return replies;
 	}
 
 	private long queryDatabase(String sql) {
 		return Objects.requireNonNull(this.database.queryForObject(sql, Long.class));
+	}
+
+	private record Shop(Team team, long[] ports) {
 	}
 
 }

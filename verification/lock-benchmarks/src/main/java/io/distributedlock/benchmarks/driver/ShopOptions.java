@@ -26,7 +26,7 @@ public record ShopOptions(boolean database, List<ShopScenario> scenarios, List<C
 		Options common) {
 
 	private static final Set<String> NAMES = Set.of("--only", "--contenders", "--rounds", "--turn", "--warm-up",
-			"--round-trip", "--jvm", "--out", "--store");
+			"--round-trip", "--jvm", "--out", "--store", "--release");
 
 	/**
 	 * Reads options. If an option is repeated, the last value applies.
@@ -38,9 +38,11 @@ public record ShopOptions(boolean database, List<ShopScenario> scenarios, List<C
 		String store = values.getOrDefault("--store", "redis");
 		Options.requireKnown("store", List.of(store), List.of("redis", "postgres"));
 		boolean database = store.equals("postgres");
+		String release = values.get("--release");
 		List<Contender> contenders = select("contender", Options.split(values, "--contenders", ","),
-				Stream.of(Library.OURS, Library.REDISSON, Library.SPRING_INTEGRATION, Library.NATIVE)
+				Stream.of(Library.OURS, Library.RELEASE, Library.REDISSON, Library.SPRING_INTEGRATION, Library.NATIVE)
 					.filter((library) -> !database || library != Library.REDISSON)
+					.filter((library) -> release != null || library != Library.RELEASE)
 					.map((library) -> Contender.of(library, Client.DEFAULT))
 					.toList(),
 				Contender::id);
@@ -48,7 +50,8 @@ public record ShopOptions(boolean database, List<ShopScenario> scenarios, List<C
 				? Stream.concat(ShopScenario.COMPARED.stream(), ShopScenario.GROWTH.stream()).toList()
 				: ShopScenario.COMPARED;
 		Options common = new Options(List.of(), Duration.ofMillis(Options.number(values, "--turn", 1000, 1)),
-				Duration.ofSeconds(Options.number(values, "--warm-up", 180, 0)), Options.roundTrip(values), null,
+				Duration.ofSeconds(Options.number(values, "--warm-up", 180, 0)), Options.roundTrip(values),
+				(release != null) ? Path.of(release).toAbsolutePath().normalize() : null,
 				Options.split(values, "--jvm", " +"),
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());
 		return new ShopOptions(

@@ -15,11 +15,12 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 	/** All contenders in the order of a run. */
 	public static final List<FleetContender> ALL = List.of(of(FleetLock.ORDINARY, Library.OURS),
 			of(FleetLock.FAIR, Library.OURS), of(FleetLock.SEMAPHORE, Library.OURS),
-			of(FleetLock.ORDINARY, Library.RELEASE), of(FleetLock.FAIR, Library.RELEASE),
-			of(FleetLock.ORDINARY, Library.OURS, Library.RELEASE), of(FleetLock.FAIR, Library.OURS, Library.RELEASE),
-			of(FleetLock.SEMAPHORE, Library.OURS, Library.RELEASE), of(FleetLock.ORDINARY, Library.REDISSON),
-			of(FleetLock.FAIR, Library.REDISSON), of(FleetLock.SEMAPHORE, Library.REDISSON),
-			of(FleetLock.ORDINARY, Library.SPRING_INTEGRATION), of(FleetLock.ORDINARY, Library.NATIVE));
+			of(FleetLock.LARGE_SEMAPHORE, Library.OURS), of(FleetLock.ORDINARY, Library.RELEASE),
+			of(FleetLock.FAIR, Library.RELEASE), of(FleetLock.ORDINARY, Library.OURS, Library.RELEASE),
+			of(FleetLock.FAIR, Library.OURS, Library.RELEASE), of(FleetLock.SEMAPHORE, Library.OURS, Library.RELEASE),
+			of(FleetLock.ORDINARY, Library.REDISSON), of(FleetLock.FAIR, Library.REDISSON),
+			of(FleetLock.SEMAPHORE, Library.REDISSON), of(FleetLock.ORDINARY, Library.SPRING_INTEGRATION),
+			of(FleetLock.ORDINARY, Library.NATIVE));
 
 	private static FleetContender of(FleetLock kind, Library... libraries) {
 		return new FleetContender(List.of(libraries), kind);
@@ -40,7 +41,8 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 	}
 
 	private String suffix(String separator) {
-		return (this.kind != FleetLock.ORDINARY) ? separator + this.kind.name().toLowerCase(Locale.ROOT) : "";
+		return (this.kind != FleetLock.ORDINARY)
+				? separator + this.kind.name().toLowerCase(Locale.ROOT).replace('_', '-') : "";
 	}
 
 	/**
@@ -55,11 +57,14 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 	 * about twice as long.
 	 */
 	public boolean runsByDefault(FleetScenario scenario) {
+		if (this.kind == FleetLock.LARGE_SEMAPHORE) {
+			return false;
+		}
 		if (scenario.hasRate()) {
 			return this.libraries.equals(List.of(Library.OURS)) || this.libraries.contains(Library.REDISSON);
 		}
 		return this.kind != FleetLock.SEMAPHORE && switch (scenario.id()) {
-			case "3x4" -> false;
+			case "3x4", "4x25" -> false;
 			case "10x4", "100x4" -> id().equals("ours");
 			case "20x4", "80x4" -> !needsRelease() || this.kind == FleetLock.ORDINARY;
 			case "100x8" -> !needsRelease() || this.kind == FleetLock.FAIR;

@@ -12,13 +12,20 @@ public enum FleetLock {
 	FAIR,
 
 	/** A semaphore. */
-	SEMAPHORE;
+	SEMAPHORE,
+
+	/** A semaphore with so many permits that the store can limit its throughput. */
+	LARGE_SEMAPHORE;
 
 	/**
 	 * Returns how many callers can hold the lock together.
 	 */
 	public int permits() {
-		return (this == SEMAPHORE) ? 3 : 1;
+		return switch (this) {
+			case ORDINARY, FAIR -> 1;
+			case SEMAPHORE -> 3;
+			case LARGE_SEMAPHORE -> 50;
+		};
 	}
 
 }

@@ -16,8 +16,9 @@ public record FleetScenario(int instances, int threads, int holdMillis, int paus
 
 	/** In ascending order of size, because a JVM never removes an instance. */
 	public static final List<FleetScenario> ALL = List.of(new FleetScenario(3, 4, 1, 0), new FleetScenario(3, 8, 1, 0),
-			rush(100), rush(200), rush(400), rush(2000), new FleetScenario(10, 4, 1, 0), new FleetScenario(20, 4, 1, 0),
-			new FleetScenario(80, 4, 1, 0), new FleetScenario(100, 4, 1, 0), new FleetScenario(100, 8, 2, 1000));
+			new FleetScenario(4, 25, 1, 0), rush(100), rush(200), rush(400), rush(2000), new FleetScenario(10, 4, 1, 0),
+			new FleetScenario(20, 4, 1, 0), new FleetScenario(80, 4, 1, 0), new FleetScenario(100, 4, 1, 0),
+			new FleetScenario(100, 8, 2, 1000));
 
 	/**
 	 * Creates a scenario in which each thread waits for a reply before its next call.

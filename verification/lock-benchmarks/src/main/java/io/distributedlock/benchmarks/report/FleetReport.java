@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.report.FleetResults.Row;
 
@@ -84,7 +85,7 @@ public final class FleetReport {
 		DocsPage.requireOneEnvironment(runs.stream().map(FleetResults::environment).toList());
 		Map<Boolean, List<Row>> onRedis = runs.stream()
 			.flatMap((run) -> run.rows().stream())
-			.filter((row) -> !row.scenario().hasRate())
+			.filter((row) -> !row.scenario().hasRate() && !isLargeSemaphore(row))
 			.collect(Collectors.partitioningBy(Row::onRedis));
 		List<Row> redis = onRedis.getOrDefault(true, List.of());
 		List<Row> databases = onRedis.getOrDefault(false, List.of());
@@ -107,7 +108,14 @@ public final class FleetReport {
 			.toList());
 	}
 
+	private static boolean isLargeSemaphore(Row row) {
+		return row.contender().kind() == FleetLock.LARGE_SEMAPHORE;
+	}
+
 	private static String heading(FleetResults run) {
+		if (run.rows().stream().allMatch(FleetReport::isLargeSemaphore)) {
+			return "Large semaphore on " + run.rows().get(0).server();
+		}
 		boolean rush = run.rows().stream().allMatch((row) -> row.scenario().hasRate());
 		return (rush ? "Overload on " : "") + run.rows().get(0).server();
 	}

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.benchmarks.plan.Contender;
@@ -73,7 +74,17 @@ public record ShopResults(Environment environment, List<Sample> samples) {
 			.distinct()
 			.forEach((rounds) -> rows.add(row(rounds)));
 		return Report.markdown(rows, 3, true) + "\n- " + this.environment.machine() + ", "
-				+ this.environment.measuredNetwork() + "\n";
+				+ this.environment.measuredNetwork() + "\n" + toRelease();
+	}
+
+	private String toRelease() {
+		return this.samples.stream()
+			.map((sample) -> rounds(sample.scenario(), Library.OURS))
+			.distinct()
+			.filter((ours) -> !ours.isEmpty() && !rounds(ours.get(0).scenario(), Library.RELEASE).isEmpty())
+			.map((ours) -> "- %s, ours to the release: %s\n".formatted(ours.get(0).scenario(),
+					toFastest(ours, Library.RELEASE)))
+			.collect(Collectors.joining());
 	}
 
 	private List<Sample> rounds(String scenario, Library library) {
@@ -95,7 +106,11 @@ public record ShopResults(Environment environment, List<Sample> samples) {
 	}
 
 	private String toFasterPeer(List<Sample> rounds) {
-		return Stream.of(Library.REDISSON, Library.SPRING_INTEGRATION)
+		return toFastest(rounds, Library.REDISSON, Library.SPRING_INTEGRATION);
+	}
+
+	private String toFastest(List<Sample> rounds, Library... others) {
+		return Stream.of(others)
 			.map((library) -> rounds(rounds.get(0).scenario(), library))
 			.filter((peer) -> !peer.isEmpty())
 			// The last round of a failed run is incomplete.

@@ -83,8 +83,8 @@ class OptionsTests {
 	void mixedFleetNeedsARelease() {
 		Path out = Path.of("results.json");
 		assertThat(FleetOptions.parse(List.of(), out).contenders()).map(FleetContender::id)
-			.containsExactly("ours", "ours-fair", "ours-semaphore", "redisson", "redisson-fair", "redisson-semaphore",
-					"si");
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "ours-large-semaphore", "redisson", "redisson-fair",
+					"redisson-semaphore", "si");
 		assertThat(FleetOptions.parse(List.of("--release", "old"), out).contenders()).map(FleetContender::id)
 			.contains("release", "mixed");
 		assertThatIllegalArgumentException().isThrownBy(() -> FleetOptions.parse(List.of("--contenders", "mixed"), out))
@@ -95,7 +95,21 @@ class OptionsTests {
 	void fleetOnADatabaseHasThePeersOfThatStore() {
 		assertThat(FleetOptions.parse(List.of("--store", "mysql"), Path.of("results.json")).contenders())
 			.map(FleetContender::id)
-			.containsExactly("ours", "ours-fair", "ours-semaphore", "si", "native");
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "ours-large-semaphore", "si", "native");
+	}
+
+	@Test
+	void fleetOnEtcdHasNoPeers() {
+		assertThat(FleetOptions.parse(List.of("--store", "etcd"), Path.of("results.json")).contenders())
+			.map(FleetContender::id)
+			.containsExactly("ours", "ours-fair", "ours-semaphore", "ours-large-semaphore");
+	}
+
+	@Test
+	void shopIncludesAReleaseOnlyOnRequest() {
+		Path out = Path.of("results.json");
+		assertThat(ShopOptions.parse(List.of(), out).contenders()).doesNotContain(ShopDriver.RELEASE);
+		assertThat(ShopOptions.parse(List.of("--release", "old"), out).contenders()).contains(ShopDriver.RELEASE);
 	}
 
 	private static Options parse(String... arguments) {

@@ -35,7 +35,7 @@ class FleetReportTests {
 		Path file = directory.resolve("results.json");
 		this.results.write(file);
 		FleetReport.write(List.of(FleetResults.read(file)), page, directory.resolve("tables.md"));
-		assertThat(page).content().contains("(benchmarks/fleet.svg)", "(benchmarks/new-4.svg)");
+		assertThat(page).content().contains("(benchmarks/fleet.svg)", "(benchmarks/rush.svg)");
 		assertThat(directory.resolve("tables.md")).content().contains("| 80x4 | mixed | 700 | 900 |");
 		Document chart = DocumentBuilderFactory.newInstance()
 			.newDocumentBuilder()
@@ -69,6 +69,18 @@ class FleetReportTests {
 		FleetReport.write(List.of(new FleetResults(this.results.environment(), List.of(rush))), page, tables);
 		assertThat(tables).content().contains("| 80x4 | mixed |", "| rush-100 | ours-semaphore | 100 |");
 		assertThat(directory.resolve("benchmarks/rush.svg")).content().containsOnlyOnce("<circle");
+	}
+
+	@Test
+	void largeSemaphoreReplacesNoOtherResults(@TempDir Path directory) throws Exception {
+		Path page = directory.resolve("benchmarks.md");
+		Path tables = directory.resolve("tables.md");
+		FleetReport.write(List.of(this.results), page, tables);
+		String chart = Files.readString(directory.resolve("benchmarks/fleet.svg"));
+		Row row = row("ours-large-semaphore", 900, 60, 0);
+		FleetReport.write(List.of(new FleetResults(this.results.environment(), List.of(row))), page, tables);
+		assertThat(tables).content().contains("| 80x4 | mixed |", "## Large semaphore on Redis");
+		assertThat(directory.resolve("benchmarks/fleet.svg")).hasContent(chart);
 	}
 
 	private static Row onDatabase(String id, double calls, double longestWait, long timeouts) {

@@ -25,6 +25,12 @@ class ShopResultsTests {
 	}
 
 	@Test
+	void releaseHasASeparateRatio() {
+		assertThat(table(sample(Library.OURS, 100), sample(Library.RELEASE, 200), sample(Library.REDISSON, 50)))
+			.contains("| hot | ours | 2.00 ", "- hot, ours to the release: 0.50 ");
+	}
+
+	@Test
 	void incompleteRoundIsLeftOutOfTheRatio() {
 		assertThat(table(sample(Library.OURS, 100), sample(Library.REDISSON, 50), sample(Library.OURS, 10)))
 			.contains("| hot | ours | 2.00 (2.00 to 2.00) |");
