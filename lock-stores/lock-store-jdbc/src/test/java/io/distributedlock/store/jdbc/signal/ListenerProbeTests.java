@@ -80,6 +80,7 @@ class ListenerProbeTests {
 				}
 				return switch (called.getName()) {
 					case "getAutoCommit" -> true;
+					case "getNetworkTimeout" -> 0;
 					case "createStatement" -> Proxies.of(Statement.class, (closed, none) -> null);
 					default -> null;
 				};
