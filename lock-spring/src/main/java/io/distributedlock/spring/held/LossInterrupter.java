@@ -1,7 +1,5 @@
 package io.distributedlock.spring.held;
 
-import java.util.concurrent.locks.ReentrantLock;
-
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,18 +14,7 @@ public final class LossInterrupter implements AutoCloseable {
 
 	private final @Nullable LossInterrupter outer = INNERMOST.get();
 
-	private final ReentrantLock guard = new ReentrantLock();
-
-	private final Thread thread = Thread.currentThread();
-
-	// Guarded.
-	private boolean running = true;
-
-	// Guarded. True only if it was this object that set the flag of the thread.
-	private boolean delivered;
-
-	// Guarded. The lock was lost when the flag was set already.
-	private boolean unheard;
+	private final HoldingThread holder = new HoldingThread(Thread.currentThread());
 
 	/**
 	 * Watches locks for the calling thread, until it is closed there.
@@ -35,35 +22,8 @@ public final class LossInterrupter implements AutoCloseable {
 	public static LossInterrupter watch(HeldLocks held) {
 		LossInterrupter interrupter = new LossInterrupter();
 		INNERMOST.set(interrupter);
-		held.onLost((loss) -> interrupter.deliver());
+		held.onLost((loss) -> interrupter.holder.interrupt());
 		return interrupter;
-	}
-
-	private void deliver() {
-		this.guard.lock();
-		try {
-			this.unheard = this.running && this.thread.isInterrupted();
-			if (this.running && !this.unheard) {
-				this.delivered = true;
-				this.thread.interrupt();
-			}
-		}
-		finally {
-			this.guard.unlock();
-		}
-	}
-
-	/** The flag was cleared, which may have stood for this as well. */
-	private void deliverAgain() {
-		this.guard.lock();
-		try {
-			if (this.unheard) {
-				deliver();
-			}
-		}
-		finally {
-			this.guard.unlock();
-		}
 	}
 
 	/**
@@ -78,20 +38,9 @@ public final class LossInterrupter implements AutoCloseable {
 		else {
 			INNERMOST.set(this.outer);
 		}
-		boolean cleared;
-		this.guard.lock();
-		try {
-			this.running = false;
-			cleared = this.delivered;
-			if (cleared) {
-				Thread.interrupted();
-			}
-		}
-		finally {
-			this.guard.unlock();
-		}
+		boolean cleared = this.holder.end();
 		for (LossInterrupter each = this.outer; cleared && each != null; each = each.outer) {
-			each.deliverAgain();
+			each.holder.interruptAgain();
 		}
 	}
 
