@@ -107,17 +107,24 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	protected abstract void answered(Answer answer, long sentAt, long receivedAt);
 
 	/**
+	 * Returns each {@link Answer#kind()} that reports a new or extended grant.
+	 */
+	protected String grantKinds() {
+		return "";
+	}
+
+	/**
 	 * Tells whether the script may make or prolong a grant for it.
 	 */
 	protected boolean mayGrant() {
-		return false;
+		return !grantKinds().isEmpty();
 	}
 
 	/**
 	 * Tells whether the script has done so.
 	 */
 	protected boolean isGrant(Answer answer) {
-		return false;
+		return mayGrant() && grantKinds().indexOf(answer.kind()) >= 0;
 	}
 
 	/**

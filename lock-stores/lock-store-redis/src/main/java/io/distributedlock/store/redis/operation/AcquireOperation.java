@@ -78,13 +78,8 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'G' || answer.kind() == 'g';
+	protected String grantKinds() {
+		return "Gg";
 	}
 
 	@Override

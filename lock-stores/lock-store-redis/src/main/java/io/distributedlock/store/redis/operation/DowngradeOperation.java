@@ -28,13 +28,8 @@ public final class DowngradeOperation extends ShareOperation<DowngradeReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'D';
+	protected String grantKinds() {
+		return "D";
 	}
 
 	@Override

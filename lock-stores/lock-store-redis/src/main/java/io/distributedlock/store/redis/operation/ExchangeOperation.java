@@ -46,13 +46,8 @@ public final class ExchangeOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'S';
+	protected String grantKinds() {
+		return "S";
 	}
 
 	/**

@@ -35,13 +35,8 @@ public final class ExtendOperation extends StoreOperation<ExtendReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'X';
+	protected String grantKinds() {
+		return "X";
 	}
 
 	@Override

@@ -44,13 +44,8 @@ public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'P';
+	protected String grantKinds() {
+		return "P";
 	}
 
 	/**

@@ -33,13 +33,8 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'g';
+	protected String grantKinds() {
+		return "g";
 	}
 
 	@Override

@@ -27,13 +27,8 @@ public final class ShareExtendOperation extends ShareOperation<ExtendReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'X';
+	protected String grantKinds() {
+		return "X";
 	}
 
 	@Override
