@@ -13,7 +13,6 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import org.jspecify.annotations.Nullable;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
@@ -57,13 +56,13 @@ public final class RenewBatch {
 			}
 			else {
 				byTtl.computeIfAbsent(tracked.leaseTime(command.ttl()), (ttl) -> new ArrayList<>())
-					.add(new Item(command, tracked, session, reply));
+					.add(new Item(command, tracked, reply));
 			}
 		}
 		byTtl.forEach((ttl, items) -> {
 			for (int from = 0; from < items.size(); from += READS) {
 				List<Item> part = items.subList(from, Math.min(from + READS, items.size()));
-				new Part(this.context, ttl, part.get(0).command.key(), part).start();
+				new Part(this.context, ttl, part).start();
 			}
 		});
 		return CompletableFuture.allOf(this.replies.toArray(CompletableFuture<?>[]::new))
@@ -81,27 +80,45 @@ public final class RenewBatch {
 		});
 	}
 
-	private record Item(RenewCommand command, TrackedAttempt tracked, Session session,
-			CompletableFuture<RenewReply> reply) {
+	record Item(RenewCommand command, TrackedAttempt tracked, CompletableFuture<RenewReply> reply) {
+
 	}
 
 	/**
 	 * Renewals that share one read.
 	 */
-	private static final class Part extends Operation<Boolean> {
+	abstract static class RenewOperation extends Operation<Boolean> {
 
-		private final List<Item> items;
+		final List<Item> items;
 
-		private final Duration leaseTime;
+		final Duration leaseTime;
 
-		Part(Context context, Duration leaseTime, LockKey any, List<Item> items) {
-			super(context, any, longest(items));
+		RenewOperation(Context context, Duration leaseTime, List<Item> items) {
+			super(context, items.get(0).command.key(),
+					items.stream().map((item) -> item.command.timeout()).max(Duration::compareTo).orElseThrow());
 			this.items = items;
 			this.leaseTime = leaseTime;
 		}
 
-		private static Duration longest(List<Item> items) {
-			return items.stream().map((item) -> item.command.timeout()).max(Duration::compareTo).orElseThrow();
+		@Override
+		protected void beforeFailure(boolean sent) {
+			// The replies follow when the operation itself has failed.
+			whenComplete((done, failure) -> failItems(failure));
+		}
+
+		private void failItems(@Nullable Throwable failure) {
+			if (failure != null) {
+				RenewReply failed = new RenewReply.Failed(this.context.errors().translate(failure));
+				this.items.forEach((item) -> item.reply.complete(failed));
+			}
+		}
+
+	}
+
+	private static final class Part extends RenewOperation {
+
+		Part(Context context, Duration leaseTime, List<Item> items) {
+			super(context, leaseTime, items);
 		}
 
 		@Override
@@ -138,19 +155,6 @@ public final class RenewBatch {
 			}
 			catch (StoreException ex) {
 				item.reply.complete(new RenewReply.Failed(ex));
-			}
-		}
-
-		@Override
-		protected void beforeFailure(boolean sent) {
-			// The replies follow when the operation itself has failed.
-			whenComplete((done, failure) -> failItems(failure));
-		}
-
-		private void failItems(@Nullable Throwable failure) {
-			if (failure != null) {
-				RenewReply failed = new RenewReply.Failed(this.context.errors().translate(failure));
-				this.items.forEach((item) -> item.reply.complete(failed));
 			}
 		}
 

@@ -13,12 +13,12 @@ import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
-import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.etcd.attempts.TrackedAttempt;
 import io.distributedlock.store.etcd.client.Session;
+import io.distributedlock.store.etcd.commands.RenewBatch.Item;
 import io.distributedlock.store.etcd.records.KeyLayout;
 import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.records.ShareRecord;
@@ -65,23 +65,10 @@ public final class ShareRenewBatch {
 			.thenApply((done) -> replies.stream().map(CompletableFuture::join).toList());
 	}
 
-	private record Item(RenewCommand command, TrackedAttempt tracked, CompletableFuture<RenewReply> reply) {
-	}
-
-	/**
-	 * Renewals that share one read.
-	 */
-	private static final class Part extends Operation<Boolean> {
-
-		private final List<Item> items;
-
-		private final Duration leaseTime;
+	private static final class Part extends RenewBatch.RenewOperation {
 
 		Part(Context context, Duration leaseTime, List<Item> items) {
-			super(context, items.get(0).command.key(),
-					items.stream().map((item) -> item.command.timeout()).max(Duration::compareTo).orElseThrow());
-			this.items = items;
-			this.leaseTime = leaseTime;
+			super(context, leaseTime, items);
 		}
 
 		@Override
@@ -97,7 +84,7 @@ public final class ShareRenewBatch {
 					}
 					complete(true);
 				}, this.items.stream()
-					.map((item) -> item.command)
+					.map((item) -> item.command())
 					.flatMap((command) -> Stream.of(layout.record(command.key().id()),
 							layout.share(command.key().id(), command.attempt())))
 					.map((key) -> Op.get(key, GetOption.DEFAULT))
@@ -106,25 +93,26 @@ public final class ShareRenewBatch {
 		}
 
 		private void renewed(Item item, List<KeyValue> record, List<KeyValue> share, Session session, long sentAt) {
-			long end = sentAt + item.command.ttl().toNanos();
+			long end = sentAt + item.command().ttl().toNanos();
 			boolean simple = !record.isEmpty() && !share.isEmpty() && record.get(0).getLease() == session.lease()
-					&& share.get(0).getLease() == session.lease() && item.tracked.session() == session
+					&& share.get(0).getLease() == session.lease() && item.tracked().session() == session
 					&& share.get(0).getModRevision() >= record.get(0).getCreateRevision() && isShared(record.get(0))
 					&& isHeld(share.get(0));
 			if (simple) {
-				item.reply.complete(item.tracked.renewed(record.get(0).getModRevision(), end) ? RenewReply.RENEWED
-						: RenewReply.NOT_OWNER);
+				item.reply()
+					.complete(item.tracked().renewed(record.get(0).getModRevision(), end) ? RenewReply.RENEWED
+							: RenewReply.NOT_OWNER);
 				return;
 			}
-			ShareScripts.renew(this.context, item.command).start().whenComplete((reply, failure) -> {
+			ShareScripts.renew(this.context, item.command()).start().whenComplete((reply, failure) -> {
 				if (failure != null) {
-					item.reply.complete(new RenewReply.Failed(this.context.errors().translate(failure)));
+					item.reply().complete(new RenewReply.Failed(this.context.errors().translate(failure)));
 				}
 				else {
 					if (reply instanceof RenewReply.NotOwner) {
-						item.tracked.finish();
+						item.tracked().finish();
 					}
-					item.reply.complete(reply);
+					item.reply().complete(reply);
 				}
 			});
 		}
@@ -135,19 +123,6 @@ public final class ShareRenewBatch {
 
 		private static boolean isHeld(KeyValue share) {
 			return ShareRecord.decode(share).isHeld();
-		}
-
-		@Override
-		protected void beforeFailure(boolean sent) {
-			// The replies follow when the operation itself has failed.
-			whenComplete((done, failure) -> failItems(failure));
-		}
-
-		private void failItems(@Nullable Throwable failure) {
-			if (failure != null) {
-				RenewReply failed = new RenewReply.Failed(this.context.errors().translate(failure));
-				this.items.forEach((item) -> item.reply.complete(failed));
-			}
 		}
 
 	}
