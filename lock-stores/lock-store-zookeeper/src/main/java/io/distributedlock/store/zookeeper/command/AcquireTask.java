@@ -306,14 +306,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 						.makeBucket(id(), this.session)
 						.thenCompose((made) -> look(this.session))
 					: look(this.session);
-			next.whenComplete((answer, failure) -> {
-				if (failure != null) {
-					this.result.completeExceptionally(failure);
-				}
-				else {
-					this.result.complete(answer);
-				}
-			});
+			forward(next, this.result);
 		}
 
 		@Override

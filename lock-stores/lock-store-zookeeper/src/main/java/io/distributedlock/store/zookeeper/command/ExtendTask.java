@@ -155,14 +155,7 @@ public final class ExtendTask extends KeyTask<ExtendReply> {
 
 		@Override
 		public void refused(int operation, Code code) {
-			look(this.grant).whenComplete((answer, failure) -> {
-				if (failure != null) {
-					this.result.completeExceptionally(failure);
-				}
-				else {
-					this.result.complete(answer);
-				}
-			});
+			forward(look(this.grant), this.result);
 		}
 
 		@Override

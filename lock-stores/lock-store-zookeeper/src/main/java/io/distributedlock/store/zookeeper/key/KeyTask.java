@@ -308,6 +308,17 @@ public abstract class KeyTask<R> {
 		return other.work();
 	}
 
+	protected static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {
+		source.whenComplete((answer, failure) -> {
+			if (failure != null) {
+				target.completeExceptionally(failure);
+			}
+			else {
+				target.complete(answer);
+			}
+		});
+	}
+
 	protected static <T> CompletableFuture<T> done(T value) {
 		return CompletableFuture.completedFuture(value);
 	}
