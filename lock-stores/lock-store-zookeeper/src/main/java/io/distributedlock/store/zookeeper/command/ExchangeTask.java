@@ -114,11 +114,7 @@ public final class ExchangeTask extends KeyTask<ReleaseReply> {
 		return new KeyTransaction(this.context, this.key, grant.keeper(), session, view, List.of(),
 				this.context.holders().delete(id(), session, held))
 			.handOver(others, newcomer)
-			.whenComplete((result, failure) -> {
-				if (failure != null) {
-					grant.unsure();
-				}
-			})
+			.whenComplete((result, failure) -> grant.unsureIfFailed(failure))
 			.thenCompose((result) -> {
 				if (!result.outcome().succeeded()) {
 					return look(grant, session);
@@ -162,11 +158,7 @@ public final class ExchangeTask extends KeyTask<ReleaseReply> {
 		last.add(session.proof());
 		return new KeyTransaction(this.context, this.key, this.keeper, session, view, List.of(), last)
 			.write(rest.released())
-			.whenComplete((result, failure) -> {
-				if (failure != null) {
-					grant.unsure();
-				}
-			})
+			.whenComplete((result, failure) -> grant.unsureIfFailed(failure))
 			.thenCompose((result) -> {
 				if (!result.outcome().succeeded()) {
 					return look(grant, session);

@@ -88,7 +88,7 @@ public final class FairReleaseTask extends KeyTask<ReleaseReply> {
 		return new KeyTransaction(this.context, this.key, this.keeper, session, view, List.of(),
 				this.context.holders().delete(id(), session, held))
 			.handOver(waiting, null)
-			.whenComplete((result, failure) -> unsure(grant, failure != null))
+			.whenComplete((result, failure) -> grant.unsureIfFailed(failure))
 			.thenCompose((result) -> {
 				if (!result.outcome().succeeded()) {
 					return look(grant, session);
@@ -98,12 +98,6 @@ public final class FairReleaseTask extends KeyTask<ReleaseReply> {
 			});
 	}
 
-	private static void unsure(Grant grant, boolean failed) {
-		if (failed) {
-			grant.unsure();
-		}
-	}
-
 	private CompletableFuture<ReleaseReply> pass(Grant grant, Session session, KeyView view, HeldRecord held,
 			Entry next, WaitRecord rest) {
 		long sent = System.nanoTime();
@@ -111,7 +105,7 @@ public final class FairReleaseTask extends KeyTask<ReleaseReply> {
 		List<Op> last = new ArrayList<>(this.context.holders().replace(id(), session, held, record, this.ttl));
 		last.add(session.proof());
 		return new KeyTransaction(this.context, this.key, this.keeper, session, view, List.of(), last).write(rest)
-			.whenComplete((result, failure) -> unsure(grant, failure != null))
+			.whenComplete((result, failure) -> grant.unsureIfFailed(failure))
 			.thenCompose((result) -> {
 				if (!result.outcome().succeeded()) {
 					return look(grant, session);

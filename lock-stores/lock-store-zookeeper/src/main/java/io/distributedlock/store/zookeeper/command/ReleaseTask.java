@@ -66,11 +66,7 @@ public final class ReleaseTask extends KeyTask<ReleaseReply> {
 		CompletableFuture<KeyTransaction.Result> changed = this.command.keepFor().isZero()
 				? transaction.handOver(this.context.living(id(), waiting), null)
 				: transaction.write(waiting.cooling(this.command.keepFor()));
-		return changed.whenComplete((result, failure) -> {
-			if (failure != null) {
-				grant.unsure();
-			}
-		}).thenCompose((result) -> {
+		return changed.whenComplete((result, failure) -> grant.unsureIfFailed(failure)).thenCompose((result) -> {
 			if (!result.outcome().succeeded()) {
 				return look(grant);
 			}

@@ -161,6 +161,12 @@ public final class Grant {
 		this.unsure = true;
 	}
 
+	public void unsureIfFailed(@Nullable Throwable failure) {
+		if (failure != null) {
+			unsure();
+		}
+	}
+
 	/**
 	 * Tells whether the version of the bucket alone shows that the key's node is this
 	 * grant's.
