@@ -8,7 +8,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -84,10 +83,8 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 	}
 
 	private static ThreadPoolExecutor executor(String name) {
-		AtomicInteger number = new AtomicInteger();
 		ThreadPoolExecutor executor = new ThreadPoolExecutor(THREADS, THREADS, 30, TimeUnit.SECONDS,
-				new LinkedBlockingQueue<>(), (task) -> DaemonThreads.withoutValues(task,
-						"distributed-lock-redis-" + name + "-" + number.incrementAndGet()));
+				new LinkedBlockingQueue<>(), DaemonThreads.numbered("distributed-lock-redis-" + name));
 		executor.allowCoreThreadTimeOut(true);
 		return executor;
 	}
