@@ -63,12 +63,7 @@ final class RepeatableCalls {
 			if (again != null) {
 				again.cancel(false);
 			}
-			if (failure != null) {
-				answer.completeExceptionally(failure);
-			}
-			else {
-				answer.complete(value);
-			}
+			Sessions.complete(answer, value, failure);
 		});
 	}
 

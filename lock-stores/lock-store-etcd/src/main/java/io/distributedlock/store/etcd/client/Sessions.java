@@ -347,7 +347,7 @@ public final class Sessions {
 		reply.whenComplete((done, failure) -> timeout.cancel(false));
 	}
 
-	private static <T> void complete(CompletableFuture<T> future, @Nullable T value, @Nullable Throwable failure) {
+	static <T> void complete(CompletableFuture<T> future, @Nullable T value, @Nullable Throwable failure) {
 		if (failure != null) {
 			future.completeExceptionally(failure);
 		}
