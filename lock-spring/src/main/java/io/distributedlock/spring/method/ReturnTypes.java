@@ -205,10 +205,7 @@ public final class ReturnTypes {
 	}
 
 	private static boolean isOneOf(Class<?> type, Set<String> names) {
-		if (names.contains(type.getName())) {
-			return true;
-		}
-		for (Class<?> superclass = type.getSuperclass(); superclass != null; superclass = superclass.getSuperclass()) {
+		for (Class<?> superclass = type; superclass != null; superclass = superclass.getSuperclass()) {
 			if (names.contains(superclass.getName())) {
 				return true;
 			}
