@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-import io.distributedlock.call.PoolWaits;
+import io.distributedlock.call.ForkJoinWaits;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +74,7 @@ public final class LockContext {
 		LockOwner previous = CURRENT.get();
 		CURRENT.set(owner);
 		owner.actingThread(Thread.currentThread());
-		Runnable unbind = PoolWaits.bind();
+		Runnable unbind = ForkJoinWaits.bind();
 		return () -> {
 			unbind.run();
 			owner.actingThread(null);

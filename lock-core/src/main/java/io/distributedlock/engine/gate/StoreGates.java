@@ -217,7 +217,7 @@ public final class StoreGates implements SignalReceiver {
 	 * permit and wants more, or if the caller runs inside the holder's wait
 	 */
 	public KeyGate enter(LockKey key, Waiter waiter) {
-		PoolTask task = ForkJoinTask.inForkJoinPool() ? new PoolTask() : null;
+		ForkJoinCaller task = ForkJoinTask.inForkJoinPool() ? new ForkJoinCaller() : null;
 		KeyGate gate = enter(key, waiter, task);
 		if (task != null) {
 			// The stack is inspected while the store's command is in flight.
@@ -227,7 +227,7 @@ public final class StoreGates implements SignalReceiver {
 	}
 
 	/** Does the same for a caller whose task is already known. */
-	public KeyGate enter(LockKey key, Waiter waiter, @Nullable PoolTask task) {
+	public KeyGate enter(LockKey key, Waiter waiter, @Nullable ForkJoinCaller task) {
 		waiter.key = key;
 		waiter.task = task;
 		LeaseHandle open = openLease(key, waiter.owner);

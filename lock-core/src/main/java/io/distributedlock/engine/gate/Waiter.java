@@ -105,7 +105,7 @@ public final class Waiter {
 	@Nullable LockKey key;
 
 	/** Null outside a {@code ForkJoinPool}. Set before the caller enters a gate. */
-	@Nullable PoolTask task;
+	@Nullable ForkJoinCaller task;
 
 	private Waiter(LockOwner owner, boolean sharesOwner, Profile profile, long now, long commandTimeout,
 			@Nullable Thread thread, @Nullable CompletableFuture<LeaseHandle> future, @Nullable Runnable ahead) {

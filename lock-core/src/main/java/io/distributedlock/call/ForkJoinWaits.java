@@ -9,14 +9,14 @@ import java.util.regex.Pattern;
  * Counts the waits in which a thread of a {@code ForkJoinPool} runs another task. Only
  * the stack distinguishes such a task from a nested call.
  */
-public final class PoolWaits {
+public final class ForkJoinWaits {
 
 	/** The pool's other methods run only the awaited task and its subtasks. */
 	private static final Pattern RUNS_ANY_TASK = Pattern.compile("helpAsyncBlocker|helpJoin|.*[hH]elpQuiesce.*");
 
 	private static final ThreadLocal<Integer> AT_BINDING = ThreadLocal.withInitial(() -> Integer.MAX_VALUE);
 
-	private PoolWaits() {
+	private ForkJoinWaits() {
 	}
 
 	public static int count() {
