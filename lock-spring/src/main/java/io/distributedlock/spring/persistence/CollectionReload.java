@@ -49,11 +49,7 @@ final class CollectionReload {
 	/** A modified collection is left alone if its flush cannot delete unknown rows. */
 	static boolean supports(PersistentCollection<?> collection, CollectionPersister role) {
 		return !(role.isInverse() || role.isOneToMany() || collection instanceof PersistentIdentifierBag)
-				|| !isModified(collection, role);
-	}
-
-	static boolean isModified(PersistentCollection<?> collection, CollectionPersister role) {
-		return collection.isDirty() || collection.getStoredSnapshot() != null && !collection.equalsSnapshot(role);
+				|| !CollectionRows.isModified(collection, role);
 	}
 
 	/** Returns whether the elements have changed. */
@@ -63,7 +59,7 @@ final class CollectionReload {
 		CollectionRows rows = new CollectionRows(this.session, role);
 		List<Row> loaded = CollectionRows.loaded(known, role);
 		boolean replaced = !replace(owner, known, known);
-		boolean modified = replaced || isModified(known, role);
+		boolean modified = replaced || CollectionRows.isModified(known, role);
 		boolean ordered = !modified && known instanceof List && (role.hasOrdering() || role.hasManyToManyOrdering());
 		CollectionKey key = new CollectionKey(role,
 				Objects.requireNonNull(this.context.getCollectionEntry(known).getLoadedKey()));
@@ -145,7 +141,7 @@ final class CollectionReload {
 		int index = replace(types, values, known, fresh);
 		if (index >= 0 && fresh != known) {
 			entry.getPersister().setValue(owner, index, values[index]);
-			replace(types, EntityReload.snapshot(owner, entry), known, fresh);
+			replace(types, StoredForm.snapshot(owner, entry), known, fresh);
 		}
 		return index >= 0;
 	}

@@ -39,11 +39,14 @@ final class CollectionRows {
 		this.elementType = role.getElementType();
 	}
 
+	static boolean isModified(PersistentCollection<?> collection, CollectionPersister role) {
+		return collection.isDirty() || collection.getStoredSnapshot() != null && !collection.equalsSnapshot(role);
+	}
+
 	/** Returns the rows as they were last read or written. */
 	static List<Row> loaded(PersistentCollection<?> collection, CollectionPersister role) {
 		Object snapshot = collection.getStoredSnapshot();
-		return (snapshot != null && CollectionReload.isModified(collection, role)) ? of(snapshot, role)
-				: current(collection, role);
+		return (snapshot != null && isModified(collection, role)) ? of(snapshot, role) : current(collection, role);
 	}
 
 	static List<Row> current(PersistentCollection<?> collection, CollectionPersister role) {

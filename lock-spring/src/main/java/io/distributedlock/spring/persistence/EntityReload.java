@@ -80,7 +80,7 @@ final class EntityReload {
 	private List<Property> properties(Object entity, EntityEntry entry) {
 		EntityPersister persister = entry.getPersister();
 		Object[] values = persister.getValues(entity);
-		Object[] loaded = snapshot(entity, entry);
+		Object[] loaded = StoredForm.snapshot(entity, entry);
 		List<Property> properties = new ArrayList<>();
 		for (int i = 0; i < values.length; i++) {
 			String name = persister.getPropertyNames()[i];
@@ -92,11 +92,6 @@ final class EntityReload {
 			}
 		}
 		return properties;
-	}
-
-	/** A read-only entity has no snapshot, so its values are used. */
-	static Object[] snapshot(Object entity, EntityEntry entry) {
-		return (entry.getLoadedState() != null) ? entry.getLoadedState() : entry.getPersister().getValues(entity);
 	}
 
 	/** Returns false if there is no row. The entity is then detached. */
@@ -130,7 +125,7 @@ final class EntityReload {
 			}
 		}
 		Object[] values = persister.getValues(entity);
-		@Nullable Object[] stored = snapshot(entity, entry);
+		@Nullable Object[] stored = StoredForm.snapshot(entity, entry);
 		boolean conflicts = false;
 		for (Property each : properties) {
 			int i = each.index();

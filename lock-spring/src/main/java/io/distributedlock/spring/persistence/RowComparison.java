@@ -115,7 +115,7 @@ final class RowComparison {
 					.<List<?>>map((row) -> query.row(session, new @Nullable Object[] { row.element(), row.index() }))
 					.toList();
 			}
-			return List.of(query.row(session, EntityReload.snapshot(this.value, this.entry)));
+			return List.of(query.row(session, StoredForm.snapshot(this.value, this.entry)));
 		}
 
 	}

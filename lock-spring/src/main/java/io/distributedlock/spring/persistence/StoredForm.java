@@ -16,6 +16,7 @@ import java.util.Date;
 import java.util.Map;
 import java.util.Optional;
 
+import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.SqlTypes;
@@ -36,6 +37,11 @@ final class StoredForm {
 
 	StoredForm(SessionImplementor session) {
 		this.session = session;
+	}
+
+	/** A read-only entity has no snapshot, so its values are used. */
+	static Object[] snapshot(Object entity, EntityEntry entry) {
+		return (entry.getLoadedState() != null) ? entry.getLoadedState() : entry.getPersister().getValues(entity);
 	}
 
 	/** Hibernate adds these properties, whose columns belong to another mapping. */
