@@ -11,20 +11,29 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockMode;
+import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
@@ -36,6 +45,23 @@ class PoolTaskTests extends EngineFixture {
 
 	private final ForkJoinPool pool = new ForkJoinPool(1);
 
+	private final Logger logger = (Logger) LoggerFactory.getLogger(LockEngine.class);
+
+	private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+
+	@BeforeEach
+	void captureLog() {
+		this.log.start();
+		this.logger.addAppender(this.log);
+		this.logger.setLevel(Level.WARN);
+	}
+
+	@AfterEach
+	void stopCapturingLog() {
+		this.logger.setLevel(null);
+		this.logger.detachAppender(this.log);
+	}
+
 	@AfterEach
 	void stopPool() {
 		this.pool.shutdownNow();
@@ -44,7 +70,7 @@ class PoolTaskTests extends EngineFixture {
 	static Stream<Arguments> conflicts() {
 		LockRequest read = stock().withMode(LockMode.READ);
 		return Stream.of(Arguments.of(stock(), stock()), Arguments.of(stock(), read), Arguments.of(read, stock()),
-				Arguments.of(stock().withPermits(2), stock().withPermits(2)));
+				Arguments.of(stock().withPermits(2), stock()), Arguments.of(stock(), stock().withPermits(2)));
 	}
 
 	@ParameterizedTest
@@ -66,6 +92,7 @@ class PoolTaskTests extends EngineFixture {
 			assertRejected(() -> this.engine.asLock(stock()).tryLock());
 			assertRejected(() -> this.engine.acquireAsync(stock().withOwner(LockContext.owner().forCall("method"))));
 		}));
+		assertWarnedOnce();
 		assertThat(storeIsEmpty()).isTrue();
 	}
 
@@ -89,6 +116,49 @@ class PoolTaskTests extends EngineFixture {
 			return first.release();
 		});
 		holding(stock(), () -> insideWait(() -> assertRejected(() -> this.engine.acquireAll(batch))));
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 3, 30 })
+	void eachTaskAcquiresAnotherPermitAndDoesNotWaitIfNoneIsFree(int permits) throws Exception {
+		LockRequest permit = stock().withPermits(permits).withWaitTime(Duration.ofMinutes(5));
+		Lease other = heldByAnother(this.engine, permit);
+		holding(permit, () -> exhaust(permit, permits - 2));
+		other.close();
+		assertWarnedOnce();
+		assertThat(storeIsEmpty()).isTrue();
+	}
+
+	private void exhaust(LockRequest permit, int free) {
+		insideWait(() -> {
+			if (free == 0) {
+				assertThat(this.log.list).isEmpty();
+				assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> enter(permit));
+				assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> this.engine
+					.acquireAll(List.of(LockRequest.of("order").withWaitTime(Duration.ofMinutes(5)), permit)));
+				return;
+			}
+			Lease lease = this.engine.acquire(permit);
+			enter(permit);
+			exhaust(permit, free - 1);
+			lease.close();
+		});
+	}
+
+	@Test
+	void onlyTasksThatBindOrNameTheHoldersOwnerReenter() throws Exception {
+		LockOwner shared = LockOwner.create("shared");
+		holding(LockRequest.of("order"), () -> bound(shared, () -> {
+			Lease lease = this.engine.acquire(stock());
+			insideWait(() -> bound(shared, () -> enter(stock())));
+			insideWait(() -> enter(stock().withOwner(shared)));
+			insideWait(() -> assertRejected(() -> enter(stock())));
+			lease.close();
+		}));
+		holding(stock(), () -> {
+			LockOwner thread = LockContext.owner();
+			insideWait(() -> bound(thread, () -> enter(stock())));
+		});
 	}
 
 	@Test
@@ -204,6 +274,17 @@ class PoolTaskTests extends EngineFixture {
 			task.run();
 			return true;
 		}).join();
+	}
+
+	private static void bound(LockOwner owner, Runnable work) {
+		LockContext.Scope scope = LockContext.bind(owner);
+		try (scope) {
+			work.run();
+		}
+	}
+
+	private void assertWarnedOnce() {
+		assertThat(this.log.list).singleElement().asString().contains("A task was rejected", "'stock:42'");
 	}
 
 	private void enter(LockRequest request) {

@@ -42,8 +42,13 @@ public final class ForkJoinCaller {
 		ForkJoinCaller holder = lease.task;
 		int holderDepth = (holder != null && holder.thread == this.thread && holder.owner == this.owner)
 				? holder.counted().depth : this.bindingDepth;
-		return holderDepth < counted().depth
+		return holderDepth < counted().depth && !hasBoundSharedOwner()
 				&& (lease.owner() == this.owner || this.owner.enclosingLeases(lease.key()).contains(lease));
+	}
+
+	/** A nested owner is its own body's owner, and only the library binds it. */
+	private boolean hasBoundSharedOwner() {
+		return this.bindingDepth == this.depth && this.owner.forBody() != this.owner;
 	}
 
 }

@@ -252,7 +252,7 @@ public abstract class KeyGate {
 
 	/** Returns whether a caller is entitled to re-enter a hold. Under the mutex. */
 	final boolean mayReenter(Hold held, Waiter waiter, long now) {
-		return held.isHeld(now) && admits(held, waiter) && held.encloses(waiter.owner);
+		return held.isHeld(now) && admits(held, waiter) && held.encloses(waiter.owner) && !waiter.needsOwnPermit;
 	}
 
 	/** Returns whether a caller can re-enter a hold without waiting. Under the mutex. */
@@ -500,6 +500,9 @@ public abstract class KeyGate {
 
 	protected void refuse(Waiter waiter, Effects effects, LockException exception) {
 		if (waiter.refuse(exception)) {
+			if (waiter.needsOwnPermit && waiter.profile.waits()) {
+				effects.then(() -> this.gates.warnOfRejectedTask(this.key, exception));
+			}
 			effects.deliver(waiter);
 		}
 	}

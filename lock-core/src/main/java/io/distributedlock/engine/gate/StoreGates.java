@@ -69,6 +69,8 @@ public final class StoreGates implements SignalReceiver {
 
 	private final Set<String> warnedOfPassedLease = ConcurrentHashMap.newKeySet();
 
+	private final Set<String> warnedOfRejectedTask = ConcurrentHashMap.newKeySet();
+
 	final RateLimit unlockWarnings;
 
 	private final LocalFallback fallback;
@@ -281,6 +283,20 @@ public final class StoreGates implements SignalReceiver {
 		}
 	}
 
+	/**
+	 * The exception is not sufficient, because often no code observes a task's future.
+	 */
+	void warnOfRejectedTask(LockKey key, RuntimeException rejection) {
+		if (this.warnedOfRejectedTask.size() < MAX_WARNINGS && this.warnedOfRejectedTask.add(key.name())) {
+			EngineLog.logger.atWarn()
+				.addKeyValue("lock.key", key.id())
+				.setCause(rejection)
+				.log("A task was rejected and could not wait for the lock '{}', because a ForkJoinPool ran it on the"
+						+ " thread of a waiting holder. Use an executor that is not a ForkJoinPool."
+						+ " This warning is logged once for each lock name.", key.toDisplayString());
+		}
+	}
+
 	LockNotAcquiredException tooManyWaiters(LockKey key) {
 		return Refusals.tooManyWaiters(this.calls, key, this.context.options().maxWaiters());
 	}
@@ -366,7 +382,8 @@ public final class StoreGates implements SignalReceiver {
 	 * @return the gate that decides about the caller, or null if there is no such lease
 	 */
 	private @Nullable KeyGate reenter(LockKey key, Waiter waiter) {
-		List<LeaseHandle> open = openLeases(key, waiter.owner);
+		List<LeaseHandle> open = new ArrayList<>(openLeases(key, waiter.owner));
+		waiter.needsOwnPermit = open.removeIf((held) -> isPermitOfOtherTask(held, waiter)) && open.isEmpty();
 		open.forEach((held) -> rejectOtherTask(held, waiter));
 		Effects effects = new Effects(key);
 		KeyGate deciding = null;
@@ -386,14 +403,21 @@ public final class StoreGates implements SignalReceiver {
 		return deciding;
 	}
 
+	private static boolean isPermitOfOtherTask(LeaseHandle held, Waiter waiter) {
+		return waiter.task != null && waiter.profile.permits() > 1 && held.gate().isShared()
+				&& !held.gate().isForReaders() && waiter.task.runsInsideWaitOf(held);
+	}
+
 	/** Such a task cannot wait either, because the holder resumes only after it. */
-	private static void rejectOtherTask(LeaseHandle held, Waiter waiter) {
+	private void rejectOtherTask(LeaseHandle held, Waiter waiter) {
 		if (waiter.task != null && waiter.task.runsInsideWaitOf(held) && held.isHeld()
 				&& (held.mode() == LockMode.WRITE || !waiter.profile.reads())) {
-			throw new IllegalStateException("Lock '" + held.key().toDisplayString()
+			IllegalStateException rejection = new IllegalStateException("Lock '" + held.key().toDisplayString()
 					+ "' is held by another task on this thread. While that task waits, its ForkJoinPool runs this"
 					+ " task, which would not be excluded. Pass an executor that is not a ForkJoinPool to runAsync"
 					+ " and supplyAsync, and use that executor instead of a parallel stream.");
+			warnOfRejectedTask(held.key(), rejection);
+			throw rejection;
 		}
 	}
 

@@ -107,6 +107,12 @@ public final class Waiter {
 	/** Null outside a {@code ForkJoinPool}. Set before the caller enters a gate. */
 	@Nullable ForkJoinCaller task;
 
+	/**
+	 * The owner's permits belong to tasks that resume only after this caller, so it gets
+	 * a single try for another permit. Set before it enters a gate.
+	 */
+	boolean needsOwnPermit;
+
 	private Waiter(LockOwner owner, boolean sharesOwner, Profile profile, long now, long commandTimeout,
 			@Nullable Thread thread, @Nullable CompletableFuture<LeaseHandle> future, @Nullable Runnable ahead) {
 		this.owner = owner;
@@ -214,7 +220,7 @@ public final class Waiter {
 	}
 
 	boolean waits() {
-		return this.profile.waits() && !this.overLimit;
+		return this.profile.waits() && !this.overLimit && !this.needsOwnPermit;
 	}
 
 	/**
