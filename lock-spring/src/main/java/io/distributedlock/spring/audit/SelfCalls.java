@@ -25,6 +25,7 @@ import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.SpringCalls;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
@@ -56,6 +57,8 @@ final class SelfCalls {
 	private final Map<String, List<LockOperation>> locked;
 
 	private final Set<Body> reached = new HashSet<>();
+
+	private final Set<Method> registered = new HashSet<>();
 
 	private final List<Finding> findings = new ArrayList<>();
 
@@ -134,6 +137,27 @@ final class SelfCalls {
 				|| this.hierarchy.stream().anyMatch((host) -> owner.equals(host) || owner.startsWith(host + "$"));
 	}
 
+	// This is not a finding, which could fail the startup of an existing application.
+	private void warnIfRegistered(Body body, Call call, LockOperation lock) {
+		boolean collects = call.owner().startsWith("java/util/") && call.name().matches("(put|add).*");
+		List<Type> parameters = List.of(Type.getArgumentTypes(call.descriptor()));
+		boolean callable = supertypes(this.type)
+			.anyMatch((view) -> (collects || parameters.contains(Type.getType(view)))
+					&& ClassUtils.hasAtLeastOneMethodWithName(view, lock.method().getName()));
+		if (callable && this.registered.add(lock.method())) {
+			LoggerFactory.getLogger(SelfCalls.class)
+				.warn("{} passes 'this' to {}. Calls of {} through that reference bypass the proxy and do not acquire"
+						+ " the lock '{}'. Move the annotation to a method of another bean, and call that method.",
+						describe(body), call.name(), lock.location(), Printable.of(lock.name()));
+		}
+	}
+
+	private static Stream<Class<?>> supertypes(Class<?> type) {
+		return Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()))
+			.filter((parent) -> parent != Object.class)
+			.flatMap((parent) -> Stream.concat(Stream.of(parent), supertypes(parent)));
+	}
+
 	private static String describe(Body body) {
 		String owner = ClassUtils.getShortName(body.owner().replace('/', '.'));
 		return Arrays.stream(Type.getArgumentTypes(body.descriptor()))
@@ -194,6 +218,10 @@ final class SelfCalls {
 				if (call.receiver() == Known.BEAN
 						|| (call.slots().stream().anyMatch(Value::reachesBean) && isOwnCode(call.owner()))) {
 					follow(call, names);
+				}
+				else if (this.held.isEmpty() && call.slots().contains(Known.BEAN)
+						&& !call.name().matches("(remove|un|dereg).*")) {
+					SelfCalls.this.locked.values().forEach((locks) -> warnIfRegistered(body, call, locks.get(0)));
 				}
 			}
 		}
