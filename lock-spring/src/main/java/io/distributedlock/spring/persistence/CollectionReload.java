@@ -1,5 +1,6 @@
 package io.distributedlock.spring.persistence;
 
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.type.CollectionType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a collection again. An unchanged collection remains in its entity, because the
@@ -46,10 +48,27 @@ final class CollectionReload {
 		this.report = report;
 	}
 
-	/** A modified collection is left alone if its flush cannot delete unknown rows. */
+	/** A modified collection is left alone if its flush cannot displace unknown rows. */
 	static boolean supports(PersistentCollection<?> collection, CollectionPersister role) {
 		return !(role.isInverse() || role.isOneToMany() || collection instanceof PersistentIdentifierBag)
+				|| role.isOneToMany() && role.hasIndex() && (collection instanceof List || !role.isInverse())
 				|| !CollectionRows.isModified(collection, role);
+	}
+
+	/** A mapped getter can return an unmodifiable view or a copy of its collection. */
+	boolean isView(Type type, @Nullable Object value, @Nullable Object collection) {
+		if (!(type instanceof CollectionType plural) || value instanceof PersistentCollection
+				|| !(value instanceof Collection || value instanceof Map) || collection == null) {
+			return false;
+		}
+		CollectionPersister role = role(plural);
+		return role.getAttributeMapping().getPropertyAccess().getGetter().getMember() instanceof Method
+				&& new CollectionRows(this.session, role).isSame(CollectionRows.of(value, role),
+						CollectionRows.of(collection, role), false, Match.SAME::equals);
+	}
+
+	private CollectionPersister role(CollectionType type) {
+		return this.session.getFactory().getMappingMetamodel().getCollectionDescriptor(type.getRole());
 	}
 
 	/** Returns whether the elements have changed. */
@@ -149,8 +168,9 @@ final class CollectionReload {
 	private int replace(Type[] types, Object[] values, PersistentCollection<?> known, PersistentCollection<?> fresh) {
 		for (int i = 0; i < types.length; i++) {
 			boolean unfetched = values[i] == LazyPropertyInitializer.UNFETCHED_PROPERTY;
-			if (types[i] instanceof CollectionType type && type.getRole().equals(known.getRole())
-					&& (unfetched || values[i] == known.getValue())) {
+			if (types[i] instanceof CollectionType type && type.getRole().equals(known.getRole()) && (unfetched
+					|| values[i] == known.getValue()
+					|| isView(type, values[i], known.getValue()) && !CollectionRows.isModified(known, role(type)))) {
 				values[i] = fresh.getValue();
 				return i;
 			}

@@ -35,7 +35,7 @@ final class CollectionRows {
 
 	@SuppressWarnings("removal")
 	CollectionRows(SessionImplementor session, CollectionPersister role) {
-		this.comparison = new ValueComparison(session);
+		this.comparison = new ValueComparison(session, null);
 		this.elementType = role.getElementType();
 	}
 
@@ -54,7 +54,7 @@ final class CollectionRows {
 	}
 
 	// The snapshot of a set is also a map.
-	private static List<Row> of(Object state, CollectionPersister role) {
+	static List<Row> of(Object state, CollectionPersister role) {
 		List<Row> rows = new ArrayList<>();
 		if (state instanceof Map<?, ?> map) {
 			map.forEach((key, element) -> rows.add(new Row(element, role.hasIndex() ? key : null)));

@@ -46,7 +46,7 @@ final class EntityReload {
 		this.context = session.getPersistenceContext();
 		this.collections = collections;
 		this.report = report;
-		this.comparison = new ValueComparison(session);
+		this.comparison = new ValueComparison(session, null);
 	}
 
 	/** Returns whether the application may have changed a column. */
@@ -56,7 +56,8 @@ final class EntityReload {
 				&& properties(entity, entry).stream().anyMatch((each) -> each.modified() && each.updatable());
 	}
 
-	void reload(Object entity) {
+	/** Returns whether the row was changed or deleted. */
+	boolean reload(Object entity) {
 		EntityEntry entry = this.context.getEntry(entity);
 		List<Property> properties = properties(entity, entry);
 		boolean modified = isModified(entity);
@@ -71,10 +72,9 @@ final class EntityReload {
 				throw this.report.conflict(entry, "was deleted");
 			}
 			this.report.deleted(entry);
+			return true;
 		}
-		else if (!restore(entity, properties, modified)) {
-			throw this.report.conflict(entry, "was changed");
-		}
+		return restore(entity, properties, modified);
 	}
 
 	private List<Property> properties(Object entity, EntityEntry entry) {
@@ -114,7 +114,8 @@ final class EntityReload {
 		return true;
 	}
 
-	/** Returns false if there is a conflict. */
+	/** Returns whether the row has changed. */
+	@SuppressWarnings("removal")
 	private boolean restore(Object entity, List<Property> properties, boolean modified) {
 		EntityEntry entry = this.context.getEntry(entity);
 		EntityPersister persister = entry.getPersister();
@@ -126,15 +127,26 @@ final class EntityReload {
 		}
 		Object[] values = persister.getValues(entity);
 		@Nullable Object[] stored = StoredForm.snapshot(entity, entry);
+		// A current version is sufficient if a large object can no longer be read.
+		ValueComparison contents = new ValueComparison(this.session,
+				persister.isVersioned() ? Match.UNKNOWN : Match.DIFFERENT);
 		boolean conflicts = false;
+		boolean changed = false;
 		for (Property each : properties) {
 			int i = each.index();
-			Match row = this.comparison.match(each.type(), each.loaded(), stored[i]);
-			boolean conflict = modified && each.updatable() && isConflict(persister, each, row);
+			Match row = (each.modified() ? contents : this.comparison).match(each.type(), each.loaded(), stored[i]);
+			boolean outdated = row == Match.DIFFERENT && isEditedCopy(each);
+			// The database's value of a read-only property lacks unflushed changes.
+			boolean conflict = outdated
+					? (modified || this.session.getActionQueue().hasAnyQueuedActions())
+							&& this.comparison.match(each.type(), each.value(), stored[i]) == Match.DIFFERENT
+					: modified && each.updatable() && isConflict(persister, each, row);
 			// The application may still refer to an unchanged value, and modify it later.
 			boolean keep = conflict || row == Match.SAME || each.type().isCollectionType();
-			if ((keep || each.modified() || modified && !row.exceeds(Match.ROUNDED)) && values[i] != each.value()) {
-				persister.setValue(entity, i, each.value());
+			if ((keep || each.modified() && !outdated || modified && !row.exceeds(Match.ROUNDED))
+					&& values[i] != each.value() && !this.collections.isView(each.type(), values[i], each.value())) {
+				persister.setValue(entity, i,
+						this.comparison.withReadOnlyParts(each.type(), each.loaded(), each.value(), values[i]));
 			}
 			else if (row == Match.ROUNDED && each.type() instanceof ComponentType type && each.value() != null) {
 				persister.setValue(entity, i,
@@ -146,6 +158,7 @@ final class EntityReload {
 				stored[i] = each.loaded();
 			}
 			conflicts |= conflict;
+			changed |= row == Match.DIFFERENT || row == Match.UNKNOWN && each.type().isComponentType();
 		}
 		if (entity instanceof SelfDirtinessTracker tracker) {
 			tracker.$$_hibernate_clearDirtyAttributes();
@@ -154,7 +167,18 @@ final class EntityReload {
 				.map(Property::name)
 				.forEach(tracker::$$_hibernate_trackChange);
 		}
-		return !conflicts;
+		if (conflicts) {
+			throw this.report.conflict(entry, "was changed");
+		}
+		return changed;
+	}
+
+	/**
+	 * A read-only property only copies the database, unless it cascades to a new entity.
+	 */
+	private boolean isEditedCopy(Property property) {
+		return property.modified() && !property.updatable() && !(property.type().isEntityType()
+				&& property.value() != null && !this.session.contains(property.value()));
 	}
 
 	/** Decides whether a column conflicts with the modified entity. */

@@ -2,11 +2,13 @@ package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -72,7 +74,7 @@ final class RowComparison {
 				.iterator();
 			List<Loaded> differing = new ArrayList<>();
 			for (Loaded each : group) {
-				List<List<?>> stored = rows.next();
+				List<List<?>> stored = each.withoutAdded(session, query, rows.next());
 				List<List<?>> known = each.rows(session, query);
 				if (!stored.equals(known) && !count(stored).equals(count(known))) {
 					List<?> difference = List.of(count(known), count(stored));
@@ -106,6 +108,24 @@ final class RowComparison {
 	 * @param difference the known and the stored rows, if they were found to differ
 	 */
 	record Loaded(Object value, Object persister, EntityEntry entry, List<?> difference) {
+
+		/**
+		 * Saving an element can store its foreign key before its collection is flushed.
+		 */
+		private List<List<?>> withoutAdded(SessionImplementor session, StateQuery query, List<List<?>> stored) {
+			if (!(this.value instanceof PersistentCollection<?> collection && collection.isDirty()
+					&& this.persister instanceof CollectionPersister role && role.isOneToMany())) {
+				return stored;
+			}
+			// Only such collections with an index are compared. It is the last column.
+			Function<List<?>, List<?>> id = (row) -> row.subList(0, row.size() - 1);
+			Set<List<?>> added = new HashSet<>();
+			CollectionRows.current(collection, role)
+				.forEach((row) -> added
+					.add(id.apply(query.row(session, new @Nullable Object[] { row.element(), row.index() }))));
+			rows(session, query).stream().map(id).forEach(added::remove);
+			return stored.stream().filter((row) -> !added.contains(id.apply(row))).toList();
+		}
 
 		private List<List<?>> rows(SessionImplementor session, StateQuery query) {
 			if (this.value instanceof PersistentCollection<?> collection

@@ -2,14 +2,15 @@ package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import io.distributedlock.spring.persistence.RowComparison.Loaded;
 import org.hibernate.Hibernate;
@@ -19,7 +20,10 @@ import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.jpa.event.spi.CallbackRegistry;
+import org.hibernate.jpa.event.spi.CallbackType;
 import org.hibernate.persister.collection.CollectionPersister;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which entities and collections of a session are reloaded for one lock, and in
@@ -65,38 +69,63 @@ final class SessionReload {
 				EntityKey key = entity.entry().getEntityKey();
 				(confirmation.test(key) ? stale : skipped).add(key);
 			}
-			// The owners come last, because @PostLoad can derive a value from a
-			// collection.
-			Set<EntityKey> owners = reloadCollections(selection.and(Predicate.not(skipped::contains)), stale);
-			stale.removeAll(owners);
-			Stream.concat(stale.stream(), owners.stream())
-				.map(this.context::getEntity)
-				.filter((entity) -> entity != null && mayBeStale(entity, this.context.getEntry(entity)))
-				.forEach(this.entities::reload);
+			reload(stale, selection.and(Predicate.not(skipped::contains)));
 		});
 		this.report.compared(selected.size());
 	}
 
-	/** Returns the owners of the collections whose elements have changed. */
-	private Set<EntityKey> reloadCollections(Predicate<EntityKey> selection, Set<EntityKey> staleEntities) {
-		Set<EntityKey> owners = new LinkedHashSet<>();
-		List<Loaded> stale = new ArrayList<>();
-		List<Loaded> others = new ArrayList<>();
+	private void reload(Set<EntityKey> stale, Predicate<EntityKey> selection) {
+		Set<Object> elements = Collections.newSetFromMap(new IdentityHashMap<>());
+		stale.forEach((key) -> elements.add(this.context.getEntity(key)));
+		// The comparison ignores an order that depends on the columns of the elements.
+		Map<Boolean, List<Loaded>> reordered = loadedCollections(selection).stream()
+			.collect(Collectors.partitioningBy((one) -> !stale.isEmpty()
+					&& one.persister() instanceof CollectionPersister role
+					&& (role.hasOrdering() || role.hasManyToManyOrdering()) && containsAny(one, elements::contains)));
+		Set<EntityKey> owners = reloadCollections(reordered.getOrDefault(true, List.of()));
+		List<Loaded> others = reordered.getOrDefault(false, List.of());
+		owners.addAll(reloadCollections(this.comparison.differing(this.session, others)));
+		owners.removeAll(stale);
+		// An entity that cannot be compared is stale, but has usually not changed.
+		stale.stream().map(this.context::getEntity).filter((entity) -> !reloadEntity(entity)).forEach(elements::remove);
+		for (Loaded one : elements.isEmpty() ? List.<Loaded>of() : loadedCollections(selection)) {
+			if (containsAny(one, elements::contains)) {
+				owners.add(one.entry().getEntityKey());
+			}
+			// A join table without a foreign key can retain a deleted element.
+			if (containsAny(one, (each) -> elements.contains(each) && this.context.getEntry(each) == null)) {
+				reloadCollections(List.of(one));
+			}
+		}
+		// The owners come last, because @PostLoad can derive a value from a collection.
+		CallbackRegistry callbacks = this.session.getFactory().getEventEngine().getCallbackRegistry();
+		owners.stream()
+			.map(this.context::getEntity)
+			.filter((owner) -> owner != null
+					&& callbacks.hasRegisteredCallbacks(owner.getClass(), CallbackType.POST_LOAD))
+			.forEach(this::reloadEntity);
+	}
+
+	private boolean reloadEntity(@Nullable Object entity) {
+		return entity != null && mayBeStale(entity, this.context.getEntry(entity)) && this.entities.reload(entity);
+	}
+
+	private List<Loaded> loadedCollections(Predicate<EntityKey> selection) {
+		List<Loaded> loaded = new ArrayList<>();
 		this.context.forEachCollectionEntry((collection, entry) -> {
 			CollectionPersister role = entry.getLoadedPersister();
 			EntityEntry owner = (collection.getOwner() != null) ? this.context.getEntry(collection.getOwner()) : null;
 			if (role != null && collection.wasInitialized() && owner != null && isStored(owner)
 					&& selection.test(owner.getEntityKey()) && CollectionReload.supports(collection, role)) {
-				boolean staleElement = containsAny(collection, role, staleEntities);
-				if (staleElement) {
-					owners.add(owner.getEntityKey());
-				}
-				// The comparison ignores the order, and may read only the join table.
-				((staleElement && (role.hasOrdering() || role.isManyToMany())) ? stale : others)
-					.add(new Loaded(collection, role, owner, List.of()));
+				loaded.add(new Loaded(collection, role, owner, List.of()));
 			}
 		}, true);
-		stale.addAll(this.comparison.differing(this.session, others));
+		return loaded;
+	}
+
+	/** Returns the owners of the collections whose elements have changed. */
+	private Set<EntityKey> reloadCollections(List<Loaded> stale) {
+		Set<EntityKey> owners = new LinkedHashSet<>();
 		for (Loaded one : stale) {
 			PersistentCollection<?> collection = (PersistentCollection<?>) one.value();
 			CollectionPersister role = (CollectionPersister) one.persister();
@@ -110,12 +139,11 @@ final class SessionReload {
 		return owners;
 	}
 
-	private boolean containsAny(PersistentCollection<?> collection, CollectionPersister role, Set<EntityKey> keys) {
-		return !keys.isEmpty() && CollectionRows.loaded(collection, role)
+	private static boolean containsAny(Loaded collection, Predicate<Object> test) {
+		return CollectionRows
+			.loaded((PersistentCollection<?>) collection.value(), (CollectionPersister) collection.persister())
 			.stream()
-			.filter((row) -> Hibernate.isInitialized(row.element()))
-			.map((row) -> this.context.getEntry(Hibernate.unproxy(row.element())))
-			.anyMatch((entry) -> entry != null && keys.contains(entry.getEntityKey()));
+			.anyMatch((row) -> Hibernate.isInitialized(row.element()) && test.test(Hibernate.unproxy(row.element())));
 	}
 
 	/** A row that this transaction has locked or written cannot have changed. */

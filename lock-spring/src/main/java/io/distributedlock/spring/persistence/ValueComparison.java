@@ -29,7 +29,10 @@ import org.hibernate.type.descriptor.java.spi.UnknownBasicJavaType;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.ClassUtils;
+import org.springframework.util.DigestUtils;
+import org.springframework.util.FileCopyUtils;
 import org.springframework.util.SerializationUtils;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Determines how certain it is that a value has changed. Hibernate's dirty check is not
@@ -37,11 +40,17 @@ import org.springframework.util.SerializationUtils;
  */
 final class ValueComparison {
 
+	private static final int MAX_COPIES = 32;
+
 	private final SessionImplementor session;
 
 	private final StoredForm form;
 
-	ValueComparison(SessionImplementor session) {
+	/** The result for large objects that cannot be read, or null if none may be read. */
+	private final @Nullable Match unreadable;
+
+	ValueComparison(SessionImplementor session, @Nullable Match unreadable) {
+		this.unreadable = unreadable;
 		this.session = session;
 		this.form = new StoredForm(session);
 	}
@@ -61,9 +70,10 @@ final class ValueComparison {
 			Match match = (before != null && now != null) ? matchBasic(basic, before, now) : Match.DIFFERENT;
 			return (match == Match.DIFFERENT && isConvertedTo(basic, before, now)) ? Match.ROUNDED : match;
 		}
-		// Hibernate's dirty check ignores the inverse side of a one-to-one association.
-		return (before != null && now != null && !type.isDirty(before, now, this.session)
-				&& (type.isAnyType() || key(type, before).equals(key(type, now)))) ? Match.SAME : Match.DIFFERENT;
+		// Hibernate's dirty check ignores the inverse side of a one-to-one association,
+		// and can throw an exception for a new entity.
+		return (before != null && now != null && (type.isAnyType() ? !type.isDirty(before, now, this.session)
+				: key(type, before).equals(key(type, now)))) ? Match.SAME : Match.DIFFERENT;
 	}
 
 	/** Returns a hash key. Values with equal keys are the same. */
@@ -86,18 +96,42 @@ final class ValueComparison {
 	}
 
 	private Match matchParts(ComponentType type, @Nullable Object before, @Nullable Object now) {
-		EmbeddableMappingType mapping = type.getMappingModelPart().getEmbeddableTypeDescriptor();
 		Match result = (before != null && now != null && before.getClass() != now.getClass()
 				&& type.isDirty(before, now, this.session)) ? Match.DIFFERENT : Match.SAME;
 		for (int i = 0; i < type.getSubtypes().length && result != Match.DIFFERENT; i++) {
 			Match part = match(type.getSubtypes()[i], part(type, before, i), part(type, now, i));
-			if (part == Match.DIFFERENT && mapping.getAggregateMapping() == null
-					&& !mapping.getAttributeMapping(i).getAttributeMetadata().isUpdatable()) {
+			if (part == Match.DIFFERENT && isReadOnly(type, i)) {
 				part = Match.UNKNOWN;
 			}
 			result = part.exceeds(result) ? part : result;
 		}
 		return result;
+	}
+
+	/** Gives the application's embeddable the read-only parts that have changed. */
+	@Nullable Object withReadOnlyParts(Type type, @Nullable Object before, @Nullable Object own, @Nullable Object now) {
+		if (!(type instanceof ComponentType component) || own == null || now == null || now.getClass() != own.getClass()
+				|| before == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
+			return own;
+		}
+		@Nullable Object[] parts = component.getPropertyValues(own);
+		boolean replaced = false;
+		for (int i = 0; i < component.getSubtypes().length; i++) {
+			Type subtype = component.getSubtypes()[i];
+			Object stored = part(component, now, i);
+			Object next = (isReadOnly(component, i)
+					&& match(subtype, part(component, before, i), stored) == Match.DIFFERENT) ? stored
+							: withReadOnlyParts(subtype, part(component, before, i), parts[i], stored);
+			replaced |= next != parts[i];
+			parts[i] = next;
+		}
+		return replaced ? component.replacePropertyValues(own, parts, this.session) : own;
+	}
+
+	private static boolean isReadOnly(ComponentType type, int part) {
+		EmbeddableMappingType mapping = type.getMappingModelPart().getEmbeddableTypeDescriptor();
+		return mapping.getAggregateMapping() == null
+				&& !mapping.getAttributeMapping(part).getAttributeMetadata().isUpdatable();
 	}
 
 	private static @Nullable Object part(ComponentType type, @Nullable Object value, int index) {
@@ -106,7 +140,9 @@ final class ValueComparison {
 
 	private Match matchBasic(BasicType<?> type, Object before, Object now) {
 		if (before instanceof Blob || before instanceof Clob) {
-			return Match.UNKNOWN;
+			Supplier<Match> read = ThrowingSupplier
+				.of(() -> content(before).equals(content(now)) ? Match.UNKNOWN : Match.DIFFERENT);
+			return (this.unreadable != null) ? (Match) attempt(read::get).orElse(this.unreadable) : Match.UNKNOWN;
 		}
 		Object written = key(type, before);
 		Object stored = key(type, now);
@@ -125,7 +161,8 @@ final class ValueComparison {
 			}
 			// A nested set has a random order if its elements have no hashCode.
 			if (!equal && !(before instanceof List) && unordered(one).equals(unordered(other))
-					&& type.isDirty(before, type.deepCopy(before, this.session.getFactory()), this.session)) {
+					&& type.isDirty(before, type.deepCopy(before, this.session.getFactory()), this.session)
+					&& (losesOrder(type, before) || losesOrder(type, now))) {
 				return Match.UNKNOWN;
 			}
 		}
@@ -138,6 +175,19 @@ final class ValueComparison {
 			return (written instanceof Double) ? Match.UNKNOWN : Match.ROUNDED;
 		}
 		return Match.DIFFERENT;
+	}
+
+	private static String content(Object lob) throws Exception {
+		return (lob instanceof Blob blob) ? DigestUtils.md5DigestAsHex(blob.getBinaryStream())
+				: FileCopyUtils.copyToString(((Clob) lob).getCharacterStream());
+	}
+
+	/** A list keeps its order in every copy, and a random set in about half at most. */
+	private boolean losesOrder(BasicType<?> type, Object value) {
+		Optional<Object> original = tree(key(type, value)::toString, value);
+		return Stream.generate(() -> key(type, type.deepCopy(value, this.session.getFactory())))
+			.limit(MAX_COPIES)
+			.anyMatch((copy) -> !original.equals(tree(copy::toString, value)));
 	}
 
 	/**

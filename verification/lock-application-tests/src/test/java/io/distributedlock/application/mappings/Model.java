@@ -2,8 +2,11 @@ package io.distributedlock.application.mappings;
 
 import java.io.Serializable;
 import java.math.BigDecimal;
+import java.sql.Blob;
+import java.sql.Clob;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +15,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
+import jakarta.persistence.Access;
+import jakarta.persistence.AccessType;
 import jakarta.persistence.AttributeConverter;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.Column;
@@ -25,6 +30,8 @@ import jakarta.persistence.EnumType;
 import jakarta.persistence.Enumerated;
 import jakarta.persistence.FetchType;
 import jakarta.persistence.ForeignKey;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.Inheritance;
@@ -33,6 +40,7 @@ import jakarta.persistence.JoinColumn;
 import jakarta.persistence.JoinTable;
 import jakarta.persistence.ManyToMany;
 import jakarta.persistence.ManyToOne;
+import jakarta.persistence.MapKeyColumn;
 import jakarta.persistence.MappedSuperclass;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
@@ -370,6 +378,148 @@ final class Model {
 
 		@JdbcTypeCode(SqlTypes.JSON)
 		Palette palette;
+
+	}
+
+	/** Has no {@code @PostLoad}. */
+	@MappedSuperclass
+	static class Generated {
+
+		@Id
+		@GeneratedValue(strategy = GenerationType.IDENTITY)
+		Long id;
+
+		int amount;
+
+	}
+
+	@Entity(name = "m_song")
+	static class Song extends Generated {
+
+		@ManyToOne
+		Concert encore;
+
+	}
+
+	/** Cannot be compared, because of its serialized value. */
+	@Entity(name = "m_artist")
+	static class Artist extends Generated {
+
+		Code code = new Code("a");
+
+	}
+
+	@Embeddable
+	static class Hall {
+
+		int doors;
+
+		@Column(updatable = false)
+		int taken;
+
+	}
+
+	static class Program {
+
+		public String title;
+
+		public List<String> acts = new ArrayList<>(List.of("a", "b"));
+
+	}
+
+	@Entity(name = "m_concert")
+	static class Concert extends Generated {
+
+		@Column(updatable = false)
+		int sold;
+
+		Hall hall = new Hall();
+
+		@ManyToOne(cascade = CascadeType.ALL)
+		Artist host;
+
+		@ManyToMany
+		Set<Artist> artists = new HashSet<>();
+
+		@ManyToMany
+		@JoinTable(name = "m_star")
+		@SQLRestriction("amount = 0")
+		Set<Artist> stars = new HashSet<>();
+
+		@OneToMany(cascade = CascadeType.ALL)
+		@JoinColumn(name = "concert_id")
+		@OrderColumn
+		List<Song> songs = new ArrayList<>();
+
+		@OneToMany(cascade = CascadeType.ALL, mappedBy = "encore")
+		@OrderColumn
+		List<Song> encores = new ArrayList<>();
+
+		@OneToMany(cascade = CascadeType.ALL, orphanRemoval = true)
+		@JoinColumn(name = "request_id")
+		@MapKeyColumn(name = "guest", nullable = true)
+		Map<String, Song> requests = new HashMap<>();
+
+		Song add(boolean encore) {
+			Song song = new Song();
+			song.encore = encore ? this : null;
+			(encore ? this.encores : this.songs).add(song);
+			return song;
+		}
+
+	}
+
+	@Entity(name = "m_evening")
+	static class Evening extends Generated {
+
+		@JdbcTypeCode(SqlTypes.JSON)
+		Program program = new Program();
+
+		Blob poster;
+
+		Clob review;
+
+	}
+
+	@Entity(name = "m_tour")
+	static class Tour extends Generated {
+
+		@ManyToMany
+		Set<Artist> artists = new HashSet<>();
+
+		@Transient
+		int total;
+
+		@PostLoad
+		void sum() {
+			this.total = this.artists.stream().mapToInt((artist) -> artist.amount).sum();
+		}
+
+	}
+
+	@Entity(name = "m_club")
+	static class Club extends Generated {
+
+		@Transient
+		List<Fan> members = new ArrayList<>();
+
+		@Access(AccessType.PROPERTY)
+		@OneToMany(mappedBy = "club")
+		List<Fan> getFans() {
+			return Collections.unmodifiableList(this.members);
+		}
+
+		void setFans(List<Fan> fans) {
+			this.members = fans;
+		}
+
+	}
+
+	@Entity(name = "m_fan")
+	static class Fan extends Generated {
+
+		@ManyToOne
+		Club club;
 
 	}
 

@@ -1,18 +1,26 @@
 package io.distributedlock.application.mappings;
 
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
+import javax.sql.rowset.serial.SerialBlob;
+import javax.sql.rowset.serial.SerialClob;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.application.Servers;
+import io.distributedlock.application.mappings.Model.Artist;
+import io.distributedlock.application.mappings.Model.Concert;
 import io.distributedlock.application.mappings.Model.Counted;
+import io.distributedlock.application.mappings.Model.Evening;
 import io.distributedlock.application.mappings.Model.Item;
 import io.distributedlock.application.mappings.Model.Order;
 import io.distributedlock.application.transactions.TransactionDatabase;
@@ -337,6 +345,171 @@ class RowComparisonTests {
 			}
 		}))).isEqualTo(expected);
 		assertThat(stored("SELECT sum(amount) FROM m_item")).isEqualTo(calls);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "50, 0", "50, 1", "500, 1" })
+	void ownersOfOneChangedOrIncomparableElementAreNotReloaded(int owners, int amount) {
+		Artist artist = saved(new Artist());
+		this.transaction.executeWithoutResult((status) -> Stream.generate(Concert::new)
+			.limit(owners)
+			.forEach((each) -> saved(each).artists.add(artist)));
+		elsewhere(artist, (same) -> same.amount = amount);
+		assertThat(statements(this::lock)).as("two types, five roles and the element").isEqualTo(8);
+		assertThat(artist.amount).isEqualTo(amount);
+	}
+
+	@Test
+	void changedElementLeavesARestrictedCollection() {
+		Artist artist = saved(new Artist());
+		Concert concert = new Concert();
+		concert.stars.add(artist);
+		saved(concert);
+		elsewhere(artist, (same) -> same.amount++);
+		lock();
+		assertThat(concert.stars).isEmpty();
+	}
+
+	@Test
+	void postLoadOfAnOwnerRunsOnlyIfAnElementHasChanged() {
+		Artist artist = saved(new Artist());
+		Model.Tour tour = new Model.Tour();
+		tour.artists.add(artist);
+		saved(tour).total = 5;
+		lock();
+		assertThat(tour.total).isEqualTo(5);
+		elsewhere(artist, (same) -> same.amount = 7);
+		lock();
+		assertThat(tour.total).isEqualTo(7);
+	}
+
+	@Test
+	void editedReadOnlyAttributeReceivesANewerValue() {
+		Concert concert = saved(new Concert());
+		concert.sold++;
+		this.other.update("UPDATE m_concert SET sold = 2");
+		lock();
+		assertThat(concert.sold).isEqualTo(2);
+		concert.hall.taken++;
+		concert.hall.doors++;
+		this.other.update("UPDATE m_concert SET taken = 2");
+		lock();
+		assertThat(List.of(concert.hall.taken, concert.hall.doors)).containsExactly(2, 1);
+	}
+
+	@Test
+	void readOnlyAttributeThatMayCountUnflushedChangesConflictsWithAnotherValue() {
+		Concert concert = saved(new Concert());
+		persist(new Item(), 4);
+		concert.sold++;
+		this.other.update("UPDATE m_concert SET sold = 1");
+		lock();
+		concert.sold++;
+		this.other.update("UPDATE m_concert SET sold = 3");
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@Test
+	void newEntityInACascadedReferenceSurvivesAReload() {
+		Concert concert = new Concert();
+		concert.host = new Artist();
+		Artist host = new Artist();
+		saved(concert).host = host;
+		this.other.update("UPDATE m_concert SET sold = 2");
+		lock();
+		assertThat(saved(concert).host).isSameAs(host);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "false, false", "false, true", "true, false", "true, true" })
+	void appendingToAnOrderedOneToManyConflictsOnlyWithAnotherChange(boolean inverse, boolean inserted) {
+		Concert concert = saved(new Concert());
+		this.transaction.executeWithoutResult((status) -> {
+			Model.Song song = concert.add(inverse);
+			if (inserted) {
+				saved(song);
+			}
+			lock();
+		});
+		concert.add(inverse);
+		elsewhere(concert, (same) -> {
+			Stream.of(same.songs, same.encores).forEach(Hibernate::initialize);
+			same.add(inverse);
+		});
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@Test
+	void oneToManyMapIsMergedUnlessBothAddedOneKey() {
+		Concert concert = saved(new Concert());
+		concert.requests.put("a", new Model.Song());
+		elsewhere(concert, (same) -> same.requests.put("b", new Model.Song()));
+		lock();
+		elsewhere(saved(concert), (same) -> assertThat(same.requests).containsOnlyKeys("a", "b"));
+		concert.requests.put("c", new Model.Song());
+		elsewhere(concert, (same) -> same.requests.put("c", new Model.Song()));
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0", "1" })
+	void collectionBehindAnUnmodifiableGetterIsReloadedAndRemainsModifiable(int amount) {
+		long id = saved(new Model.Club()).id;
+		this.entities.clear();
+		Model.Club club = this.entities.find(Model.Club.class, id);
+		assertThat(club.getFans()).isEmpty();
+		this.other.update("INSERT INTO m_fan (club_id, amount) VALUES (?, 0)", id);
+		this.other.update("UPDATE m_club SET amount = ?", amount);
+		lock();
+		assertThat(club.getFans()).hasSize(1);
+		club.members.clear();
+		assertThat(saved(club).getFans()).isEmpty();
+	}
+
+	@Test
+	void reorderedListInJsonIsAConflict() {
+		Evening evening = saved(new Evening());
+		// Hibernate 6.3 does not detect a change inside the value.
+		evening.program = new Model.Program();
+		evening.program.title = "gala";
+		this.other.update("UPDATE m_evening SET program = '{\"acts\": [\"b\", \"a\"]}'");
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "false, false", "false, true", "true, false", "true, true" })
+	void replacedLargeObjectConflictsOnlyWithAnotherChange(boolean text, boolean justSaved) {
+		Evening first = saved(write(new Evening(), text, "first"));
+		if (!justSaved) {
+			this.entities.clear();
+		}
+		Evening evening = write(this.entities.find(Evening.class, first.id), text, "second");
+		lock();
+		write(saved(evening), text, "mine");
+		elsewhere(evening, (same) -> write(same, text, "theirs"));
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	private static Evening write(Evening evening, boolean text, String content) {
+		try {
+			evening.review = text ? new SerialClob(content.toCharArray()) : null;
+			evening.poster = text ? null : new SerialBlob(content.getBytes(StandardCharsets.UTF_8));
+			return evening;
+		}
+		catch (SQLException ex) {
+			throw new IllegalStateException(ex);
+		}
+	}
+
+	private <T> T saved(T entity) {
+		this.transaction.executeWithoutResult((status) -> this.entities.persist(entity));
+		return entity;
+	}
+
+	@SuppressWarnings("unchecked")
+	private <T extends Model.Generated> void elsewhere(T entity, Consumer<T> change) {
+		this.factory.unwrap(SessionFactory.class)
+			.inTransaction((session) -> change.accept((T) session.find(entity.getClass(), entity.id)));
 	}
 
 	private void insert(long id) {
