@@ -23,6 +23,15 @@ final class ConnectionTenants {
 
 	private static final Duration INTERVAL = Duration.ofMillis(200);
 
+	/**
+	 * Ignores policies that the user bypasses, and those of extensions such as pg_cron.
+	 */
+	private static final String POSTGRESQL = """
+			SELECT current_schemas(false)::TEXT,
+			NULLIF(current_user, (SELECT usename FROM pg_stat_activity WHERE pid = pg_backend_pid())),
+			(SELECT COUNT(*) FROM pg_policy WHERE row_security_active(polrelid) AND NOT EXISTS
+			(SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::REGCLASS AND objid = polrelid AND deptype = 'e'))""";
+
 	private final AtomicInteger checks = new AtomicInteger();
 
 	private final AtomicReference<@Nullable String> evidence = new AtomicReference<>();
@@ -74,8 +83,7 @@ final class ConnectionTenants {
 				return new State(url, connection.getCatalog() + " " + connection.getSchema(), false);
 			}
 			try (Statement statement = connection.createStatement();
-					ResultSet row = statement.executeQuery(product.equals("PostgreSQL")
-							? "SELECT current_schemas(false)::TEXT, current_setting('role'), (SELECT COUNT(*) FROM pg_policy)"
+					ResultSet row = statement.executeQuery(product.equals("PostgreSQL") ? POSTGRESQL
 							: (connection.getMetaData().getDatabaseMajorVersion() < 8) ? "SELECT DATABASE(), '', 0"
 									: "SELECT DATABASE(), CURRENT_ROLE(), 0")) {
 				row.next();

@@ -124,7 +124,8 @@ class ExhaustedPoolTests {
 	@Tag("gate")
 	void acquisitionsAndRenewalsInsideTransactionsWithoutAReserveNameTheDedicatedPool() {
 		this.application = new PoolApplication("distributed-lock.ttl=6s", "distributed-lock.wait-time=0s",
-				"spring.main.web-application-type=servlet", "spring.datasource.hikari.maximum-pool-size=1", "distributed-lock.jdbc.listen=false");
+				"spring.main.web-application-type=servlet", "spring.datasource.hikari.maximum-pool-size=1",
+				"distributed-lock.jdbc.listen=false");
 		Lease lease = this.application.locks.acquire(this.request.withWaitTime(Duration.ofSeconds(10)));
 		this.application.transactions(false).executeWithoutResult((status) -> {
 			this.application.jdbc.update("UPDATE pool_article SET sold = 1 WHERE id = 0");

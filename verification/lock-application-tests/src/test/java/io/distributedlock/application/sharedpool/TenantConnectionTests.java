@@ -67,18 +67,29 @@ class TenantConnectionTests {
 
 	@Test
 	@Tag("gate")
-	void policyKeepsTheConnection() {
+	void policyKeepsTheConnectionUnlessTheUserBypassesIt() {
 		assumeTrue(POSTGRES, "only PostgreSQL has policies");
-		try (PoolApplication application = new PoolApplication(REDIS)) {
-			admin.execute("CREATE POLICY own ON pool_article USING (true)");
-			assertThat(keepsConnection(application, "SET app.tenant = 'red'")).isTrue();
+		admin.execute("CREATE DATABASE pool_tenant OWNER pool_tenant");
+		try (PoolApplication application = new PoolApplication(REDIS,
+				"spring.datasource.hikari.connection-init-sql=SET ROLE pool_tenant",
+				"spring.datasource.hikari.jdbc-url="
+						+ TransactionDatabase.url().replace("/postgres?", "/pool_tenant?"))) {
+			application.jdbc.execute("CREATE POLICY own ON pool_article USING (true)");
+			application.jdbc.execute("ALTER TABLE pool_article ENABLE ROW LEVEL SECURITY");
+			assertThat(keepsConnection(application, "SELECT 1")).isFalse();
+			application.jdbc.execute("ALTER TABLE pool_article FORCE ROW LEVEL SECURITY");
+			assertThat(keepsConnection(application, "SELECT 1")).isTrue();
+		}
+		finally {
+			admin.execute("DROP DATABASE pool_tenant WITH (FORCE)");
 		}
 	}
 
 	@Test
-	void roleOfThePoolIsNoEvidenceButASampleFindsALaterTenant(CapturedOutput output) {
+	void settingOfThePoolIsNoEvidenceButASampleFindsALaterTenant(CapturedOutput output) {
 		try (PoolApplication application = new PoolApplication(REDIS,
-				"spring.datasource.hikari.connection-init-sql=SET ROLE " + (POSTGRES ? "postgres" : "pool_tenant"))) {
+				"spring.datasource.hikari.connection-init-sql=SET "
+						+ (POSTGRES ? "search_path = public, pg_catalog" : "ROLE pool_tenant"))) {
 			for (int i = 0; i < 200; i++) {
 				assertThat(keepsConnection(application, "SELECT 1")).isFalse();
 			}
@@ -88,7 +99,8 @@ class TenantConnectionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "distributed-lock.transaction.release-idle-connection=true", "spring.profiles.active=routed" })
+	@ValueSource(
+			strings = { "distributed-lock.transaction.release-idle-connection=true", "spring.profiles.active=routed" })
 	void explicitValueOrRouterReturnsTheConnection(String property, CapturedOutput output) {
 		try (PoolApplication application = new PoolApplication(REDIS, property)) {
 			assertThat(keepsConnection(application, SELECT_TENANT)).isFalse();

@@ -34,6 +34,12 @@ public final class Reserve {
 
 	private static final Duration IDLE = Duration.ofMillis(250);
 
+	/** After a longer turn, the pool may respond before the queue has been served. */
+	private static final Duration SLOW_TURN = Duration.ofMillis(30);
+
+	/** This many blocked threads show that the pool does not respond. */
+	private static final int MAX_BORROWERS = 12;
+
 	private final Map<Thread, BooleanSupplier> successors = new ConcurrentHashMap<>();
 
 	private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
@@ -47,6 +53,10 @@ public final class Reserve {
 	private volatile long neededAt = System.nanoTime() - LINGER.toNanos();
 
 	private volatile long commandAt = System.nanoTime();
+
+	private volatile boolean slow;
+
+	private long takenAt;
 
 	Reserve(Sessions sessions) {
 		this.sessions = sessions;
@@ -79,6 +89,8 @@ public final class Reserve {
 		}
 		try {
 			pool.borrowers(tolerated)
+				.filter(this.successors::containsKey)
+				.limit(avoidsQueue() ? 1 : Long.MAX_VALUE)
 				.forEach((blocked) -> this.successors.computeIfPresent(blocked,
 						(thread, successor) -> successor.getAsBoolean() ? null : successor));
 			LockSupport.parkNanos(this, LOAN.toNanos());
@@ -100,8 +112,17 @@ public final class Reserve {
 		}
 	}
 
+	void release(Connection connection, boolean broken) {
+		this.slow = System.nanoTime() - this.takenAt > SLOW_TURN.toNanos();
+		offer(broken ? null : connection);
+	}
+
+	private boolean avoidsQueue() {
+		return this.slow && this.sessions.borrowers() < MAX_BORROWERS;
+	}
+
 	/** Ends the current thread's turn, and sets what the next command receives. */
-	void offer(@Nullable Connection connection) {
+	private void offer(@Nullable Connection connection) {
 		this.offered = connection;
 		if (this.turn.isHeldByCurrentThread()) {
 			this.turn.unlock();
@@ -128,7 +149,13 @@ public final class Reserve {
 		if (this.sessions.usage() != PoolUsage.UNKNOWN) {
 			this.neededAt = System.nanoTime();
 		}
-		this.turn.lock();
+		if (!avoidsQueue()) {
+			this.turn.lock();
+		}
+		else if (!this.turn.tryLock()) {
+			return null;
+		}
+		this.takenAt = System.nanoTime();
 		Connection connection = this.offered;
 		if (connection == null) {
 			this.turn.unlock();

@@ -28,6 +28,9 @@ public final class ReserveKeeper {
 	/** Limits the application's standstill to a hundredth of the time. */
 	private static final int PAUSE_FACTOR = 100;
 
+	/** Two brief standstills are likely to be slow queries, and cause no long pause. */
+	private static final Duration ALLOWANCE = Duration.ofMinutes(2);
+
 	private final Sessions sessions;
 
 	private final BooleanSupplier wanted;
@@ -35,6 +38,8 @@ public final class ReserveKeeper {
 	private final NextSession next;
 
 	private long pausedUntil = System.nanoTime();
+
+	private long compensatedAt = System.nanoTime();
 
 	private long timeoutsAtPause;
 
@@ -73,7 +78,8 @@ public final class ReserveKeeper {
 
 	private void keep(PoolUsage usage) throws SQLException {
 		long end = System.nanoTime() + this.sessions.longestUse(TURN).toNanos();
-		long limit = (usage.get(usage.timeout()) > 0) ? usage.get(usage.timeout()) / 2 : Long.MAX_VALUE;
+		long timeout = usage.get(usage.timeout());
+		long limit = (timeout > 0) ? Math.min(timeout / 2, SEVERAL_WAITERS_MILLIS) : SEVERAL_WAITERS_MILLIS;
 		long waitingSince = System.nanoTime();
 		try (Session session = this.next.take()) {
 			while (isWanted() && (System.nanoTime() - end < 0 || !this.next.request())) {
@@ -83,21 +89,29 @@ public final class ReserveKeeper {
 				long waiters = usage.isFull() ? usage.get(usage.waiting()) - this.sessions.borrowers() : 0;
 				waitingSince = (waiters > 0) ? waitingSince : System.nanoTime();
 				long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - waitingSince);
-				if (millis > Math.min(limit, (waiters == 1) ? ONE_WAITER_MILLIS : SEVERAL_WAITERS_MILLIS)
-						&& this.sessions.reserve().isIdle()) {
-					pause(Duration.ofMillis(millis * PAUSE_FACTOR));
+				// If the pool's queue is moving, the next connection arrives and ends
+				// this turn.
+				end = (millis > limit / 3) ? waitingSince : end;
+				boolean idle = this.sessions.reserve().isIdle();
+				if (waiters == 1 && idle && millis > ONE_WAITER_MILLIS
+						|| millis > limit && (idle || waiters < usage.get(usage.size()))) {
+					pause(TimeUnit.MILLISECONDS.toNanos(millis));
 				}
 			}
 			session.verify();
 		}
 	}
 
-	private void pause(Duration duration) {
+	private void pause(long standstill) {
 		this.timeoutsAtPause = this.sessions.poolTimeouts();
-		this.pausedUntil = System.nanoTime() + duration.toNanos();
+		long now = System.nanoTime();
+		long earlier = Math.min(Math.max(0, this.compensatedAt - now), ALLOWANCE.toNanos());
+		this.compensatedAt = now + earlier + standstill * PAUSE_FACTOR;
+		long pause = Math.max(standstill, this.compensatedAt - now - ALLOWANCE.toNanos());
+		this.pausedUntil = now + pause;
 		logger.warn("The application waits for the last connection to {}, so the lock store keeps none in reserve for"
 				+ " up to {} s. Locks can then fail while the pool is full. Enlarge the pool, or declare a"
-				+ " @LockDataSource.", this.sessions.address(), duration.toSeconds());
+				+ " @LockDataSource.", this.sessions.address(), Sessions.seconds(this.pausedUntil));
 	}
 
 }

@@ -84,8 +84,9 @@ public final class SnapshotDecisions implements Route {
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
-		if (session.isReserve() && operations.get(0).expectation() != Expectation.REJECTION) {
-			// The conditional writes would wait for a locked row.
+		if (session.isReserve() && (operations.get(0) instanceof Operations.Abandon
+				|| operations.get(0).expectation() == Expectation.REFRESH)) {
+			// These writes, and that of a new queue entry, would wait for a locked row.
 			return List.of();
 		}
 		if (operations.get(0) instanceof Operations.Abandon abandon && (this.writes == null
@@ -109,7 +110,7 @@ public final class SnapshotDecisions implements Route {
 			// A discarded decision may have changed the row, so each row is used once.
 			if (reading != null && row != null && decided.add(operation.id())) {
 				row.begin(reading.now(), Rules.of(this.options, this.signals.areWanted()));
-				decide(session, operation, expected, row, wait, answers);
+				decide(session, operation, expected, row, wait && !session.isReserve(), answers);
 			}
 		}
 		return answers;
@@ -131,7 +132,7 @@ public final class SnapshotDecisions implements Route {
 			return this.snapshots.refresh(session, row.key(), refresh.entry(), deadline);
 		}
 		if (decision instanceof Decision.Join join && this.writes != null) {
-			return this.writes.join(session, row, join.entry(), deadline);
+			return !session.isReserve() && this.writes.join(session, row, join.entry(), deadline);
 		}
 		if (decision instanceof Decision.Handover handover && this.writes != null) {
 			return this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
