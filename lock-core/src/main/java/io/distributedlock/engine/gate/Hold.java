@@ -67,6 +67,10 @@ public final class Hold {
 	/** Null until the loss is told; the deadline may have passed before. */
 	private volatile @Nullable Loss loss;
 
+	/** Runs when the first lease is closed. Written before the caller receives it. */
+	public Runnable onClose = () -> {
+	};
+
 	// Guarded by the gate's mutex.
 
 	private boolean openerClosed;
@@ -182,6 +186,7 @@ public final class Hold {
 		if (lease == this.opener) {
 			wasOpen = !this.openerClosed;
 			this.openerClosed = true;
+			this.onClose.run();
 		}
 		else {
 			wasOpen = this.nested != null && lease instanceof NestedLease inner && this.nested.close(inner);

@@ -64,13 +64,6 @@ final class WaiterLine {
 		waiter.busy = knownBusy;
 		this.waiters.add(waiter);
 		count(waiter, 1);
-		waiter.position = this.size;
-	}
-
-	/** Estimates the wait of a new caller from the progress of the first one. */
-	double expectedWait(long now) {
-		Waiter first = head();
-		return (first != null) ? (double) (now - first.enteredAt) * this.size / first.position : 0;
 	}
 
 	private void count(Waiter waiter, int change) {

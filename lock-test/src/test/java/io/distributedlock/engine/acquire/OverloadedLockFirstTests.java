@@ -96,18 +96,33 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 		assertThat(this.engine.held()).hasSize(2);
 	}
 
-	@ParameterizedTest
-	@ValueSource(ints = { 7, 8, 80 })
-	void longLocalQueueIsAnOverloadBeforeAnyCallerTimesOut(int waiting) {
-		this.clock.sleep(Duration.ofSeconds(2));
-		for (int i = 0; i < waiting; i++) {
+	@Test
+	void longLocalQueueAloneIsNoOverload() {
+		for (int i = 0; i < 80; i++) {
 			this.engine.acquireAsync(stock().withWaitTime(Duration.ofMinutes(1)));
 		}
-		this.engine.acquireAllAsync(List.of(LockRequest.of("basket"), stock().withWaitTime(Duration.ofMillis(1))));
-		assertThat(this.engine.held()).as("a burst alone is no overload").hasSize(1);
-		this.clock.sleep(Duration.ofSeconds(1));
+		this.clock.sleep(Duration.ofSeconds(2));
 		start(true);
-		assertThat(this.engine.held()).hasSize((waiting < 8) ? 2 : 0);
+		assertThat(this.engine.held()).hasSize(2);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 2, 100 })
+	void usualOrderReturnsIfTheUnusedTimeExplainsTheTimeouts(int holdMillis) {
+		for (int i = 0; i < 5; i++) {
+			overload();
+		}
+		this.hot.close();
+		this.faults.otherwise((command) -> Fault.delay(BRIEF));
+		for (int i = 0; i < 2; i++) {
+			MultiLease leases = this.engine.acquireAll(List.of(CART, stock()));
+			this.clock.sleep(Duration.ofMillis(holdMillis));
+			leases.close();
+		}
+		this.faults.heal();
+		this.other.acquireAsync(stock()).join();
+		start(true);
+		assertThat(this.engine.held()).hasSize((holdMillis == 2) ? 2 : 0);
 	}
 
 	private Future<MultiLease> start(boolean async) {
