@@ -1,6 +1,7 @@
 package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
@@ -10,11 +11,13 @@ import org.hibernate.LockMode;
 import org.hibernate.annotations.DynamicInsert;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.bytecode.spi.BytecodeEnhancementMetadata;
+import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SelfDirtinessTracker;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
+import org.hibernate.persister.entity.AbstractEntityPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
@@ -46,7 +49,7 @@ final class EntityReload {
 		this.context = session.getPersistenceContext();
 		this.collections = collections;
 		this.report = report;
-		this.comparison = new ValueComparison(session, null);
+		this.comparison = new ValueComparison(session, false);
 	}
 
 	/** Returns whether the application may have changed a column. */
@@ -127,19 +130,19 @@ final class EntityReload {
 		}
 		Object[] values = persister.getValues(entity);
 		@Nullable Object[] stored = StoredForm.snapshot(entity, entry);
-		// A current version is sufficient if a large object can no longer be read.
-		ValueComparison contents = new ValueComparison(this.session,
-				persister.isVersioned() ? Match.UNKNOWN : Match.DIFFERENT);
+		// A current version makes it unnecessary to read a replaced large object.
+		ValueComparison contents = new ValueComparison(this.session, !persister.isVersioned());
+		boolean unflushed = modified || this.session.getActionQueue().hasAnyQueuedActions() || properties.stream()
+			.anyMatch((each) -> each.value() instanceof PersistentCollection<?> collection && collection.isDirty());
 		boolean conflicts = false;
 		boolean changed = false;
 		for (Property each : properties) {
 			int i = each.index();
 			Match row = (each.modified() ? contents : this.comparison).match(each.type(), each.loaded(), stored[i]);
-			boolean outdated = row == Match.DIFFERENT && isEditedCopy(each);
+			boolean outdated = row == Match.DIFFERENT && isEditedCopy(each) && !isMirror(persister, each, properties);
 			// The database's value of a read-only property lacks unflushed changes.
 			boolean conflict = outdated
-					? (modified || this.session.getActionQueue().hasAnyQueuedActions())
-							&& this.comparison.match(each.type(), each.value(), stored[i]) == Match.DIFFERENT
+					? unflushed && this.comparison.match(each.type(), each.value(), stored[i]) == Match.DIFFERENT
 					: modified && each.updatable() && isConflict(persister, each, row);
 			// The application may still refer to an unchanged value, and modify it later.
 			boolean keep = conflict || row == Match.SAME || each.type().isCollectionType();
@@ -173,12 +176,17 @@ final class EntityReload {
 		return changed;
 	}
 
-	/**
-	 * A read-only property only copies the database, unless it cascades to a new entity.
-	 */
+	/** A read-only property copies the database, unless it cascades to a new entity. */
 	private boolean isEditedCopy(Property property) {
 		return property.modified() && !property.updatable() && !(property.type().isEntityType()
 				&& property.value() != null && !this.session.contains(property.value()));
+	}
+
+	/** Returns whether another property is about to write the same columns. */
+	private static boolean isMirror(EntityPersister persister, Property copy, List<Property> properties) {
+		return persister instanceof AbstractEntityPersister table && properties.stream()
+			.anyMatch((each) -> each.modified() && each.updatable() && Arrays
+				.equals(table.getPropertyColumnNames(each.index()), table.getPropertyColumnNames(copy.index())));
 	}
 
 	/** Decides whether a column conflicts with the modified entity. */

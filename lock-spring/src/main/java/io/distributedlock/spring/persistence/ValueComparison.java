@@ -46,11 +46,10 @@ final class ValueComparison {
 
 	private final StoredForm form;
 
-	/** The result for large objects that cannot be read, or null if none may be read. */
-	private final @Nullable Match unreadable;
+	private final boolean readsLargeObjects;
 
-	ValueComparison(SessionImplementor session, @Nullable Match unreadable) {
-		this.unreadable = unreadable;
+	ValueComparison(SessionImplementor session, boolean readsLargeObjects) {
+		this.readsLargeObjects = readsLargeObjects;
 		this.session = session;
 		this.form = new StoredForm(session);
 	}
@@ -87,11 +86,13 @@ final class ValueComparison {
 		if (value == null) {
 			return List.of();
 		}
-		return attempt(() -> (type instanceof EntityType association)
-				? this.session.generateEntityKey(
-						this.session.getFactory().getPersistenceUnitUtil().getIdentifier(value),
-						association.getAssociatedEntityPersister(this.session.getFactory()))
-				: this.form.comparable((BasicType<?>) type, value))
+		return attempt(
+				() -> (type instanceof EntityType association)
+						? this.session.generateEntityKey(
+								Objects.requireNonNull(
+										this.session.getFactory().getPersistenceUnitUtil().getIdentifier(value)),
+								association.getAssociatedEntityPersister(this.session.getFactory()))
+						: this.form.comparable((BasicType<?>) type, value))
 			.orElseGet(Object::new);
 	}
 
@@ -140,9 +141,8 @@ final class ValueComparison {
 
 	private Match matchBasic(BasicType<?> type, Object before, Object now) {
 		if (before instanceof Blob || before instanceof Clob) {
-			Supplier<Match> read = ThrowingSupplier
-				.of(() -> content(before).equals(content(now)) ? Match.UNKNOWN : Match.DIFFERENT);
-			return (this.unreadable != null) ? (Match) attempt(read::get).orElse(this.unreadable) : Match.UNKNOWN;
+			ThrowingSupplier<Match> read = () -> content(before).equals(content(now)) ? Match.UNKNOWN : Match.DIFFERENT;
+			return this.readsLargeObjects ? (Match) attempt(read::get).orElse(Match.DIFFERENT) : Match.UNKNOWN;
 		}
 		Object written = key(type, before);
 		Object stored = key(type, now);

@@ -436,7 +436,11 @@ final class Model {
 		Hall hall = new Hall();
 
 		@ManyToOne(cascade = CascadeType.ALL)
+		@JoinColumn(name = "host_id")
 		Artist host;
+
+		@Column(name = "host_id", insertable = false, updatable = false)
+		Long hostId;
 
 		@ManyToMany
 		Set<Artist> artists = new HashSet<>();
@@ -478,6 +482,16 @@ final class Model {
 		Blob poster;
 
 		Clob review;
+
+	}
+
+	@Entity(name = "m_flyer")
+	static class Flyer extends Generated {
+
+		@Version
+		int version;
+
+		Blob image;
 
 	}
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -44,6 +45,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.dao.OptimisticLockingFailureException;
@@ -410,7 +413,40 @@ class RowComparisonTests {
 	}
 
 	@Test
-	void newEntityInACascadedReferenceSurvivesAReload() {
+	void readOnlyCountDoesNotSilentlyLoseAnUnflushedElement() {
+		Concert concert = saved(new Concert());
+		concert.add(true);
+		concert.sold++;
+		this.other.update("UPDATE m_concert SET sold = 2");
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
+	}
+
+	@Test
+	void readOnlyForeignKeyFollowsItsModifiedAssociation() {
+		Artist host = saved(new Artist());
+		Concert concert = new Concert();
+		concert.host = new Artist();
+		saved(concert).host = host;
+		concert.hostId = host.id;
+		lock();
+		assertThat(concert.hostId).isEqualTo(host.id);
+	}
+
+	@Test
+	void replacedLargeObjectIsNotReadIfTheVersionIsCurrent() throws SQLException {
+		SerialBlob former = new SerialBlob(new byte[] { 1 });
+		Model.Flyer flyer = new Model.Flyer();
+		flyer.image = former;
+		saved(flyer).image = new SerialBlob(new byte[] { 2 });
+		// Reading it would now show a difference from the stored content.
+		former.setBytes(1, new byte[] { 3 });
+		lock();
+		assertThat(flyer.image.getBytes(1, 1)).containsExactly(2);
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void newEntityInACascadedReferenceSurvivesAReload(CapturedOutput output) {
 		Concert concert = new Concert();
 		concert.host = new Artist();
 		Artist host = new Artist();
@@ -418,6 +454,7 @@ class RowComparisonTests {
 		this.other.update("UPDATE m_concert SET sold = 2");
 		lock();
 		assertThat(saved(concert).host).isSameAs(host);
+		assertThat(output).doesNotContain("null identifier");
 	}
 
 	@ParameterizedTest
