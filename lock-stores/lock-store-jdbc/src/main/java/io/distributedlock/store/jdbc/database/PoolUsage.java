@@ -8,7 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the counters of a known pool. It never calls the wrappers around the pool, which
- * may block. The strings are the names of the pool's getters.
+ * may block.
+ *
+ * @param pool the pool, if it is known
+ * @param size the getters for the maximum number of connections
+ * @param active the getters for the number of borrowed connections
+ * @param waiting the getters for the number of waiting threads
+ * @param timeout the getters for the longest wait, in milliseconds
  */
 record PoolUsage(@Nullable Object pool, String size, String active, String waiting, String timeout) {
 
