@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.ReentrantLock;
@@ -64,8 +63,6 @@ public final class StoreGates implements SignalReceiver {
 
 	/** Callers that have entered a gate and have no result yet. */
 	private final AtomicInteger waiters = new AtomicInteger();
-
-	private final AtomicBoolean warnedOfFairQueue = new AtomicBoolean();
 
 	private final Set<String> warnedOfPassedLease = ConcurrentHashMap.newKeySet();
 
@@ -260,17 +257,6 @@ public final class StoreGates implements SignalReceiver {
 	}
 
 	/** Warns once for each store that the order across instances is not guaranteed. */
-	void warnOfLongFairQueue(LockKey key) {
-		if (!this.warnedOfFairQueue.getAndSet(true)) {
-			EngineLog.logger.atWarn()
-				.addKeyValue("lock.key", key.id())
-				.log("More than {} callers of this instance wait for the fair lock '{}'. They are served in order, but"
-						+ " later callers of other instances can overtake those beyond that number. If that order"
-						+ " matters, limit the number of concurrent calls. This warning is logged once.",
-						AskSchedule.PLACES, key.toDisplayString());
-		}
-	}
-
 	void warnOfPassedLease(LeaseHandle lease) {
 		if (this.warnedOfPassedLease.size() < MAX_WARNINGS && this.warnedOfPassedLease.add(lease.key().name())) {
 			EngineLog.logger.atWarn()

@@ -86,9 +86,6 @@ public final class Waiter {
 	/** The owner is counted by the line. Guarded by the gate's mutex. */
 	boolean indexed;
 
-	/** Its position when it entered a {@link WaiterLine}, starting at one. */
-	int position = 1;
-
 	/** What the granting thread does for a caller that sleeps, null if nothing. */
 	private final @Nullable Runnable ahead;
 
