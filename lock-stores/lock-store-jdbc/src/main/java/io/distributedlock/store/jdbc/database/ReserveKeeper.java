@@ -21,7 +21,7 @@ public final class ReserveKeeper {
 
 	private static final Duration TURN = Duration.ofSeconds(5);
 
-	private static final long ONE_WAITER_MILLIS = 500;
+	private static final Duration ONE_WAITER = Duration.ofMillis(500);
 
 	private static final long SEVERAL_WAITERS_MILLIS = 15_000;
 
@@ -81,6 +81,7 @@ public final class ReserveKeeper {
 		long timeout = usage.get(usage.timeout());
 		long limit = (timeout > 0) ? Math.min(timeout / 2, SEVERAL_WAITERS_MILLIS) : SEVERAL_WAITERS_MILLIS;
 		long waitingSince = System.nanoTime();
+		long aloneSince = waitingSince;
 		try (Session session = this.next.take()) {
 			while (isWanted() && (System.nanoTime() - end < 0 || !this.next.request())) {
 				if (!this.sessions.reserve().lend(session.connection())) {
@@ -88,12 +89,13 @@ public final class ReserveKeeper {
 				}
 				long waiters = usage.isFull() ? usage.get(usage.waiting()) - this.sessions.borrowers() : 0;
 				waitingSince = (waiters > 0) ? waitingSince : System.nanoTime();
+				aloneSince = (waiters == 1) ? aloneSince : System.nanoTime();
 				long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - waitingSince);
 				// If the pool's queue is moving, the next connection arrives and ends
 				// this turn.
 				end = (millis > limit / 3) ? waitingSince : end;
 				boolean idle = this.sessions.reserve().isIdle();
-				if (waiters == 1 && idle && millis > ONE_WAITER_MILLIS
+				if (waiters == 1 && idle && System.nanoTime() - aloneSince > ONE_WAITER.toNanos()
 						|| millis > limit && (idle || waiters < usage.get(usage.size()))) {
 					pause(TimeUnit.MILLISECONDS.toNanos(millis));
 				}

@@ -201,6 +201,20 @@ class ReserveTests {
 	}
 
 	@Test
+	@Tag("timing")
+	void lastThreadOfADrainingQueueDoesNotReceiveTheReserve() throws Exception {
+		start(Pool.HIKARI, "poll");
+		occupy();
+		this.occupied.remove(0).close();
+		join(submit(10, () -> {
+			try (Connection connection = this.source.getConnection()) {
+				return Pool.run(connection, "SELECT pg_sleep(0.15)");
+			}
+		}));
+		assertThat(hasReserve()).isTrue();
+	}
+
+	@Test
 	void nestedTransactionsReceiveTheLastConnectionBeforeThePoolTimesOut() throws Exception {
 		this.source = Pool.HIKARI.open(url("mysql"), "SELECT 1", SIZE);
 		((HikariDataSource) this.source).setConnectionTimeout(4000);
