@@ -47,9 +47,6 @@ public final class DocsPage {
 		Section first = sections.get(0);
 		requireOneEnvironment(first.runs().stream().map(Results::environment).toList());
 		String text = replace(Files.readString(page), "environment", Report.environment(first.runs()));
-		if (text.contains(marker("latency"))) {
-			text = replace(text, "latency", Overview.latency(first.comparisons()));
-		}
 		for (Overview overview : Overview.ALL) {
 			if (text.contains(marker(overview.marker()))) {
 				text = replace(text, overview.marker(), overview.table(first.comparisons()));

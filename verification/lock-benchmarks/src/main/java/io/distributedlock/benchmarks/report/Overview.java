@@ -29,10 +29,6 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 					List.of("new-1", "new-4", "new-16", "new-64", "postgres-4", "mysql-4", "mariadb-4", "mariadb-16",
 							"etcd-16", "zookeeper-16"),
 					Overview::hasComparableClient),
-			new Overview("jobs",
-					List.of("rejected-4", "postgres-rejected-4", "mysql-rejected-4", "min-hold-4",
-							"postgres-min-hold-4", "mysql-min-hold-4"),
-					Overview::hasComparableClient),
 			new Overview("contended-keys", List.of("hot-3x8-work", "fair-3x8", "zipf-64", "transfers"),
 					(ours, peer) -> true));
 
@@ -49,33 +45,6 @@ record Overview(String marker, List<String> scenarios, BiPredicate<Contender, Co
 				.forEach((comparison) -> addRows(comparison, rows));
 		}
 		return Report.markdown(rows, 3, false);
-	}
-
-	/**
-	 * Returns the table of the median and the 90th percentile at a fixed rate.
-	 */
-	static String latency(List<Comparison> comparisons) {
-		List<List<String>> rows = new ArrayList<>();
-		rows.add(List.of("scenario", "this library, median", "this library, p90", "ShedLock, median", "ShedLock, p90"));
-		for (Comparison comparison : comparisons) {
-			if (List.of("new-latency", "postgres-latency", "mysql-latency").contains(comparison.scenario())) {
-				List<String> row = new ArrayList<>(List.of(comparison.title()));
-				row.addAll(latency(comparison, Library.OURS));
-				row.addAll(latency(comparison, Library.SHEDLOCK));
-				rows.add(row);
-			}
-		}
-		return Report.markdown(rows, 1, false);
-	}
-
-	private static List<String> latency(Comparison comparison, Library library) {
-		return comparison.measurements()
-			.stream()
-			.filter((row) -> row.contender().library() == library && row.contender().client() != Client.JEDIS)
-			.findFirst()
-			.map((row) -> List.of(Report.number(Quartiles.of(row.rounds()).median() / 1000) + " ms",
-					Report.number(row.tailMicros() / 1000) + " ms"))
-			.orElse(List.of("-", "-"));
 	}
 
 	private void addRows(Comparison comparison, List<List<String>> rows) {

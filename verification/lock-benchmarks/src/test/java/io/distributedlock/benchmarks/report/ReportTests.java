@@ -136,15 +136,6 @@ class ReportTests {
 	}
 
 	@Test
-	void latencyTableShowsTheMedianAndThePercentileOnLettuce() {
-		List<Measurement> rows = List.of(row(Library.OURS, Client.JEDIS, 500),
-				new Measurement(Contender.of(Library.OURS, Client.LETTUCE), List.of(2000.0, 2700.0, 9000.0), 1, 1, 1, 1,
-						14_200, 0, 0, 0, 0));
-		assertThat(Overview.latency(List.of(new Comparison("new-latency", "Latency", "Redis 7", true, 1, 2, rows))))
-			.endsWith("| Latency | 2.7 ms | 14 ms | - | - |\n");
-	}
-
-	@Test
 	void pageShowsTheBackgroundReleaseInOneRow() {
 		List<Measurement> rows = List.of(row(Library.BACKGROUND, Client.LETTUCE, 180),
 				row(Library.BACKGROUND, Client.JEDIS, 180), row(Library.REDISSON, Client.DEFAULT, 100));
