@@ -117,6 +117,18 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 		assertInOrder(finish());
 	}
 
+	@Test
+	void workersOfASemaphoreAreServedByAStoreThatBecomesDistant() {
+		connect(2, 1);
+		after(5000).thenRun(() -> this.roundTrip = 150);
+		LockRequest request = Kind.PERMITS.request().withWaitTime(Duration.ofSeconds(5));
+		for (int i = 0; i < 24; i++) {
+			int instance = i / 18;
+			this.planned.add(after(i * 10).thenCompose((due) -> loop(instance, request, 300)));
+		}
+		assertThat(finish()).isNotEmpty().allMatch(Call::served);
+	}
+
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void batchesThatFitAreServedAfterOneThatDidNot(boolean onePermitStaysHeld) {
