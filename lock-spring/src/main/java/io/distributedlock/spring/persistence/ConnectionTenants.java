@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -18,6 +19,10 @@ import org.slf4j.LoggerFactory;
  * when it has ended, so a race between threads can only cause additional checks.
  */
 final class ConnectionTenants {
+
+	/** The released name for warnings about the state of connections. */
+	private static final Logger logger = LoggerFactory
+		.getLogger("io.distributedlock.spring.persistence.SharedConnections");
 
 	private static final int FIRST_CHECKS = 20;
 
@@ -65,11 +70,10 @@ final class ConnectionTenants {
 				: "The database, schema or role of a request differs from the pool's default";
 		if ((state.policy() || !state.scope().equals(this.defaults.scope()))
 				&& this.evidence.compareAndSet(null, found)) {
-			LoggerFactory.getLogger(IdleConnections.class)
-				.warn("{}, so another connection could show another tenant's rows. Requests now keep their connection"
-						+ " while they wait for a lock, and can fill the pool. Set"
-						+ " distributed-lock.transaction.release-idle-connection=false to accept that, or set it to"
-						+ " true if every transaction selects its tenant.", found);
+			logger.warn("{}, so another connection could show another tenant's rows. Requests now keep their connection"
+					+ " while they wait for a lock, and can fill the pool. Set"
+					+ " distributed-lock.transaction.release-idle-connection=false to accept that, or set it to"
+					+ " true if every transaction selects its tenant.", found);
 		}
 	}
 
