@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -405,13 +406,7 @@ public final class LockOwner {
 	 * @param lease a lease of this owner
 	 */
 	public void callReturned(Lease lease) {
-		this.mutex.lock();
-		try {
-			this.open.stopEnclosing(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		update(OpenLeases::stopEnclosing, lease);
 	}
 
 	/**
@@ -423,13 +418,7 @@ public final class LockOwner {
 		if (together.size() < 2) {
 			return;
 		}
-		this.mutex.lock();
-		try {
-			this.open.group(together);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		update(OpenLeases::group, together);
 	}
 
 	/**
@@ -455,13 +444,7 @@ public final class LockOwner {
 	 * @param lease a lease of this owner
 	 */
 	public void lost(Lease lease) {
-		this.mutex.lock();
-		try {
-			this.open.lost(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		update(OpenLeases::lost, lease);
 	}
 
 	/**
@@ -470,13 +453,7 @@ public final class LockOwner {
 	 * @param lease a lease of this owner
 	 */
 	public void engineClosed(Lease lease) {
-		this.mutex.lock();
-		try {
-			this.open.engineClosed(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		update(OpenLeases::engineClosed, lease);
 	}
 
 	/**
@@ -486,13 +463,7 @@ public final class LockOwner {
 	 * @param lease a lease of this owner
 	 */
 	public void kept(Lease lease) {
-		this.mutex.lock();
-		try {
-			this.open.keep(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		update(OpenLeases::keep, lease);
 		if (this.call != null) {
 			this.keptInCall.add(lease);
 		}
@@ -514,15 +485,20 @@ public final class LockOwner {
 	 * @param lease the lease that was just closed
 	 */
 	public void closed(Lease lease) {
+		update(OpenLeases::remove, lease);
+		if (this.call != null) {
+			this.keptInCall.remove(lease);
+		}
+	}
+
+	/** The argument is passed separately, so that no call allocates a lambda. */
+	private <T> void update(BiConsumer<OpenLeases, T> change, T argument) {
 		this.mutex.lock();
 		try {
-			this.open.remove(lease);
+			change.accept(this.open, argument);
 		}
 		finally {
 			this.mutex.unlock();
-		}
-		if (this.call != null) {
-			this.keptInCall.remove(lease);
 		}
 	}
 
