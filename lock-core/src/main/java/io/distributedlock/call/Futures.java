@@ -54,6 +54,17 @@ public final class Futures {
 		return (thrown instanceof CompletionException && cause != null) ? cause : thrown;
 	}
 
+	/** Completes a future with the failure if there is one, or else with the value. */
+	public static <T extends @Nullable Object> void complete(CompletableFuture<T> future, T value,
+			@Nullable Throwable failure) {
+		if (failure != null) {
+			future.completeExceptionally(failure);
+		}
+		else {
+			future.complete(value);
+		}
+	}
+
 	private static void await(CompletableFuture<?> future) throws InterruptedException {
 		CountDownLatch done = new CountDownLatch(1);
 		future.whenComplete((result, failure) -> done.countDown());

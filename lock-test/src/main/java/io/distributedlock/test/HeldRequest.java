@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
+import io.distributedlock.call.Futures;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
@@ -64,14 +65,7 @@ public final class HeldRequest {
 		finally {
 			this.mutex.unlock();
 		}
-		answer.whenComplete((result, failure) -> {
-			if (failure != null) {
-				this.reply.completeExceptionally(failure);
-			}
-			else {
-				this.reply.complete(result);
-			}
-		});
+		answer.whenComplete((result, failure) -> Futures.complete(this.reply, result, failure));
 		return true;
 	}
 

@@ -176,14 +176,8 @@ public final class StoreBatch {
 		}
 
 		private static <R> void pass(CompletionStage<R> stage, CompletableFuture<R> answer) {
-			stage.whenComplete((reply, thrown) -> {
-				if (thrown != null) {
-					answer.completeExceptionally(Futures.cause(thrown));
-				}
-				else {
-					answer.complete(reply);
-				}
-			});
+			stage.whenComplete((reply, thrown) -> Futures.complete(answer, reply,
+					(thrown != null) ? Futures.cause(thrown) : null));
 		}
 
 	}

@@ -253,7 +253,7 @@ public final class FutureCall {
 		try {
 			if (failure instanceof LockException refusal && this.operation.fallback().answers(refusal)) {
 				stage(this.call.answer(this.operation.fallback(), refusal))
-					.whenComplete((value, thrown) -> OwnFutures.complete(this.result, value, thrown));
+					.whenComplete((value, thrown) -> Futures.complete(this.result, value, thrown));
 			}
 			else if (this.operation.skips(failure)) {
 				this.result.complete(SkippedCalls.skip(this.operation, this.call.invocation(), failure));

@@ -5,6 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
+import io.distributedlock.call.Futures;
 import io.distributedlock.spring.method.LockedCall;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +78,7 @@ final class OwnFutures {
 		own.whenComplete((value, thrown) -> {
 			// First, so that who gets the result finds the work over.
 			end.complete(thrown == null);
-			complete(follower, value, thrown);
+			Futures.complete(follower, value, thrown);
 		});
 		return follower;
 	}
@@ -95,7 +96,7 @@ final class OwnFutures {
 				later.complete(null);
 			}
 			else {
-				begun.whenComplete((value, thrown) -> complete(later, value, thrown));
+				begun.whenComplete((value, thrown) -> Futures.complete(later, value, thrown));
 			}
 		}
 		catch (Throwable ex) {
@@ -136,16 +137,6 @@ final class OwnFutures {
 				whenOver(action);
 			}
 		});
-	}
-
-	static void complete(CompletableFuture<@Nullable Object> future, @Nullable Object value,
-			@Nullable Throwable thrown) {
-		if (thrown != null) {
-			future.completeExceptionally(thrown);
-		}
-		else {
-			future.complete(value);
-		}
 	}
 
 }

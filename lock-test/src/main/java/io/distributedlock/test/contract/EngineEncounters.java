@@ -13,6 +13,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.call.Futures;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import org.awaitility.Awaitility;
@@ -82,14 +83,7 @@ public final class EngineEncounters implements AutoCloseable {
 		for (Encounter pair : this.all) {
 			ask(this.waiters, pair.waiter.of(pair.request).withOwner(LockOwner.create("waiter")), TRIES)
 				.thenApply(pair::getIn)
-				.whenComplete((lease, failure) -> {
-					if (failure != null) {
-						pair.waiting.completeExceptionally(failure);
-					}
-					else {
-						pair.waiting.complete(lease);
-					}
-				});
+				.whenComplete((lease, failure) -> Futures.complete(pair.waiting, lease, failure));
 		}
 	}
 
