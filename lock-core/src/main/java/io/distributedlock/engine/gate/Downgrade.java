@@ -152,9 +152,7 @@ final class Downgrade {
 	}
 
 	private void stayAlone(Grant grant, Effects effects) {
-		if (this.maySetTtl) {
-			grant.endTtlCommand();
-		}
+		grant.endTtlCommand();
 		this.gate.stayAlone(effects);
 	}
 
