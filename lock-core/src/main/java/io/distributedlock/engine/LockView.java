@@ -125,9 +125,8 @@ final class LockView implements Lock {
 	 * Only the owner of the lease knows it from now on. It may have been lost already, by
 	 * a pause or while listeners were told.
 	 */
-	private static Lease kept(Lease lease) {
+	private static void kept(Lease lease) {
 		lease.owner().kept(lease);
-		return lease;
 	}
 
 	@Override
@@ -181,10 +180,7 @@ final class LockView implements Lock {
 	/** Two views of one request are the same lock. */
 	@Override
 	public boolean equals(@Nullable Object other) {
-		return other instanceof LockView that && this.engine == that.engine
-				&& this.request.key().equals(that.request.key()) && this.request.mode() == that.request.mode()
-				&& this.request.settings().equals(that.request.settings())
-				&& this.request.owner() == that.request.owner() && this.request.isGlobal() == that.request.isGlobal();
+		return other instanceof LockView that && this.engine == that.engine && this.request.equals(that.request);
 	}
 
 	@Override

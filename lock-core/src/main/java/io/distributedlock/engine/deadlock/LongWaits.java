@@ -110,7 +110,7 @@ final class LongWaits {
 		}
 	}
 
-	private record LockName(String store, String keyId) {
+	record LockName(String store, String keyId) {
 	}
 
 }

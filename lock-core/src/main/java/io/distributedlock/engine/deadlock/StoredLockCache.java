@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockInspector.StoredLock;
+import io.distributedlock.engine.deadlock.LongWaits.LockName;
 
 /**
  * What stores have said lately of locks that are waited for, so that those who wait for
@@ -61,9 +62,6 @@ final class StoredLockCache {
 	 * @param answer what the store says
 	 */
 	private record Look(long at, long askedAt, CompletableFuture<Optional<StoredLock>> answer) {
-	}
-
-	private record LockName(String store, String keyId) {
 	}
 
 }

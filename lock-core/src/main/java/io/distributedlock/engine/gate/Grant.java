@@ -139,13 +139,7 @@ class Grant extends TimerWheel.Entry {
 	 */
 	void sendingTtlCommand(long ttl, long sentAt) {
 		this.longestTtl = Math.max(this.longestTtl, ttl);
-		long newDeadline = CommandResult.deadline(sentAt, ttl);
-		while (true) {
-			long current = this.deadline;
-			if (newDeadline >= current || DEADLINE.compareAndSet(this, current, newDeadline)) {
-				return;
-			}
-		}
+		DEADLINE.accumulateAndGet(this, CommandResult.deadline(sentAt, ttl), Math::min);
 	}
 
 	/**
