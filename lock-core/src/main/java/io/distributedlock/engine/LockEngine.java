@@ -229,7 +229,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
 		this.beforeAcquire.run();
-		Lease lease = new BlockingAcquire(this.callers, gates, request, profile).run();
+		Lease lease = new BlockingAcquire(this.callers, gates, request, profile, null).run();
 		if (this.preparation != null && needsPreparation(lease)) {
 			try {
 				this.preparation.accept(lease);

@@ -69,7 +69,8 @@ final class Downgrade {
 	/** Also the renewal of what a command without an answer has left. */
 	void send() {
 		this.gate.transition((effects) -> {
-			Grant grant = this.gate.grantOf(this, effects);
+			this.gate.expireIfDue(effects);
+			Grant grant = this.gate.grantOf(this);
 			if (grant == null) {
 				return;
 			}

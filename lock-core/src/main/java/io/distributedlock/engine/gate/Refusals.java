@@ -26,15 +26,6 @@ public final class Refusals {
 
 	// ---- Others have the lock, or this caller gave up
 
-	/**
-	 * Refuses a caller.
-	 * @param waited how long it has waited
-	 * @param inTheWay who or what is in its way, empty if that is not known
-	 */
-	public static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited, String inTheWay) {
-		return new LockNotAcquiredException(key, reason, waited, inTheWay);
-	}
-
 	static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited, Obstacle obstacle) {
 		return new LockNotAcquiredException(key, reason, waited, obstacle.text(), obstacle.holder(), obstacle.kept());
 	}
@@ -47,7 +38,7 @@ public final class Refusals {
 
 	/** Refuses a caller that has ended its wait by itself, or was not let in. */
 	public static LockNotAcquiredException refused(LockKey key, Reason reason, Duration waited) {
-		return refused(key, reason, waited, "");
+		return new LockNotAcquiredException(key, reason, waited, "");
 	}
 
 	/**
@@ -57,21 +48,21 @@ public final class Refusals {
 	 * @param waitTime how long it is willing to
 	 */
 	static LockNotAcquiredException crowded(LockKey key, int ahead, long wait, long waitTime) {
-		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
+		return new LockNotAcquiredException(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
 				ahead + " callers of this instance are already waiting, predicted wait " + millis(wait)
 						+ "ms, wait time " + millis(waitTime) + "ms");
 	}
 
 	/** Rejects a caller that would exceed the limit of waiting callers. */
 	static LockNotAcquiredException tooManyWaiters(StoreCalls store, LockKey key, int limit) {
-		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
+		return new LockNotAcquiredException(key, Reason.PREDICTED_TIMEOUT, Duration.ZERO,
 				"this instance has reached its limit of " + limit + " waiting callers for the store '" + store.name()
 						+ "'. Retry later, decrease waitTime, or increase distributed-lock.max-waiters");
 	}
 
 	/** Rejects a caller whose request was delayed by those of other waiting callers. */
 	static LockNotAcquiredException backlogged(StoreCalls store, LockKey key, long waitTime) {
-		return refused(key, Reason.PREDICTED_TIMEOUT, Duration.ofNanos(waitTime),
+		return new LockNotAcquiredException(key, Reason.PREDICTED_TIMEOUT, Duration.ofNanos(waitTime),
 				"the store '" + store.name()
 						+ "' was busy with the requests of other callers of this instance for the whole wait time of "
 						+ millis(waitTime) + "ms. Retry later, or increase waitTime");

@@ -67,7 +67,7 @@ final class ObservedTtl {
 		try {
 			this.times.add(heldFor);
 			this.holds++;
-			compute();
+			compute(0);
 		}
 		finally {
 			this.mutex.unlock();
@@ -81,7 +81,7 @@ final class ObservedTtl {
 			if (++this.outliving > 0) {
 				this.raised = Math.max(this.raised, 2 * itsTtl);
 			}
-			compute();
+			compute(0);
 		}
 		finally {
 			this.mutex.unlock();
@@ -102,10 +102,6 @@ final class ObservedTtl {
 		finally {
 			this.mutex.unlock();
 		}
-	}
-
-	private void compute() {
-		compute(0);
 	}
 
 	/**
