@@ -8,6 +8,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.LockListener;
@@ -26,9 +29,9 @@ import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.Statistics;
 import io.distributedlock.engine.store.StoreProbe;
 import io.distributedlock.engine.time.Clock;
-import io.distributedlock.engine.time.EngineThreads;
 import io.distributedlock.engine.time.Timers;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.internal.DaemonThreads;
 
 /**
  * The parts of one engine, and their wiring.
@@ -60,8 +63,8 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		Statistics statistics = new Statistics();
 		Policies policies = new Policies(configuration.policies());
 		Listeners listeners = listeners(configuration, statistics, policies);
-		ExecutorService callbacks = EngineThreads.executor(16, name + "-callback");
-		ExecutorService losses = EngineThreads.executor(8, name + "-loss");
+		ExecutorService callbacks = executor(16, name + "-callback");
+		ExecutorService losses = executor(8, name + "-loss");
 		Executor trackedCallbacks = (task) -> callbacks.execute(clock.scheduler().track(task));
 		EngineState state = new EngineState();
 		EngineContext context = new EngineContext(state, clock, new Overloads(),
@@ -89,6 +92,18 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 			all.add(policies);
 		}
 		return new Listeners(all);
+	}
+
+	/**
+	 * Makes an executor whose threads end when they have nothing to do.
+	 */
+	private static ThreadPoolExecutor executor(int threads, String name) {
+		ThreadPoolExecutor executor = new ThreadPoolExecutor(threads, threads, 10, TimeUnit.SECONDS,
+				new LinkedBlockingQueue<>(), (task) -> DaemonThreads.withoutValues(task, name));
+		executor.allowCoreThreadTimeOut(true);
+		// After close() somebody may still wait for the end of an asynchronous call.
+		executor.setRejectedExecutionHandler((task, closed) -> task.run());
+		return executor;
 	}
 
 	private void activate(EngineConfiguration configuration) {
