@@ -214,6 +214,13 @@ final class ReaderGate extends LineGate {
 		}
 	}
 
+	private void openToNewcomers(SharedGrant shared) {
+		if (this.open != null) {
+			this.closed.add(this.open);
+		}
+		this.open = shared;
+	}
+
 	private void drop(SharedGrant shared) {
 		unwatch(shared);
 		shared.hold = null;
@@ -257,11 +264,7 @@ final class ReaderGate extends LineGate {
 		shared.add(writer);
 		shared.hold = writer;
 		writer.grant = shared;
-		SharedGrant before = this.open;
-		if (before != null) {
-			closeToNewcomers(before);
-		}
-		this.open = shared;
+		openToNewcomers(shared);
 		shared.startWatch();
 		if (this.attempt != null) {
 			// It may have been served together with the writer.
@@ -415,11 +418,7 @@ final class ReaderGate extends LineGate {
 		this.attempt = null;
 		SharedGrant shared = new SharedGrant(this, asked, result.ttl(), result.deadline(), token, now);
 		shared.slice = context().handoff().slice(now - asked.roundStart, now - result.sentAt(), Long.MAX_VALUE);
-		SharedGrant former = this.open;
-		if (former != null) {
-			closeToNewcomers(former);
-		}
-		this.open = shared;
+		openToNewcomers(shared);
 		admit(shared, effects);
 		if (shared.readers.isEmpty()) {
 			release(shared, null, effects);
