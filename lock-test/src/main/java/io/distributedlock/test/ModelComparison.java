@@ -81,10 +81,7 @@ final class ModelComparison {
 	private void waiting(Jvm jvm) {
 		AttemptId attempt = jvm.attempt();
 		if (chance(15)) {
-			compare(jvm, "abandon", (client) -> {
-				client.abandon(this.key, attempt);
-				return "done";
-			});
+			abandon(jvm, "abandon", attempt);
 			jvm.become(State.IDLE, null);
 		}
 		else if (chance(15) && !isReservedFor(jvm)) {
@@ -106,10 +103,7 @@ final class ModelComparison {
 			case 2 -> compare(jvm, "acquire again",
 					(client) -> client.acquireAgain(this.key, attempt, StoreClient.LONG_TTL, 1));
 			case 3 -> {
-				compare(jvm, "abandon", (client) -> {
-					client.abandon(this.key, attempt);
-					return "done";
-				});
+				abandon(jvm, "abandon", attempt);
 				jvm.become(State.IDLE, null);
 			}
 			case 4 -> {
@@ -142,11 +136,15 @@ final class ModelComparison {
 			case 1 -> compare(jvm, "late renew", (client) -> client.renew(this.key, ended, StoreClient.LONG_TTL));
 			case 2 -> compare(jvm, "late extend",
 					(client) -> client.extend(this.key, ended, StoreClient.LONG_TTL, 5).getClass().getSimpleName());
-			default -> compare(jvm, "late abandon", (client) -> {
-				client.abandon(this.key, ended);
-				return "done";
-			});
+			default -> abandon(jvm, "late abandon", ended);
 		}
+	}
+
+	private void abandon(Jvm jvm, String command, AttemptId attempt) {
+		compare(jvm, command, (client) -> {
+			client.abandon(this.key, attempt);
+			return "done";
+		});
 	}
 
 	private boolean isReservedFor(Jvm jvm) {

@@ -1,7 +1,6 @@
 package io.distributedlock.test.memory;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -433,21 +432,19 @@ public final class LockRecord {
 				continue;
 			}
 			if (next.share != null && this.state == State.FREE && this.shares.hasRoom(next.share)) {
-				places.remove();
 				reserve(next.client, next.attempt, next.share);
-				served = true;
 			}
 			else if (next.share == null && isFree()) {
-				places.remove();
 				this.state = State.RESERVED;
 				this.client = next.client;
 				this.attempt = next.attempt;
 				this.deadline = this.now + this.rules.reservation().toNanos();
-				served = true;
 			}
 			else {
 				break;
 			}
+			places.remove();
+			served = true;
 			if (!answered.test(next)) {
 				tell(next.client, Client::reserved, next.attempt);
 			}

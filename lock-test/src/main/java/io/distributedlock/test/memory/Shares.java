@@ -64,11 +64,7 @@ final class Shares {
 
 	void put(AttemptId attempt, Share share, Client client, State state, long token, long deadline) {
 		this.kind = share;
-		Part part = new Part(client);
-		part.state = state;
-		part.token = token;
-		part.deadline = deadline;
-		this.parts.put(attempt, part);
+		this.parts.put(attempt, new Part(client, state, token, deadline));
 	}
 
 	void prolong(AttemptId attempt, long deadline) {
@@ -83,10 +79,7 @@ final class Shares {
 	 */
 	void keep(AttemptId attempt, Client client, long deadline) {
 		this.parts.remove(attempt);
-		Part part = new Part(client);
-		part.state = State.COOLING;
-		part.deadline = deadline;
-		this.parts.put(AttemptId.random(), part);
+		this.parts.put(AttemptId.random(), new Part(client, State.COOLING, 0, deadline));
 	}
 
 	@Nullable Part remove(AttemptId attempt) {
@@ -141,14 +134,17 @@ final class Shares {
 
 		final Client client;
 
-		State state = State.HELD;
+		final State state;
 
-		long token;
+		final long token;
 
 		long deadline;
 
-		Part(Client client) {
+		Part(Client client, State state, long token, long deadline) {
 			this.client = client;
+			this.state = state;
+			this.token = token;
+			this.deadline = deadline;
 		}
 
 	}
