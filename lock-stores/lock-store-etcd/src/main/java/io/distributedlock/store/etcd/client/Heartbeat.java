@@ -1,14 +1,12 @@
 package io.distributedlock.store.etcd.client;
 
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.KV;
-import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import org.slf4j.Logger;
@@ -79,7 +77,8 @@ public final class Heartbeat {
 			return;
 		}
 		this.underWay.incrementAndGet();
-		ask().whenComplete((answer, failure) -> {
+		// The call throws if the application has closed its client before the store.
+		Sessions.call(() -> this.kv.txn().Then(this.question).commit()).whenComplete((answer, failure) -> {
 			this.underWay.decrementAndGet();
 			if (failure != null) {
 				logger.trace("An etcd member did not respond", failure);
@@ -91,16 +90,6 @@ public final class Heartbeat {
 			}
 			this.members.add(answer.getHeader().getMemberId());
 		});
-	}
-
-	private CompletableFuture<TxnResponse> ask() {
-		try {
-			return this.kv.txn().Then(this.question).commit();
-		}
-		catch (RuntimeException ex) {
-			// The application has closed its client before the store.
-			return CompletableFuture.failedFuture(ex);
-		}
 	}
 
 }

@@ -50,13 +50,7 @@ final class RepeatableCalls {
 	}
 
 	private <T> void ask(Supplier<CompletableFuture<T>> question, CompletableFuture<T> answer, int tries, long end) {
-		CompletableFuture<T> asked;
-		try {
-			asked = question.get();
-		}
-		catch (RuntimeException ex) {
-			asked = CompletableFuture.failedFuture(ex);
-		}
+		CompletableFuture<T> asked = Sessions.call(question);
 		Future<?> again = (tries > 1) ? this.timers.after(STALLED, () -> repeat(question, answer, tries - 1, end))
 				: null;
 		asked.whenComplete((value, failure) -> {
