@@ -25,7 +25,6 @@ import io.distributedlock.store.zookeeper.node.LockKind;
 import io.distributedlock.store.zookeeper.node.ShareRecord;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
 import io.distributedlock.store.zookeeper.node.WaitRecord.Entry;
-import io.distributedlock.store.zookeeper.session.Batcher;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
 
@@ -86,7 +85,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 
 	private CompletableFuture<AcquireReply> begin(Session session, @Nullable Fence fence) {
 		boolean simple = fence != null && !fence.names(id()) && !this.command.repeated();
-		return simple ? make(session, fence) : look(session);
+		return simple ? new Making(session, fence).submit(session) : look(session);
 	}
 
 	/**
@@ -122,12 +121,6 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 			}
 			return new AcquireReply.Granted(mine.first(), mine.size());
 		});
-	}
-
-	private CompletableFuture<AcquireReply> make(Session session, Fence fence) {
-		CompletableFuture<AcquireReply> result = new CompletableFuture<>();
-		session.batcher().submit(new Making(session, fence, result));
-		return result;
 	}
 
 	private CompletableFuture<AcquireReply> look(Session session) {
@@ -248,7 +241,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 	/**
 	 * Makes the key's node, if nobody has it and nobody waits for it.
 	 */
-	private final class Making implements Batcher.Step {
+	private final class Making extends BatchedStep {
 
 		private final Session session;
 
@@ -256,24 +249,17 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 
 		private final int tokens = Math.min(AcquireTask.this.command.tokens(), HeldRecord.BLOCK);
 
-		private final CompletableFuture<AcquireReply> result;
-
 		private long sent;
 
-		Making(Session session, Fence fence, CompletableFuture<AcquireReply> result) {
+		Making(Session session, Fence fence) {
 			this.session = session;
 			this.fence = fence;
-			this.result = result;
 		}
 
 		@Override
 		public boolean begin() {
-			if (reply().isDone()) {
-				this.result.completeExceptionally(AcquireTask.this.context.failures().timedOut(false));
-				return false;
-			}
 			this.sent = System.nanoTime();
-			return true;
+			return super.begin();
 		}
 
 		@Override
@@ -306,12 +292,7 @@ public final class AcquireTask extends KeyTask<AcquireReply> {
 						.makeBucket(id(), this.session)
 						.thenCompose((made) -> look(this.session))
 					: look(this.session);
-			forward(next, this.result);
-		}
-
-		@Override
-		public void failed(Code code) {
-			this.result.completeExceptionally(AcquireTask.this.context.failures().of(code));
+			forward(next);
 		}
 
 	}

@@ -17,7 +17,6 @@ import io.distributedlock.store.zookeeper.node.KeyView;
 import io.distributedlock.store.zookeeper.node.KeyView.Fence;
 import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
-import io.distributedlock.store.zookeeper.session.Batcher;
 
 /**
  * Gives a grant further tokens and its full ttl, unless another JVM waits. The id of the
@@ -45,14 +44,8 @@ public final class ExtendTask extends KeyTask<ExtendReply> {
 				return done(new ExtendReply.Yield());
 			}
 			Fence fence = this.context.buckets().fence(id());
-			return grant.isShownBy(fence) ? write(grant) : look(grant);
+			return grant.isShownBy(fence) ? new Writing(grant).submit(grant.session()) : look(grant);
 		});
-	}
-
-	private CompletableFuture<ExtendReply> write(Grant grant) {
-		CompletableFuture<ExtendReply> result = new CompletableFuture<>();
-		grant.session().batcher().submit(new Writing(grant, result));
-		return result;
 	}
 
 	private Op data(Grant grant) {
@@ -104,23 +97,19 @@ public final class ExtendTask extends KeyTask<ExtendReply> {
 	/**
 	 * Writes the key's node, if nobody waits for it.
 	 */
-	private final class Writing implements Batcher.Step {
+	private final class Writing extends BatchedStep {
 
 		private final Grant grant;
 
-		private final CompletableFuture<ExtendReply> result;
-
 		private long sent;
 
-		Writing(Grant grant, CompletableFuture<ExtendReply> result) {
+		Writing(Grant grant) {
 			this.grant = grant;
-			this.result = result;
 		}
 
 		@Override
 		public boolean begin() {
-			if (reply().isDone()) {
-				this.result.completeExceptionally(ExtendTask.this.context.failures().timedOut(false));
+			if (!super.begin()) {
 				return false;
 			}
 			if (this.grant.hasEnded()) {
@@ -155,12 +144,7 @@ public final class ExtendTask extends KeyTask<ExtendReply> {
 
 		@Override
 		public void refused(int operation, Code code) {
-			forward(look(this.grant), this.result);
-		}
-
-		@Override
-		public void failed(Code code) {
-			this.result.completeExceptionally(ExtendTask.this.context.failures().of(code));
+			forward(look(this.grant));
 		}
 
 	}

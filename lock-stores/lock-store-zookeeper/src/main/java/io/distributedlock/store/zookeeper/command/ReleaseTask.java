@@ -16,7 +16,6 @@ import io.distributedlock.store.zookeeper.node.KeyView;
 import io.distributedlock.store.zookeeper.node.KeyView.Fence;
 import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
-import io.distributedlock.store.zookeeper.session.Batcher;
 
 /**
  * Gives a grant back. If nobody is known to wait for the key, its node is deleted under
@@ -40,14 +39,8 @@ public final class ReleaseTask extends KeyTask<ReleaseReply> {
 		return withGrant(this.command.attempt(), NOT_OWNER, (grant) -> {
 			Fence fence = this.context.buckets().fence(id());
 			boolean simple = grant.isShownBy(fence) && this.command.keepFor().isZero();
-			return simple ? delete(grant) : look(grant);
+			return simple ? new Deleting(grant).submit(grant.session()) : look(grant);
 		});
-	}
-
-	private CompletableFuture<ReleaseReply> delete(Grant grant) {
-		CompletableFuture<ReleaseReply> result = new CompletableFuture<>();
-		grant.session().batcher().submit(new Deleting(grant, result));
-		return result;
 	}
 
 	private CompletableFuture<ReleaseReply> look(Grant grant) {
@@ -78,21 +71,17 @@ public final class ReleaseTask extends KeyTask<ReleaseReply> {
 	/**
 	 * Deletes the key's node, if nobody waits for it.
 	 */
-	private final class Deleting implements Batcher.Step {
+	private final class Deleting extends BatchedStep {
 
 		private final Grant grant;
 
-		private final CompletableFuture<ReleaseReply> result;
-
-		Deleting(Grant grant, CompletableFuture<ReleaseReply> result) {
+		Deleting(Grant grant) {
 			this.grant = grant;
-			this.result = result;
 		}
 
 		@Override
 		public boolean begin() {
-			if (reply().isDone()) {
-				this.result.completeExceptionally(ReleaseTask.this.context.failures().timedOut(false));
+			if (!super.begin()) {
 				return false;
 			}
 			if (this.grant.hasEnded()) {
@@ -122,14 +111,14 @@ public final class ReleaseTask extends KeyTask<ReleaseReply> {
 
 		@Override
 		public void refused(int operation, Code code) {
-			forward(look(this.grant), this.result);
+			forward(look(this.grant));
 		}
 
 		@Override
 		public void failed(Code code) {
 			// Sent again, it could meet the next holder's node.
 			this.grant.unsure();
-			this.result.completeExceptionally(ReleaseTask.this.context.failures().of(code));
+			super.failed(code);
 		}
 
 	}

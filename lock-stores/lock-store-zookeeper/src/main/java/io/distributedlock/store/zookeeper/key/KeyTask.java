@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
+import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.PendingCommand;
 import io.distributedlock.store.zookeeper.node.HeldRecord;
 import io.distributedlock.store.zookeeper.node.KeyView;
+import io.distributedlock.store.zookeeper.session.Batcher;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
 
@@ -308,17 +310,6 @@ public abstract class KeyTask<R> {
 		return other.work();
 	}
 
-	protected static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {
-		source.whenComplete((answer, failure) -> {
-			if (failure != null) {
-				target.completeExceptionally(failure);
-			}
-			else {
-				target.complete(answer);
-			}
-		});
-	}
-
 	protected static <T> CompletableFuture<T> done(T value) {
 		return CompletableFuture.completedFuture(value);
 	}
@@ -350,6 +341,45 @@ public abstract class KeyTask<R> {
 		MoveTask move = MoveTask.toNextSession(this.context, grant, keeper);
 		move.submitted(local());
 		return (session != grant.session()) ? move.settle(grant, session) : done(true);
+	}
+
+	/**
+	 * A write of this task that shares a transaction with the writes for other keys.
+	 */
+	protected abstract class BatchedStep implements Batcher.Step {
+
+		protected final CompletableFuture<R> result = new CompletableFuture<>();
+
+		public final CompletableFuture<R> submit(Session session) {
+			session.batcher().submit(this);
+			return this.result;
+		}
+
+		@Override
+		public boolean begin() {
+			if (reply().isDone()) {
+				this.result.completeExceptionally(KeyTask.this.context.failures().timedOut(false));
+				return false;
+			}
+			return true;
+		}
+
+		@Override
+		public void failed(Code code) {
+			this.result.completeExceptionally(KeyTask.this.context.failures().of(code));
+		}
+
+		protected final void forward(CompletableFuture<R> source) {
+			source.whenComplete((answer, failure) -> {
+				if (failure != null) {
+					this.result.completeExceptionally(failure);
+				}
+				else {
+					this.result.complete(answer);
+				}
+			});
+		}
+
 	}
 
 	/**
