@@ -188,12 +188,12 @@ abstract class JdbcCommands implements SharedLockStore, FairLockStore, MultiLock
 
 	@Override
 	public CompletionStage<Boolean> forceRelease(LockKey key, long token, Duration timeout) {
-		return send(new Operations.ForceRelease(key, token, deadline(timeout)));
+		return send(new Operations.ForceRelease(key, (row) -> row.release(token), deadline(timeout)));
 	}
 
 	@Override
 	public CompletionStage<Boolean> clearKeptKey(LockKey key, String period, Duration timeout) {
-		return send(new Operations.ClearKeptKey(key, period, deadline(timeout)));
+		return send(new Operations.ForceRelease(key, (row) -> row.clear(period), deadline(timeout)));
 	}
 
 	private static long deadline(Duration timeout) {

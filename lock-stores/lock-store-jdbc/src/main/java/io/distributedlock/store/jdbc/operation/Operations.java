@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.operation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
@@ -376,39 +377,20 @@ public final class Operations {
 	}
 
 	/**
-	 * Ends a grant by force.
+	 * Ends a grant or a kept period by force.
 	 */
 	public static final class ForceRelease extends Operation<Boolean> {
 
-		private final long token;
+		private final Predicate<ForcedRelease> rule;
 
-		public ForceRelease(LockKey key, long token, long deadline) {
+		public ForceRelease(LockKey key, Predicate<ForcedRelease> rule, long deadline) {
 			super(key, deadline, Lane.LOOK);
-			this.token = token;
+			this.rule = rule;
 		}
 
 		@Override
 		Boolean run(LockRow row) {
-			return new ForcedRelease(row).release(this.token);
-		}
-
-	}
-
-	/**
-	 * Ends a kept period.
-	 */
-	public static final class ClearKeptKey extends Operation<Boolean> {
-
-		private final String period;
-
-		public ClearKeptKey(LockKey key, String period, long deadline) {
-			super(key, deadline, Lane.LOOK);
-			this.period = period;
-		}
-
-		@Override
-		Boolean run(LockRow row) {
-			return new ForcedRelease(row).clear(this.period);
+			return this.rule.test(new ForcedRelease(row));
 		}
 
 	}
