@@ -45,7 +45,7 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 	private boolean confirmed;
 
 	/** Whether the subscription that is not confirmed yet is to end as soon as it is. */
-	private boolean ended;
+	private volatile boolean ended;
 
 	/**
 	 * Makes it.
@@ -62,7 +62,7 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 
 	@Override
 	public void listen() {
-		begin();
+		this.ended = false;
 		JedisConnectionFactory pool = this.connections;
 		if (pool == null) {
 			pool = this.opener.get();
@@ -101,16 +101,6 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 		}
 	}
 
-	private void begin() {
-		this.mutex.lock();
-		try {
-			this.ended = false;
-		}
-		finally {
-			this.mutex.unlock();
-		}
-	}
-
 	private boolean confirmed(boolean now) {
 		this.mutex.lock();
 		try {
@@ -127,18 +117,8 @@ final class JedisListening extends BinaryJedisPubSub implements Listening {
 	public void onSubscribe(byte[] to, int count) {
 		confirmed(true);
 		this.subscriber.subscribed();
-		if (isEnded()) {
+		if (this.ended) {
 			end();
-		}
-	}
-
-	private boolean isEnded() {
-		this.mutex.lock();
-		try {
-			return this.ended;
-		}
-		finally {
-			this.mutex.unlock();
 		}
 	}
 

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DaemonThreads;
@@ -36,9 +36,7 @@ final class RedlockConnections {
 
 	private final RedlockNodes nodes;
 
-	private final ReentrantLock mutex = new ReentrantLock();
-
-	private final Map<String, RedlockNode> byRunId = new HashMap<>();
+	private final Map<String, RedlockNode> byRunId = new ConcurrentHashMap<>();
 
 	/** Used by the thread of the executor of {@link #keepTrying} only. */
 	private boolean suspended;
@@ -173,15 +171,9 @@ final class RedlockConnections {
 		if (runId == null) {
 			return;
 		}
-		this.mutex.lock();
-		try {
-			RedlockNode same = this.byRunId.putIfAbsent(runId, node);
-			if (same != null && same != node) {
-				throw new Twice(same, node);
-			}
-		}
-		finally {
-			this.mutex.unlock();
+		RedlockNode same = this.byRunId.putIfAbsent(runId, node);
+		if (same != null && same != node) {
+			throw new Twice(same, node);
 		}
 	}
 
