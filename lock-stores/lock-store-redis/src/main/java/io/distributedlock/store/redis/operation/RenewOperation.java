@@ -43,13 +43,8 @@ public final class RenewOperation extends StoreOperation<RenewReply> {
 	}
 
 	@Override
-	protected boolean mayGrant() {
-		return true;
-	}
-
-	@Override
-	protected boolean isGrant(Answer answer) {
-		return answer.kind() == 'Y';
+	protected String grantKinds() {
+		return "Y";
 	}
 
 	@Override
