@@ -10,9 +10,6 @@ import io.distributedlock.spi.AttemptId;
  */
 public final class Ascii {
 
-	/** {@code 0}. */
-	static final byte[] ZERO = bytes("0");
-
 	/** {@code 1}. */
 	public static final byte[] ONE = bytes("1");
 
