@@ -91,7 +91,8 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/**
 	 * Adds what is common to all operations of one script call. Asked of the first.
 	 */
-	protected abstract void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments);
+	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
+	}
 
 	/**
 	 * Adds the keys and arguments of this operation.

@@ -5,7 +5,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.AbandonCommand;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -23,13 +22,9 @@ public final class AbandonOperation extends StoreOperation<@Nullable Void> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
+	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		arguments.add(context().instance());
 		context().addPassing(bucket(), arguments);
-	}
-
-	@Override
-	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.command.attempt().toString()));
 	}

@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
 
@@ -27,12 +26,8 @@ public final class ClearKeptKeyOperation extends StoreOperation<Boolean> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		context().addPassing(bucket(), arguments);
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		context().addPassing(bucket(), arguments);
 		context().addKeys(id(), keys);
 		keys.add(context().layout().cleared(id()));
 		arguments.add(this.period.getBytes(StandardCharsets.UTF_8));

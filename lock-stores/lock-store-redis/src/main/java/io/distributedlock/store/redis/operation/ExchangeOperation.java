@@ -6,7 +6,6 @@ import io.distributedlock.spi.QueueingLockStore.Successor;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -27,15 +26,9 @@ public final class ExchangeOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		keys.add(context().layout().mark(bucket()));
-		arguments.add(context().instance());
-		arguments.add(context().entryTtl());
-		context().addPassing(bucket(), arguments);
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		keys.add(context().layout().mark(bucket()));
+		context().addQueueing(bucket(), arguments);
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.command.attempt().toString()));
 		arguments.add(Ascii.bytes(this.successor.attempt().toString()));

@@ -4,7 +4,6 @@ import java.util.List;
 
 import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -22,12 +21,8 @@ public final class ExtendOperation extends StoreOperation<ExtendReply> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		keys.add(context().layout().mark(bucket()));
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		keys.add(context().layout().mark(bucket()));
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.command.attempt().toString()));
 		arguments.add(Ascii.bytes(this.command.ttl().toMillis()));

@@ -5,7 +5,6 @@ import java.util.List;
 
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -23,14 +22,10 @@ public final class FairAcquireOperation extends StoreOperation<List<AcquireReply
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
+	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		keys.add(context().layout().mark(bucket()));
 		context().addKeys(id(), keys);
 		context().addQueueing(bucket(), arguments);
-	}
-
-	@Override
-	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		arguments.add(Ascii.bytes(String.valueOf(context().entryKind())));
 		arguments.add(Ascii.bytes(context().clock(bucket()).at(deadline())));
 		for (AcquireCommand command : this.commands) {

@@ -7,7 +7,6 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -29,15 +28,11 @@ public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
+	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		keys.add(context().layout().mark(bucket()));
 		context().addKeys(id(), keys);
 		arguments.add(context().instance());
 		context().addPassing(bucket(), arguments);
-	}
-
-	@Override
-	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		arguments.add(Ascii.bytes(this.command.attempt().toString()));
 		arguments.add(Ascii.bytes(this.ttl.toMillis()));
 		arguments.add(Ascii.bytes(context().clock(bucket()).at(deadline())));

@@ -3,7 +3,6 @@ package io.distributedlock.store.redis.operation;
 import java.util.List;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -21,12 +20,8 @@ public final class ForceReleaseOperation extends StoreOperation<Boolean> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		context().addPassing(bucket(), arguments);
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		context().addPassing(bucket(), arguments);
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.token));
 	}

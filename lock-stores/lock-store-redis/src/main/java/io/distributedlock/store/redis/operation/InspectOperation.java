@@ -13,7 +13,6 @@ import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockInspector.StoredShare;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -61,12 +60,8 @@ public final class InspectOperation extends StoreOperation<Optional<StoredLock>>
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		arguments.add(Ascii.bytes(MOST_WAITERS));
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		arguments.add(Ascii.bytes(MOST_WAITERS));
 		context().addKeys(id(), keys);
 		context().addPlacesOfShares(id(), keys);
 	}

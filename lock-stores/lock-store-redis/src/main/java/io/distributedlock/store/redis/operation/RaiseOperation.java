@@ -5,7 +5,6 @@ import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -38,12 +37,8 @@ public final class RaiseOperation extends StoreOperation<Boolean> {
 	}
 
 	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		keys.add(context().layout().mark(bucket()));
-	}
-
-	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
+		keys.add(context().layout().mark(bucket()));
 		keys.add(context().layout().record(id()));
 		arguments.add(Ascii.bytes(this.attempt.toString()));
 		arguments.add((this.first == SAME_FIRST) ? new byte[0] : token(this.first));

@@ -84,10 +84,6 @@ public final class StoreContext {
 		return this.instance;
 	}
 
-	byte[] entryTtl() {
-		return this.entryTtl;
-	}
-
 	/**
 	 * Returns how this instance's queue entries are marked: only who can be signalled is
 	 * reserved for.

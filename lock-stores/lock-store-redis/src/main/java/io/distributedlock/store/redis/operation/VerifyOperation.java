@@ -5,7 +5,6 @@ import java.util.Optional;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -21,11 +20,6 @@ public final class VerifyOperation extends StoreOperation<Optional<HolderRecord>
 	public VerifyOperation(StoreContext context, LockKey key, AttemptId attempt, long deadline) {
 		super(context, LockScript.VERIFY, key, deadline);
 		this.attempt = attempt;
-	}
-
-	@Override
-	protected void header(List<? extends Operation<?>> all, List<byte[]> keys, List<byte[]> arguments) {
-		// The operations of a call share no keys or arguments.
 	}
 
 	@Override
