@@ -56,7 +56,7 @@ public final class DistributedLockAutoConfiguration {
 
 	private static final String RELEASE_IDLE_CONNECTION = "distributed-lock.transaction.release-idle-connection";
 
-	private final IdleConnections idleConnections = IdleConnections.detect();
+	private final IdleConnections idleConnections = new IdleConnections();
 
 	@Bean
 	static LockPropertiesCheck lockPropertiesCheck() {

@@ -22,7 +22,7 @@ import org.springframework.util.ClassUtils;
  */
 public final class EarlierReads implements Consumer<Lease> {
 
-	private static final boolean HIBERNATE = isPresent("org.springframework.orm.jpa.EntityManagerHolder")
+	static final boolean HIBERNATE = isPresent("org.springframework.orm.jpa.EntityManagerHolder")
 			&& isPresent("org.hibernate.Session");
 
 	private final List<RememberedReads> kinds;
