@@ -13,6 +13,7 @@ import io.distributedlock.AdaptiveTtl;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
 import io.distributedlock.OnOutage;
+import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.OnActiveTransaction;
 import io.distributedlock.text.Printable;
@@ -92,7 +93,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		locks.forEach((name, lock) -> checkLeakThreshold("distributed-lock.locks." + Printable.of(name),
 				lock.leakDetectionThreshold()));
 		checkEngineDuration("distributed-lock.recheck", recheck);
-		above("distributed-lock.reservation", reservation);
+		Times.requirePositive("distributed-lock.reservation", reservation);
 		checkEngineDuration("distributed-lock.command-timeout", commandTimeout);
 		if (maxWaiters < 1) {
 			throw new IllegalArgumentException(
@@ -130,14 +131,8 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		}
 	}
 
-	private static void above(String name, Duration value) {
-		if (value.isNegative() || value.isZero()) {
-			throw new IllegalArgumentException(name + " is " + value.toMillis() + "ms. It must be greater than 0.");
-		}
-	}
-
 	private static void checkEngineDuration(String name, Duration value) {
-		above(name, value);
+		Times.requirePositive(name, value);
 		if (value.compareTo(LockSettings.MAX_DURATION) > 0) {
 			throw new IllegalArgumentException(
 					name + " is " + value + ". It must not exceed " + LockSettings.MAX_DURATION.toDays() + " days.");
@@ -548,7 +543,7 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 						+ "'. Use a number of replicas from 0 to 999, or 'all'."
 						+ " With 0, the store does not wait for replicas.");
 			}
-			above("distributed-lock.redis.replica-timeout", replicaTimeout);
+			Times.requirePositive("distributed-lock.redis.replica-timeout", replicaTimeout);
 		}
 
 		/**

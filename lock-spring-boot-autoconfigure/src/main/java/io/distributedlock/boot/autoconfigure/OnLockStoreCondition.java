@@ -1,6 +1,5 @@
 package io.distributedlock.boot.autoconfigure;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -10,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.env.Environment;
@@ -51,16 +49,12 @@ class OnLockStoreCondition extends SpringBootCondition {
 			return ConditionOutcome
 				.noMatch(message.because("distributed-lock.store is " + (store.isEmpty() ? "not set" : store)));
 		}
-		if (name.equals(REDIS) && !store.equals(REDIS) && hasNodes(properties)
+		if (name.equals(REDIS) && !store.equals(REDIS) && LockValues.hasElements(environment, NODES)
 				&& properties.bind("distributed-lock.redis.url", String.class).orElse("").isBlank()) {
 			return ConditionOutcome
 				.noMatch(message.because(NODES + " is set, and distributed-lock.store is not redis"));
 		}
 		return ConditionOutcome.match(message.because("no property disables the store"));
-	}
-
-	private static boolean hasNodes(Binder properties) {
-		return !properties.bind(NODES, Bindable.listOf(String.class)).orElse(List.of()).isEmpty();
 	}
 
 }

@@ -3,7 +3,7 @@ package io.distributedlock.boot.autoconfigure.common;
 import java.time.Duration;
 
 /**
- * Writes durations as people type them into properties.
+ * Writes durations as people type them into properties, and checks such properties.
  */
 public final class Times {
 
@@ -13,6 +13,12 @@ public final class Times {
 	public static String text(Duration time) {
 		long millis = time.toMillis();
 		return (millis < 10_000 && millis % 1000 != 0 || millis == 0) ? millis + "ms" : time.toSeconds() + "s";
+	}
+
+	public static void requirePositive(String property, Duration value) {
+		if (value.isNegative() || value.isZero()) {
+			throw new IllegalArgumentException(property + " is " + value.toMillis() + "ms. It must be greater than 0.");
+		}
 	}
 
 }

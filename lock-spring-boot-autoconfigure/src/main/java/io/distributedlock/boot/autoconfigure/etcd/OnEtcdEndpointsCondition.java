@@ -1,12 +1,10 @@
 package io.distributedlock.boot.autoconfigure.etcd;
 
-import java.util.List;
+import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
@@ -19,10 +17,7 @@ class OnEtcdEndpointsCondition extends SpringBootCondition {
 
 	@Override
 	public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-		boolean set = !Binder.get(context.getEnvironment())
-			.bind(ENDPOINTS, Bindable.listOf(String.class))
-			.orElse(List.of())
-			.isEmpty();
+		boolean set = LockValues.hasElements(context.getEnvironment(), ENDPOINTS);
 		return new ConditionOutcome(set,
 				ConditionMessage.forCondition("etcd").because(ENDPOINTS + (set ? " is set" : " is not set")));
 	}

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.etcd;
 import java.net.URI;
 import java.util.List;
 
+import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.ssl.SslBundle;
@@ -39,15 +40,8 @@ final class PropertiesEtcdConnectionDetails implements EtcdConnectionDetails {
 
 	@Override
 	public @Nullable SslBundle getSslBundle() {
-		String name = this.properties.ssl().bundle();
-		if (name == null) {
-			return null;
-		}
-		if (this.sslBundles == null) {
-			throw new IllegalStateException("distributed-lock.etcd.ssl.bundle is '" + name
-					+ "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
-		}
-		return this.sslBundles.getBundle(name);
+		return StoreClients.sslBundle("distributed-lock.etcd.ssl.bundle", this.properties.ssl().bundle(),
+				this.sslBundles);
 	}
 
 }

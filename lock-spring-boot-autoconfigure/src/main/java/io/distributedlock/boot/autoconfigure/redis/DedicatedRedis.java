@@ -6,6 +6,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.RedisAddress;
 import io.distributedlock.boot.autoconfigure.server.RedisClients;
+import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.client.LettuceClient;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,7 @@ final class DedicatedRedis implements DisposableBean {
 		RedisConnectionFactory factory = this.factory;
 		if (factory == null) {
 			RedisAddress address = address();
-			SslBundle bundle = RedisClients.sslBundle("distributed-lock.redis.ssl.bundle",
+			SslBundle bundle = StoreClients.sslBundle("distributed-lock.redis.ssl.bundle",
 					this.properties.ssl().bundle(), bundles);
 			RedisStandaloneConfiguration server = new RedisStandaloneConfiguration(address.host(), address.port());
 			server.setDatabase(address.database());

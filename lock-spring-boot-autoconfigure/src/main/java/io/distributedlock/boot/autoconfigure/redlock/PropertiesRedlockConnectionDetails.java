@@ -2,7 +2,7 @@ package io.distributedlock.boot.autoconfigure.redlock;
 
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.server.RedisClients;
+import io.distributedlock.boot.autoconfigure.server.StoreClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.ssl.SslBundle;
@@ -39,7 +39,7 @@ final class PropertiesRedlockConnectionDetails implements RedlockConnectionDetai
 
 	@Override
 	public @Nullable SslBundle getSslBundle() {
-		return RedisClients.sslBundle("distributed-lock.redlock.ssl.bundle", this.properties.ssl().bundle(),
+		return StoreClients.sslBundle("distributed-lock.redlock.ssl.bundle", this.properties.ssl().bundle(),
 				this.sslBundles);
 	}
 

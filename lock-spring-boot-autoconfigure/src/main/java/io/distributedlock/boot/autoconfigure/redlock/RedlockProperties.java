@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 import io.distributedlock.boot.autoconfigure.RedisPrefix;
+import io.distributedlock.boot.autoconfigure.common.Times;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -33,9 +34,8 @@ record RedlockProperties(@Nullable Boolean enabled, @DefaultValue List<String> n
 		if (!nodes.isEmpty()) {
 			RedlockNode.check(nodes);
 		}
-		if (nodeTimeout != null && (nodeTimeout.isNegative() || nodeTimeout.isZero())) {
-			throw new IllegalArgumentException("distributed-lock.redlock.node-timeout is " + nodeTimeout.toMillis()
-					+ "ms. It must be greater than 0.");
+		if (nodeTimeout != null) {
+			Times.requirePositive("distributed-lock.redlock.node-timeout", nodeTimeout);
 		}
 		RedisPrefix.check("distributed-lock.redlock.prefix", prefix);
 	}

@@ -7,14 +7,13 @@ import java.util.Optional;
 
 import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
 
@@ -86,9 +85,8 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 	}
 
 	private void refuseIfMeantForLocks(ServerBean bean) {
-		Binder binder = Binder.get(Objects.requireNonNull(this.environment));
 		this.properties.stream()
-			.filter((property) -> !binder.bind(property, Bindable.listOf(String.class)).orElse(List.of()).isEmpty())
+			.filter((property) -> LockValues.hasElements(Objects.requireNonNull(this.environment), property))
 			.findFirst()
 			.ifPresent((property) -> {
 				throw new LockStoreSetupException(

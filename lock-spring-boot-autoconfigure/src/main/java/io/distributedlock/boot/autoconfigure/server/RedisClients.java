@@ -12,7 +12,6 @@ import io.lettuce.core.SslOptions;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -49,24 +48,6 @@ public final class RedisClients {
 
 	public static Duration connectTimeout(Duration commandTimeout) {
 		return (commandTimeout.compareTo(CONNECT_TIMEOUT) > 0) ? commandTimeout : CONNECT_TIMEOUT;
-	}
-
-	/**
-	 * Looks up an SSL bundle.
-	 * @param property the property that names the bundle
-	 * @param name the value of the property
-	 * @param bundles the bundles of the application
-	 * @return the bundle, or null if the property is not set
-	 */
-	public static @Nullable SslBundle sslBundle(String property, @Nullable String name, @Nullable SslBundles bundles) {
-		if (name == null) {
-			return null;
-		}
-		if (bundles == null) {
-			throw new IllegalStateException(property + " is '" + name
-					+ "', but SSL bundles are not available because SslAutoConfiguration is excluded.");
-		}
-		return bundles.getBundle(name);
 	}
 
 	public static SSLParameters sslParameters(@Nullable SslBundle bundle) {

@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure.spelling;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -37,6 +38,11 @@ public final class LockValues extends AbstractBindHandler {
 		return Optional.ofNullable(Binder.get(environment)
 			.bind("distributed-lock." + name, Bindable.of(Boolean.class), handler)
 			.orElse(null));
+	}
+
+	/** Returns whether a property has elements, as one text or as a list. */
+	public static boolean hasElements(Environment environment, String property) {
+		return !Binder.get(environment).bind(property, Bindable.listOf(String.class)).orElse(List.of()).isEmpty();
 	}
 
 	@Override

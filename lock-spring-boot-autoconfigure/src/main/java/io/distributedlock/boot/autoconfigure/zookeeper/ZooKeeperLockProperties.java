@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.zookeeper;
 import java.time.Duration;
 import java.util.stream.Stream;
 
+import io.distributedlock.boot.autoconfigure.common.Times;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -45,8 +46,8 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 					+ "'. Use a path without leading, trailing or repeated"
 					+ " slashes, for example \"distributed-lock\".");
 		}
-		above("connection-timeout", connectionTimeout);
-		above("tick-time", tickTime);
+		Times.requirePositive("distributed-lock.zookeeper.connection-timeout", connectionTimeout);
+		Times.requirePositive("distributed-lock.zookeeper.tick-time", tickTime);
 	}
 
 	// Without a colon the port is 2181; more than one belong to an address of IPv6.
@@ -57,13 +58,6 @@ record ZooKeeperLockProperties(@Nullable Boolean enabled, @Nullable String conne
 		}
 		String port = server.substring(colon + 1).trim();
 		return !port.matches("\\d{1,5}") || Integer.parseInt(port) > 65_535;
-	}
-
-	private static void above(String name, Duration value) {
-		if (value.isNegative() || value.isZero()) {
-			throw new IllegalArgumentException("distributed-lock.zookeeper." + name + " is " + value.toMillis()
-					+ "ms. It must be greater than 0.");
-		}
 	}
 
 	/**
