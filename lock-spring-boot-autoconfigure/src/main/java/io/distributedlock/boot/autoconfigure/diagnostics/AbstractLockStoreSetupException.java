@@ -3,9 +3,9 @@ package io.distributedlock.boot.autoconfigure.diagnostics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Base class of {@code LockStoreSetupException}. It gives the failure analyzer access to
- * the two parts of the message without adding them to the public API, and without a
- * dependency of this package on its parent.
+ * Base class of {@code LockStoreSetupException} and other errors in the setup. It gives
+ * the failure analyzer access to the two parts of the message without adding them to the
+ * public API, and without a dependency of this package on its parent.
  */
 public abstract class AbstractLockStoreSetupException extends IllegalStateException {
 

@@ -4,7 +4,7 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /**
- * Says what to type when a store cannot be made from what is configured.
+ * Says what to type when locks cannot be set up with what is configured.
  */
 final class LockStoreSetupFailureAnalyzer extends AbstractFailureAnalyzer<AbstractLockStoreSetupException> {
 
