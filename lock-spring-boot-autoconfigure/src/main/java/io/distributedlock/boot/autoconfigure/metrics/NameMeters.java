@@ -1,8 +1,6 @@
 package io.distributedlock.boot.autoconfigure.metrics;
 
-import java.util.EnumMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
@@ -45,59 +43,47 @@ final class NameMeters {
 
 	private final Timer[] acquire;
 
-	private final Map<LossReason, Counter> lost = new EnumMap<>(LossReason.class);
+	private final Counter[] lost;
 
 	NameMeters(MeterRegistry registry, String store, String name) {
 		this.registry = registry;
 		this.tags = Tags.of("lock.name", name, "store", store);
 		this.holdReleased = hold("released");
 		this.holdLost = hold("lost");
-		this.releaseUnconfirmed = Counter.builder("lock.release.unconfirmed")
-			.description("Releases that the store did not confirm in time")
-			.tags(this.tags)
-			.register(registry);
-		this.deadlocks = Counter.builder("lock.deadlocks")
-			.description("Lock requests that failed because of a deadlock")
-			.tags(this.tags)
-			.register(registry);
-		this.degraded = Counter.builder("lock.degraded")
-			.description("Leases that were granted locally because the store was unavailable")
-			.tags(this.tags)
-			.register(registry);
+		this.releaseUnconfirmed = counter("lock.release.unconfirmed",
+				"Releases that the store did not confirm in time");
+		this.deadlocks = counter("lock.deadlocks", "Lock requests that failed because of a deadlock");
+		this.degraded = counter("lock.degraded", "Leases that were granted locally because the store was unavailable");
 		this.localHandoffs = handoffs("local");
 		this.remoteHandoffs = handoffs("remote");
-		for (LossReason reason : LossReason.values()) {
-			this.lost.put(reason,
-					Counter.builder("lock.lost")
-						.description("Leases that were lost before their holder released them")
-						.tags(this.tags)
-						.tag("reason", reason.name().toLowerCase(Locale.ROOT))
-						.register(registry));
-		}
+		this.lost = Stream.of(LossReason.values())
+			.map((reason) -> counter("lock.lost", "Leases that were lost before their holder released them", "reason",
+					reason.name().toLowerCase(Locale.ROOT)))
+			.toArray(Counter[]::new);
 		gauge("lock.held", "Locks that this instance holds", this.held);
 		gauge("lock.waiting", "Callers of this instance that wait for a lock", this.waiting);
 		this.acquire = Stream.of(AcquireOutcome.values())
-			.map((outcome) -> Timer.builder("lock.acquire")
-				.description("Time from a lock request to its outcome")
-				.tags(this.tags)
-				.tag("outcome", outcome.tag())
-				.register(registry))
+			.map((outcome) -> timer("lock.acquire", "Time from a lock request to its outcome", outcome.tag()))
 			.toArray(Timer[]::new);
 	}
 
 	private Timer hold(String outcome) {
-		return Timer.builder("lock.hold")
-			.description("Time for which locks were held")
-			.tags(this.tags)
-			.tag("outcome", outcome)
-			.register(this.registry);
+		return timer("lock.hold", "Time for which locks were held", outcome);
 	}
 
 	private Counter handoffs(String type) {
-		return Counter.builder("lock.handoffs")
-			.description("Locks that were handed directly to the next waiting caller")
+		return counter("lock.handoffs", "Locks that were handed directly to the next waiting caller", "type", type);
+	}
+
+	private Counter counter(String name, String description, String... moreTags) {
+		return Counter.builder(name).description(description).tags(this.tags).tags(moreTags).register(this.registry);
+	}
+
+	private Timer timer(String name, String description, String outcome) {
+		return Timer.builder(name)
+			.description(description)
 			.tags(this.tags)
-			.tag("type", type)
+			.tag("outcome", outcome)
 			.register(this.registry);
 	}
 
@@ -116,11 +102,7 @@ final class NameMeters {
 	}
 
 	Counter lost(LossReason reason) {
-		Counter counter = this.lost.get(reason);
-		if (counter == null) {
-			throw new IllegalStateException("No counter is registered for the loss reason " + reason);
-		}
-		return counter;
+		return this.lost[reason.ordinal()];
 	}
 
 }
