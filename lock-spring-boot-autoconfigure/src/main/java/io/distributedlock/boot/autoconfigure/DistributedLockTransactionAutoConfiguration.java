@@ -7,6 +7,7 @@ import io.distributedlock.spring.LockTransactionGuard;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.HierarchicalBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -30,8 +31,9 @@ public final class DistributedLockTransactionAutoConfiguration {
 	}
 
 	@Bean
-	static TransactionGuardPostProcessor transactionGuardPostProcessor(ObjectProvider<LockTransactionGuard> guard) {
-		return new TransactionGuardPostProcessor(guard);
+	static TransactionGuardPostProcessor transactionGuardPostProcessor(ObjectProvider<LockTransactionGuard> guard,
+			ConfigurableListableBeanFactory beans) {
+		return new TransactionGuardPostProcessor(guard, beans);
 	}
 
 	@Bean

@@ -1,11 +1,7 @@
 package io.distributedlock.boot.autoconfigure.transaction;
 
 import io.distributedlock.spring.LockTransactionGuard;
-import org.jspecify.annotations.Nullable;
 
-import org.springframework.beans.factory.BeanClassLoaderAware;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -19,26 +15,16 @@ import org.springframework.transaction.support.TransactionTemplate;
  * those that it makes itself, and an application's own would commit unguarded. One that
  * takes no listeners, or is hidden in a {@link TransactionTemplate}, is guarded as well.
  */
-public final class TransactionGuardPostProcessor implements BeanPostProcessor, BeanFactoryAware, BeanClassLoaderAware {
+public final class TransactionGuardPostProcessor implements BeanPostProcessor {
 
 	private final ObjectProvider<LockTransactionGuard> guard;
 
-	private @Nullable BeanFactory beanFactory;
+	private final ConfigurableListableBeanFactory beans;
 
-	private @Nullable ClassLoader classLoader;
-
-	public TransactionGuardPostProcessor(ObjectProvider<LockTransactionGuard> guard) {
+	public TransactionGuardPostProcessor(ObjectProvider<LockTransactionGuard> guard,
+			ConfigurableListableBeanFactory beans) {
 		this.guard = guard;
-	}
-
-	@Override
-	public void setBeanFactory(BeanFactory beanFactory) {
-		this.beanFactory = beanFactory;
-	}
-
-	@Override
-	public void setBeanClassLoader(ClassLoader classLoader) {
-		this.classLoader = classLoader;
+		this.beans = beans;
 	}
 
 	@Override
@@ -57,7 +43,7 @@ public final class TransactionGuardPostProcessor implements BeanPostProcessor, B
 		}
 		else if (bean instanceof PlatformTransactionManager manager) {
 			return GuardedManagers.advise(manager, this.guard.getObject(), "'" + beanName + "'",
-					isDeclaredByInterface(beanName), this.classLoader);
+					isDeclaredByInterface(beanName), this.beans.getBeanClassLoader());
 		}
 		if (bean instanceof TransactionTemplate template) {
 			guardManagerOf(template, beanName);
@@ -73,15 +59,14 @@ public final class TransactionGuardPostProcessor implements BeanPostProcessor, B
 		}
 		else if (manager != null) {
 			template.setTransactionManager(GuardedManagers.advise(manager, this.guard.getObject(),
-					"of '" + beanName + "'", true, this.classLoader));
+					"of '" + beanName + "'", true, this.beans.getBeanClassLoader()));
 		}
 	}
 
 	// Then nobody can ask for it by its class.
 	private boolean isDeclaredByInterface(String beanName) {
-		return this.beanFactory instanceof ConfigurableListableBeanFactory beans
-				&& beans.containsBeanDefinition(beanName)
-				&& beans.getMergedBeanDefinition(beanName) instanceof RootBeanDefinition definition
+		return this.beans.containsBeanDefinition(beanName)
+				&& this.beans.getMergedBeanDefinition(beanName) instanceof RootBeanDefinition definition
 				&& definition.getResolvedFactoryMethod() != null
 				&& definition.getResolvedFactoryMethod().getReturnType().isInterface();
 	}
