@@ -41,12 +41,7 @@ public class InvalidDistributedLockException extends IllegalStateException {
 	}
 
 	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action) {
-		this(method, targetClass, problem, action, null);
-	}
-
-	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action,
-			@Nullable Throwable cause) {
-		this(LockOperation.describe(method, targetClass), problem, action, cause);
+		this(LockOperation.describe(method, targetClass), problem, action, null);
 	}
 
 	/**

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.audit;
 
+import java.util.Set;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.method.LockOperation;
@@ -10,6 +11,11 @@ import io.distributedlock.spring.method.ReturnTypes;
  */
 final class LazyResults {
 
+	// Iterable and Supplier are absent, because they are usually not lazy or are meant to
+	// run later.
+	private static final Set<String> LAZY = Set.of("java.util.stream.BaseStream", "java.util.Iterator",
+			"java.util.Spliterator", "java.util.Enumeration", "kotlin.sequences.Sequence");
+
 	private LazyResults() {
 	}
 
@@ -18,7 +24,7 @@ final class LazyResults {
 	}
 
 	private static Stream<Finding> check(LockOperation operation, Class<?> type) {
-		return ReturnTypes.lazyResult(operation.method(), type)
+		return ReturnTypes.findInResult(LAZY, operation.method(), type)
 			.stream()
 			.map((lazy) -> Finding.warning(operation.location(),
 					"the method returns a lazy " + lazy.getSimpleName()

@@ -46,31 +46,27 @@ final class CacheKeyText {
 	 * @throws IllegalArgumentException if the key, or something in it, has no text of its
 	 * own
 	 */
-	static String of(String cache, Object key) {
-		return text(cache, key);
-	}
-
-	private static String text(String cache, @Nullable Object key) {
+	static String of(String cache, @Nullable Object key) {
 		if (key == null) {
 			return "null";
 		}
 		if (key instanceof SimpleKey && ELEMENTS != null) {
-			return text(cache, ReflectionUtils.getField(ELEMENTS, key));
+			return of(cache, ReflectionUtils.getField(ELEMENTS, key));
 		}
 		if (key.getClass().isArray()) {
-			return text(cache, Arrays.asList(ObjectUtils.toObjectArray(key)));
+			return of(cache, Arrays.asList(ObjectUtils.toObjectArray(key)));
 		}
 		if (key instanceof Map<?, ?> map) {
 			return sorted(cache, map.entrySet());
 		}
 		if (key instanceof Map.Entry<?, ?> entry) {
-			return text(cache, entry.getKey()) + "=" + text(cache, entry.getValue());
+			return of(cache, entry.getKey()) + "=" + of(cache, entry.getValue());
 		}
 		if (key instanceof Set<?> set) {
 			return sorted(cache, set);
 		}
 		if (key instanceof Collection<?> several) {
-			return several.stream().map((element) -> text(cache, element)).collect(Collectors.joining(",", "[", "]"));
+			return several.stream().map((element) -> of(cache, element)).collect(Collectors.joining(",", "[", "]"));
 		}
 		if (key.getClass().isRecord()) {
 			return record(cache, key);
@@ -88,7 +84,7 @@ final class CacheKeyText {
 
 	private static String sorted(String cache, Collection<?> unordered) {
 		return unordered.stream()
-			.map((element) -> text(cache, element))
+			.map((element) -> of(cache, element))
 			.sorted()
 			.collect(Collectors.joining(",", "{", "}"));
 	}
@@ -99,7 +95,7 @@ final class CacheKeyText {
 		for (var component : key.getClass().getRecordComponents()) {
 			Method accessor = component.getAccessor();
 			ReflectionUtils.makeAccessible(accessor);
-			text.append(text(cache, ReflectionUtils.invokeMethod(accessor, key))).append(',');
+			text.append(of(cache, ReflectionUtils.invokeMethod(accessor, key))).append(',');
 		}
 		return text.append(')').toString();
 	}

@@ -78,17 +78,6 @@ public sealed interface HeldLocks {
 	}
 
 	/**
-	 * Does nothing unless a lock was lost; a lock that was released is none.
-	 * @throws LockLostException the first loss
-	 */
-	default void refuseLost() {
-		LockLostException loss = loss();
-		if (loss != null) {
-			throw loss;
-		}
-	}
-
-	/**
 	 * The lock of a key.
 	 *
 	 * @param lease its lease

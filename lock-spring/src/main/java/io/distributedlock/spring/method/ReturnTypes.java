@@ -46,11 +46,6 @@ public final class ReturnTypes {
 	private static final Set<String> PUBLISHERS = Set.of("org.reactivestreams.Publisher",
 			"java.util.concurrent.Flow$Publisher", "kotlinx.coroutines.flow.Flow");
 
-	// Iterable and Supplier are absent, because they are usually not lazy or are meant to
-	// run later.
-	private static final Set<String> LAZY = Set.of("java.util.stream.BaseStream", "java.util.Iterator",
-			"java.util.Spliterator", "java.util.Enumeration", "kotlin.sequences.Sequence");
-
 	private static final boolean REACTOR_PRESENT = ClassUtils.isPresent("reactor.core.publisher.Flux",
 			ReturnTypes.class.getClassLoader());
 
@@ -109,14 +104,6 @@ public final class ReturnTypes {
 			}
 			refuseWorkWithin(value, depth - 1);
 		}
-	}
-
-	/**
-	 * Finds a type in the result of a method whose elements are computed when the caller
-	 * consumes them.
-	 */
-	public static Optional<Class<?>> lazyResult(Method method, Class<?> targetClass) {
-		return findInResult(LAZY, method, targetClass);
 	}
 
 	public static Optional<Class<?>> findInResult(Set<String> names, Method method, Class<?> targetClass) {

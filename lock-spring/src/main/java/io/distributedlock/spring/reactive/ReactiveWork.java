@@ -199,8 +199,9 @@ final class ReactiveWork {
 	 */
 	void requireHeld() {
 		HeldLocks locks = this.held;
-		if (locks != null) {
-			locks.refuseLost();
+		LockLostException loss = (locks != null) ? locks.loss() : null;
+		if (loss != null) {
+			throw loss;
 		}
 	}
 
