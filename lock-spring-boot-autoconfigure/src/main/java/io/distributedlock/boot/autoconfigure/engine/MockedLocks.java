@@ -1,7 +1,6 @@
 package io.distributedlock.boot.autoconfigure.engine;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
@@ -29,6 +28,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spring.TestDoubles;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aop.support.AopUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -85,13 +85,8 @@ public final class MockedLocks implements InvocationHandler {
 			// A test that verifies all interactions does not expect this one.
 			return (this.spied != null) ? this.spied.tenantResolver() : null;
 		}
-		Object answer;
-		try {
-			answer = method.invoke(this.mock, arguments);
-		}
-		catch (InvocationTargetException ex) {
-			throw ex.getTargetException();
-		}
+		Object answer = AopUtils.invokeJoinpointUsingReflection(this.mock, method,
+				(arguments != null) ? arguments : new Object[0]);
 		if (arguments == null || !isEmpty(answer)) {
 			return answer;
 		}

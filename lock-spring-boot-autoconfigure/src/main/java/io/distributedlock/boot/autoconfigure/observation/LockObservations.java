@@ -1,7 +1,7 @@
 package io.distributedlock.boot.autoconfigure.observation;
 
-import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,8 +37,6 @@ public final class LockObservations implements LockListener {
 
 	private final LockHoldObservationConvention defaultHoldConvention = new DefaultLockHoldObservationConvention();
 
-	private final Clock clock = Clock.systemUTC();
-
 	private final Map<LeaseId, Observed> holds = new ConcurrentHashMap<>();
 
 	/**
@@ -65,8 +63,7 @@ public final class LockObservations implements LockListener {
 		acquire.context.setFencingToken(LeaseId.tokenOf(lease));
 		((LockAcquireObservationContext) acquire.context).setHolder(lease.waitedFor());
 		acquire.stop("acquired");
-		LockHoldObservationContext hold = new LockHoldObservationContext(lease.key(), lease.store(),
-				this.clock.instant());
+		LockHoldObservationContext hold = new LockHoldObservationContext(lease.key(), lease.store(), Instant.now());
 		hold.setFencingToken(LeaseId.tokenOf(lease));
 		Observation observation = LockObservationDocumentation.HOLD.start(this.holdConvention,
 				this.defaultHoldConvention, () -> hold, this.registry);
@@ -142,7 +139,7 @@ public final class LockObservations implements LockListener {
 
 	private Observed acquire(LockKey key, String store, Duration waited) {
 		LockAcquireObservationContext context = new LockAcquireObservationContext(key, store,
-				this.clock.instant().minus(waited));
+				Instant.now().minus(waited));
 		return new Observed(LockObservationDocumentation.ACQUIRE.start(this.acquireConvention,
 				this.defaultAcquireConvention, () -> context, this.registry), context);
 	}
