@@ -12,7 +12,9 @@ readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-ap
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
   io.distributedlock.store.jdbc.mariadb.{FastPath,ConditionalWrite,RoundTrip,DriverOptions,DriverMatrix,ShardingSphere}Tests
-  io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,ReserveTests,MySqlCrashDrill}
+  io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,MySqlCrashDrill}
+  # The other tests of this class use only PostgreSQL.
+  'io.distributedlock.store.jdbc.mariadb.ReserveTests#twenty*+lockedRows*+application*+nested*+suspension*'
   io.distributedlock.application.mappings.RowComparisonTests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
   io.distributedlock.application.sharedpool.{PoolMatrix,TenantConnection}Tests
@@ -70,7 +72,7 @@ test_server() {
   local server=$1 modules=$2 option=$3
   shift 3
   run_named_tests "$server" "$modules" "$(IFS=,; echo "$*")" "$option"
-  require_classes "$server" "$@"
+  require_classes "$server" "${@%%#*}"
 }
 
 test_mysql_upgrade() {
