@@ -41,7 +41,7 @@ final class RecentTimeouts {
 
 		private static final int MAX_BALANCE = 8;
 
-		private static final int MIN_BALANCE = -64;
+		private static final int MIN_BALANCE = -1024;
 
 		private final String keyId;
 
@@ -80,6 +80,8 @@ final class RecentTimeouts {
 			// Longer times come from a congested store, which the usual order would slow.
 			this.shortestUnused = Math.min(this.shortestUnused, unused);
 			double calls = Math.min(unused, 2.0 * this.shortestUnused) / Math.max(1, this.averageHold);
+			// A store that replies without delay gains little from fewer commands.
+			calls += (unused < 1.15 * this.shortestUnused) ? 2 : 0;
 			this.balance = Math.max(this.balance - 2 * calls, MIN_BALANCE);
 		}
 

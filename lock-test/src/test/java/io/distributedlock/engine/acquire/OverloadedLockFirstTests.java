@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -107,14 +108,15 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 2, 100 })
-	void usualOrderReturnsIfTheUnusedTimeExplainsTheTimeouts(int holdMillis) {
+	@CsvSource({ "2, 10, false", "100, 10, true", "100, 0, false" })
+	void reorderingContinuesOnlyIfItCostsLittleAndTheStoreIsDelayed(int holdMillis, int delayMillis,
+			boolean continues) {
 		for (int i = 0; i < 5; i++) {
 			overload();
 		}
 		this.hot.close();
-		this.faults.otherwise((command) -> Fault.delay(BRIEF));
-		for (int i = 0; i < 2; i++) {
+		for (Duration roundTrip : List.of(BRIEF, BRIEF.plusMillis(delayMillis))) {
+			this.faults.otherwise((command) -> Fault.delay(roundTrip));
 			MultiLease leases = this.engine.acquireAll(List.of(CART, stock()));
 			this.clock.sleep(Duration.ofMillis(holdMillis));
 			leases.close();
@@ -122,7 +124,7 @@ class OverloadedLockFirstTests extends VirtualTimeFixture {
 		this.faults.heal();
 		this.other.acquireAsync(stock()).join();
 		start(true);
-		assertThat(this.engine.held()).hasSize((holdMillis == 2) ? 2 : 0);
+		assertThat(this.engine.held()).hasSize(continues ? 0 : 2);
 	}
 
 	private Future<MultiLease> start(boolean async) {

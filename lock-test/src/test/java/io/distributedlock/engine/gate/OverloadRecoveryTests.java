@@ -75,6 +75,12 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 		laterCallsFareAsWithoutTheDisturbance(new Load(Kind.TWO_LOCKS, Disturbance.LONG_HOLD, 2, 40, 8, 60, 0, false));
 	}
 
+	@Test
+	void callsForTwoLocksRecoverWhileAnotherInstanceRunsWorkers() {
+		laterCallsFareAsWithoutTheDisturbance(
+				new Load(Kind.TWO_LOCKS, Disturbance.LONG_HOLD, 4, 10, 45, 84, 445, true));
+	}
+
 	@Tag("long")
 	@ParameterizedTest
 	@MethodSource("randomLoads")
@@ -101,9 +107,31 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 			int instance = i / threads;
 			this.planned.add(after(i * 10).thenCompose((due) -> loop(instance, kind.request(), 50 * kind.permits)));
 		}
-		List<Call> served = finish().stream().filter((call) -> call.served() && call.arrival() > 10_000).toList();
-		assertThat(served).filteredOn((call) -> call.instance() == 0)
-			.hasSizeBetween(served.size() / 4, served.size() * 3 / 4);
+		assertEachInstanceReceivesAQuarter();
+	}
+
+	@Test
+	void instanceThatStartsLaterReceivesAQuarterOfTheLeasesIfTheOtherAloneHadNoTimeouts() {
+		connect(2, 1);
+		LockRequest request = Kind.PERMITS.request().withWaitTime(Duration.ofSeconds(1));
+		for (int i = 0; i < 58; i++) {
+			int instance = i % 2;
+			this.planned.add(after(i * 17 + instance * 5000).thenCompose((due) -> loop(instance, request, 90)));
+		}
+		assertEachInstanceReceivesAQuarter();
+	}
+
+	@Test
+	void occasionalImpatientCallersDoNotChangeTheOrder() {
+		connect(2, 1);
+		LockRequest request = Kind.FAIR.request();
+		for (int i = 0; i < 12; i++) {
+			this.planned.add(after(i * 10).thenCompose((due) -> loop(1, request, 100)));
+		}
+		IntStream.range(1, 80).forEach((i) -> plan(250 * i, 0, request, 100));
+		IntStream.range(10, 85)
+			.forEach((i) -> plan(i / 5 * 1100 + i % 5 * 10, 0, request.withWaitTime(Duration.ofMillis(800)), 100));
+		assertInOrder(finish().stream().filter(Call::served).toList());
 	}
 
 	@ParameterizedTest
@@ -137,7 +165,7 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 		plan(0, 0, permit, onePermitStaysHeld ? 10_000 : 1);
 		IntStream.range(0, 150).forEach((i) -> plan(0, 0, permit, 500));
 		IntStream.range(80, 640).forEach((i) -> plan(i / 80 * 1000, 0, permit, 500));
-		assertThat(finish()).filteredOn((call) -> call.arrival() >= 3000).hasSize(400).allMatch(Call::served);
+		assertThat(finish()).filteredOn((call) -> call.arrival() >= 1000).hasSize(560).allMatch(Call::served);
 	}
 
 	private void connect(int instances, int roundTrip) {
@@ -153,12 +181,14 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 		Random random = new Random(load.hold());
 		LockRequest request = load.kind().request();
 		int hold = load.hold() * load.kind().permits;
-		// Instances take turns on an ordinary lock, so workers would halve its capacity.
-		int workers = (load.kind() == Kind.TWO_LOCKS) ? 0 : load.backlog() / load.serviceTime();
+		int workers = load.backlog() / load.serviceTime();
 		for (int i = 0; i < workers; i++) {
 			this.planned.add(after(i).thenCompose((due) -> loop(1, request.withWaitTime(PATIENT), hold)));
 		}
-		for (double at = 0; at < END; at += random.nextExponential() * load.serviceTime() * 100 / load.percent()) {
+		// Instances take turns on an ordinary lock, so workers use half of its capacity.
+		int capacity = (load.kind() == Kind.TWO_LOCKS && workers > 0) ? 50 : 100;
+		double interval = load.serviceTime() * 10_000.0 / capacity / load.percent();
+		for (double at = 0; at < END; at += random.nextExponential() * interval) {
 			int instance = random.nextBoolean() ? 0 : random.nextInt(load.instances());
 			LockRequest hot = request.withWaitTime(Duration.ofSeconds((random.nextInt(5) == 0) ? 5 : 3));
 			List<LockRequest> requests = (load.kind() == Kind.TWO_LOCKS)
@@ -214,6 +244,12 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 		this.calls.clear();
 		this.origin = this.clock.nanoTime();
 		return ended;
+	}
+
+	private void assertEachInstanceReceivesAQuarter() {
+		List<Call> served = finish().stream().filter((call) -> call.served() && call.arrival() > 10_000).toList();
+		assertThat(served).filteredOn((call) -> call.instance() == 0)
+			.hasSizeBetween(served.size() / 4, served.size() * 3 / 4);
 	}
 
 	/** A caller needs up to two round trips to reach the store's queue. */
