@@ -201,6 +201,16 @@ class ReserveTests {
 	}
 
 	@Test
+	void repeatedStandstillsCauseALongPause() throws Exception {
+		start(Pool.HIKARI, "poll");
+		occupy();
+		for (int standstill = 0; standstill < 3 && receivesReserve(); standstill++) {
+			this.source.getConnection().close();
+		}
+		assertThat(receivesReserve()).isFalse();
+	}
+
+	@Test
 	@Tag("timing")
 	void lastThreadOfADrainingQueueDoesNotReceiveTheReserve() throws Exception {
 		start(Pool.HIKARI, "poll");
@@ -307,6 +317,11 @@ class ReserveTests {
 	private boolean hasReserve() {
 		return ((Sessions) new DirectFieldAccessor(this.commands.store).getPropertyValue("sessions")).reserve()
 			.exists();
+	}
+
+	private boolean receivesReserve() {
+		long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+		return await().until(this::hasReserve, (exists) -> exists || System.nanoTime() - end > 0);
 	}
 
 	private void occupy() throws SQLException {
