@@ -28,7 +28,7 @@ final class SpringTransactionRule implements TransactionRule {
 			+ " call it outside that transaction, and move @Transactional to the locked method.";
 
 	private static final String LOCK_FIRST = "To keep one transaction, also put the same lock on the method that"
-			+ " begins it. " + MOVE_OUT;
+			+ " begins it, with the same name and key. " + MOVE_OUT;
 
 	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
 
