@@ -41,7 +41,12 @@ public class InvalidDistributedLockException extends IllegalStateException {
 	}
 
 	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action) {
-		this(LockOperation.describe(method, targetClass), problem, action, null);
+		this(method, targetClass, problem, action, null);
+	}
+
+	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action,
+			@Nullable Throwable cause) {
+		this(LockOperation.describe(method, targetClass), problem, action, cause);
 	}
 
 	/**

@@ -99,7 +99,12 @@ public final class LocksEndpoint {
 	 */
 	public LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
 			ApplicationEventPublisher publisher) {
-		this(inspector, instance, sanitizingFunctions, publisher, null, null, new RecentRejections());
+		this(inspector, instance, sanitizingFunctions, publisher, null, null);
+	}
+
+	LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
+			ApplicationEventPublisher publisher, @Nullable Breaches breaches, @Nullable LockAdvisor advisor) {
+		this(inspector, instance, sanitizingFunctions, publisher, breaches, advisor, new RecentRejections());
 	}
 
 	LocksEndpoint(LockInspector inspector, String instance, Iterable<SanitizingFunction> sanitizingFunctions,
