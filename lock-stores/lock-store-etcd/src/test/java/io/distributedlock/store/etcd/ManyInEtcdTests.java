@@ -60,7 +60,8 @@ class ManyInEtcdTests {
 	@Test
 	void allCallersThatWantStrictOrderAtOnceHaveTheirPlaces() {
 		LockKey key = LockKey.of("line", 1);
-		try (StoreFixture holder = StoreFixture.of(etcd); StoreFixture waiting = StoreFixture.of(etcd)) {
+		try (StoreFixture holder = StoreFixture.withQueueTtl(etcd, PATIENCE);
+				StoreFixture waiting = StoreFixture.withQueueTtl(etcd, PATIENCE)) {
 			AttemptId held = holder.hold(key, Duration.ofSeconds(60));
 			List<AttemptId> callers = Stream.generate(AttemptId::random).limit(MANY).toList();
 			List<AcquireReply> replies = ask(waiting, key, callers);

@@ -28,12 +28,25 @@ final class StoreFixture extends AbstractStoreFixture<EtcdLockStore> {
 	final AtomicInteger resumed = resumed();
 
 	StoreFixture(Client client, String server) {
-		super(EtcdLockStore.builder(client).instanceId(nextInstanceId()).endpoints(List.of(server)).build());
+		this(client, EtcdLockStore.builder(client).endpoints(List.of(server)));
+	}
+
+	private StoreFixture(Client client, EtcdLockStore.Builder builder) {
+		super(builder.instanceId(nextInstanceId()).build());
 		this.client = client;
 	}
 
 	static StoreFixture of(EtcdServer server) {
 		return new StoreFixture(EtcdLockStore.clientBuilder().endpoints(server.endpoint()).build(), server.endpoint());
+	}
+
+	/**
+	 * A store whose queue entries and reservations last for the given time. Unlike the
+	 * engine, a test does not refresh or claim them in the background.
+	 */
+	static StoreFixture withQueueTtl(EtcdServer server, Duration ttl) {
+		Client client = EtcdLockStore.clientBuilder().endpoints(server.endpoint()).build();
+		return new StoreFixture(client, EtcdLockStore.builder(client).queueEntryTtl(ttl).reservation(ttl));
 	}
 
 	/**
