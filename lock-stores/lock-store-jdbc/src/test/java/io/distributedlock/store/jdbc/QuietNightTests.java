@@ -4,8 +4,11 @@ import org.junit.jupiter.api.parallel.Isolated;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.metrics.IMetricsTracker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -44,16 +47,35 @@ class QuietNightTests {
 					.pool(server.url().replace(":" + server.port() + "/", ":" + gateway.port() + "/"), 10)) {
 			pool.setMinimumIdle(10);
 			Databases.initialize(pool);
+			Semaphore checks = completedKeepAliveChecks(pool);
 			try (LockEngine engine = LockEngine.builder()
 				.store(JdbcLockStore.builder(pool).intervals(intervals).build())
 				.build()) {
 				for (int run = 0; run < RUNS; run++) {
 					Thread.sleep(MEMORY.multipliedBy(3).dividedBy(2).toMillis());
+					// A running check occupies both connections that it keeps alive.
+					checks.drainPermits();
+					assertThat(checks.tryAcquire(1, TimeUnit.MINUTES)).as("a keep-alive check").isTrue();
 					runs.add(run(engine));
 				}
 			}
 			assertThat(runs).as("of a job each time after a pause").hasSize(RUNS).containsOnly("done");
 		}
+	}
+
+	private static Semaphore completedKeepAliveChecks(HikariDataSource pool) {
+		Semaphore checks = new Semaphore(0);
+		pool.setMetricsTrackerFactory((name, statistics) -> new IMetricsTracker() {
+
+			@Override
+			public void recordConnectionUsageMillis(long millis) {
+				if (Thread.currentThread().getName().endsWith("-idle-1")) {
+					checks.release();
+				}
+			}
+
+		});
+		return checks;
 	}
 
 	private static String run(LockEngine engine) {
