@@ -51,6 +51,11 @@ final class Instance {
 	 * @throws Exception if a lock could not be had
 	 */
 	public static void main(String[] args) throws Exception {
+		// The remaining threads would keep the JVM alive, and the test would never end.
+		Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+			thread.getThreadGroup().uncaughtException(thread, failure);
+			System.exit(1);
+		});
 		try (LockEngine locks = Store.valueOf(args[1]).open(args[2])) {
 			Instance instance = new Instance(args[0], locks, Duration.parse(args[3]));
 			for (Kind kind : Kind.values()) {

@@ -56,7 +56,7 @@ class RollingUpgradeTests {
 				.released("lock-stores/lock-store-jdbc")
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
-			shareLocks(Store.POSTGRESQL, server.url());
+			shareLocks(Store.POOLED_DATABASE, server.url());
 		}
 	}
 
@@ -75,7 +75,7 @@ class RollingUpgradeTests {
 			statement.execute("CREATE DATABASE " + database);
 			try {
 				statement.execute(Files.readString(schema).replace("@@table@@", database + ".distributed_lock"));
-				shareLocks(Store.MYSQL, server + database + "?user=root");
+				shareLocks(Store.POOLED_DATABASE, server + database + "?user=root");
 			}
 			finally {
 				statement.execute("DROP DATABASE " + database);

@@ -39,7 +39,8 @@ enum Store {
 		}
 	},
 
-	MYSQL {
+	/** For load. Without a pool, PostgreSQL starts a process for each command. */
+	POOLED_DATABASE {
 		@Override
 		LockStore connect(String url) {
 			HikariDataSource source = new HikariDataSource();
