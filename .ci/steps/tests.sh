@@ -25,8 +25,11 @@ case ${1:-} in
     run_tests all "${MVN[@]}" verify -Pall "$FULL_TAGS & !release" -Dskip.release-tests -Dmaven.javadoc.skip
     ;;
   release)
+    # The subshell lets the second build run after a failure of the first.
+    (run_tests release-modules "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests)
+    modules=$?
     run_tests release-tag "${MVN[@]}" verify -Pall "$FULL_TAGS & release" -Dskip.release-tests -Dmaven.javadoc.skip
-    run_tests release-modules "${MVN[@]}" verify -Pall "$FULL_TAGS" -Dskip.library-tests
+    ((modules == 0)) || exit 1
     [[ -z $(internal_javadoc) ]] || fail "add these packages to excludePackageNames in pom.xml: $(internal_javadoc)"
     ;;
   *) fail "usage: tests.sh [gate | all | release]" ;;
