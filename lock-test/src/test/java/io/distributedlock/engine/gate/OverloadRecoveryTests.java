@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * milliseconds since the start of a run.
  */
 @Tag("E22")
-@Tag("gate")
+@Tag("all")
 class OverloadRecoveryTests extends VirtualTimeFixture {
 
 	private static final Duration PATIENT = Duration.ofMinutes(1);
@@ -81,7 +81,6 @@ class OverloadRecoveryTests extends VirtualTimeFixture {
 				new Load(Kind.TWO_LOCKS, Disturbance.LONG_HOLD, 4, 10, 45, 84, 445, true));
 	}
 
-	@Tag("long")
 	@ParameterizedTest
 	@MethodSource("randomLoads")
 	void laterCallsFareAsWithoutTheDisturbance(Load load) {
