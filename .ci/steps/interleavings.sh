@@ -1,7 +1,5 @@
 #!/usr/bin/env bash
-# Runs the engine under a controlled scheduler with fixed seeds: 60 schedules of each scenario, or 240 with "all".
+# Runs the engine under a controlled scheduler with fixed seeds: 240 schedules of each scenario.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 
-schedules=60
-[[ ${1:-} != all ]] || schedules=240
-verification/lock-interleavings/run.sh check "$schedules"
+verification/lock-interleavings/run.sh check 240

@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * latency, and executes one command at a time.
  */
 @Tag("E22")
-@Tag("gate")
+@Tag("all")
 class OverloadSimulationTests extends VirtualTimeFixture {
 
 	private static final long MILLIS = 1_000_000;
@@ -81,7 +81,6 @@ class OverloadSimulationTests extends VirtualTimeFixture {
 		assertThat(run(kind, 10, Duration.ofMillis(waitMillis), (1500 + waitMillis) * MILLIS)).hasSizeGreaterThan(50);
 	}
 
-	@Tag("long")
 	@ParameterizedTest
 	@MethodSource("randomSetups")
 	void keyKeepsMostOfItsThroughput(Setup setup) {

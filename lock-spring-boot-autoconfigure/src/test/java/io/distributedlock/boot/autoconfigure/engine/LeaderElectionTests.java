@@ -99,6 +99,7 @@ class LeaderElectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void takeoverDoesNotWaitForPoll() {
 		ApplicationContextRunner application = withElection(servers.application(Store.LETTUCE)).withPropertyValues(
 				"distributed-lock.recheck=60s", "distributed-lock.reservation=120s", "distributed-lock.ttl=5m");
@@ -114,6 +115,7 @@ class LeaderElectionTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
+	@Tag("long")
 	void causesNoWarningAdviceOrStreamOfSpans(boolean configured) {
 		SimpleTracer tracer = new SimpleTracer();
 		ApplicationContextRunner application = withElection(servers.application(Store.LETTUCE))

@@ -84,7 +84,6 @@ class LeaderShutdownDelayTests {
 		this.observer.close();
 	}
 
-	@Tag("gate")
 	@ParameterizedTest
 	@EnumSource
 	void laterRunOnASchedulerThatIsNoBeanDelaysNothing(Event event) {
@@ -213,7 +212,6 @@ class LeaderShutdownDelayTests {
 		assertRemainsHeld("leader");
 	}
 
-	@Tag("gate")
 	@Test
 	void heldLockOfALeaderDoesNotExtendTheTerminationPeriod() {
 		closeWithATaskThatOutlastsTheContext();

@@ -237,6 +237,7 @@ class SentinelConnectionTests {
 	}
 
 	@Test
+	@Tag("long")
 	void queryEndsIfTheClientIsClosedWhileItConnects() throws IOException {
 		sentinel(this.current, 1);
 		List<Thread> queries = new ArrayList<>();
