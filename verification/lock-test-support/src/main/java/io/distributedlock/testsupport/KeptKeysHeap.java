@@ -3,6 +3,7 @@ package io.distributedlock.testsupport;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 
 import javax.management.JMException;
@@ -15,6 +16,7 @@ import io.distributedlock.spi.SharedLockStore;
 import org.slf4j.Logger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Measures the heap that a kept key retains, in the instance that keeps it and in one
@@ -45,11 +47,11 @@ public final class KeptKeysHeap {
 			.thenAccept((reply) -> assertThat(reply).isInstanceOf(AcquireReply.Refused.class));
 		KeptKind.forEach(0, warmUp, keep);
 		KeptKind.forEach(0, warmUp, duplicate);
-		long before = usedHeap();
+		long before = retainedHeap();
 		KeptKind.forEach(warmUp, warmUp + KEYS, keep);
-		long kept = usedHeap();
+		long kept = retainedHeap();
 		KeptKind.forEach(warmUp, warmUp + KEYS, duplicate);
-		long rejected = usedHeap();
+		long rejected = retainedHeap();
 		logger.info("{} keys: {} bytes per kept key, {} bytes per rejected key", KEYS, (kept - before) / KEYS,
 				(rejected - kept) / KEYS);
 		assertThat((kept - before) / KEYS).as("bytes per kept key").isLessThan(80);
@@ -62,6 +64,19 @@ public final class KeptKeysHeap {
 
 	private static LockKey key(int number) {
 		return LockKey.of("payment", number);
+	}
+
+	/**
+	 * Waits until the heap shrinks by less than one byte per key between two readings.
+	 * The client's threads briefly reference the last commands after completing them.
+	 * @return the size in bytes
+	 * @throws JMException if the JVM does not provide a class histogram
+	 */
+	private static long retainedHeap() throws JMException {
+		AtomicLong previous = new AtomicLong(usedHeap());
+		return await().pollInterval(Duration.ofMillis(200))
+			.atMost(Duration.ofSeconds(30))
+			.until(KeptKeysHeap::usedHeap, (used) -> previous.getAndSet(used) - used < KEYS);
 	}
 
 	/**
