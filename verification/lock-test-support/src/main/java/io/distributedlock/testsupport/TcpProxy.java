@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
@@ -38,6 +39,8 @@ public final class TcpProxy implements AutoCloseable {
 	private final int port;
 
 	private volatile ServerSocket listener;
+
+	private volatile CompletableFuture<Void> acceptorEnded = new CompletableFuture<>();
 
 	private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
@@ -100,10 +103,17 @@ public final class TcpProxy implements AutoCloseable {
 	private ServerSocket listen(int port) {
 		try {
 			ServerSocket socket = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+			CompletableFuture<Void> ended = new CompletableFuture<>();
+			this.acceptorEnded = ended;
 			start(() -> {
-				while (true) {
-					Connection connection = new Connection(socket.accept());
-					start(connection::serve);
+				try {
+					while (true) {
+						Connection connection = new Connection(socket.accept());
+						start(connection::serve);
+					}
+				}
+				finally {
+					ended.complete(null);
 				}
 			});
 			return socket;
@@ -284,7 +294,7 @@ public final class TcpProxy implements AutoCloseable {
 	 */
 	public void refuseConnections() {
 		this.refusing = true;
-		close(this.listener);
+		closePort();
 		disconnect();
 	}
 
@@ -307,9 +317,15 @@ public final class TcpProxy implements AutoCloseable {
 
 	@Override
 	public void close() {
-		close(this.listener);
+		closePort();
 		disconnect();
 		resume();
+	}
+
+	/** The port stays bound until the blocked call of {@code accept} has returned. */
+	private void closePort() {
+		close(this.listener);
+		this.acceptorEnded.orTimeout(TestTimes.TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
 	}
 
 	private static void close(Closeable socket) {
