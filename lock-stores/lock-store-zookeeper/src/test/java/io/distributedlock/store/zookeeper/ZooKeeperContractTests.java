@@ -24,6 +24,10 @@ abstract class ZooKeeperContractTests extends LockStoreContractTests implements 
 
 	abstract String connectString();
 
+	Duration storeTickTime() {
+		return Duration.ofSeconds(1);
+	}
+
 	@Override
 	protected boolean reportsKeptKeys() {
 		return true;
@@ -36,7 +40,7 @@ abstract class ZooKeeperContractTests extends LockStoreContractTests implements 
 			.reservation(PERIOD)
 			.queueEntryTtl(PERIOD)
 			.commandTimeout(TestTimes.TIMEOUT)
-			.tickTime(Duration.ofSeconds(1))
+			.tickTime(storeTickTime())
 			.ttl(Duration.ofSeconds(60))
 			.build();
 	}

@@ -21,9 +21,9 @@ class ZooKeeperShortSessionsContractTests extends ZooKeeperContractTests {
 
 	@BeforeAll
 	static void start() {
-		// The stores add two ticks of a second to the shortest ttl.
+		// The stores add two of their ticks to the shortest ttl.
 		server = ZooKeeperServerProcess.start(Duration.ofSeconds(1),
-				Map.of("minSessionTimeout", "500", "maxSessionTimeout", "3400"), false);
+				Map.of("minSessionTimeout", "500", "maxSessionTimeout", "5400"), false);
 	}
 
 	@AfterAll
@@ -34,6 +34,21 @@ class ZooKeeperShortSessionsContractTests extends ZooKeeperContractTests {
 	@Override
 	String connectString() {
 		return server.connectString();
+	}
+
+	/**
+	 * With such a short session, a store closes its connection after one tick without a
+	 * reply. The tick must therefore be longer than a pause of the server.
+	 */
+	@Override
+	Duration storeTickTime() {
+		return Duration.ofSeconds(2);
+	}
+
+	/** A store adds its tick to each expiry, and that tick is one second longer here. */
+	@Override
+	public Duration expirySlack() {
+		return super.expirySlack().plusSeconds(1);
 	}
 
 }
