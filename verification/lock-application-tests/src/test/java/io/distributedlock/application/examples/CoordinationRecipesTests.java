@@ -1,5 +1,6 @@
 package io.distributedlock.application.examples;
 
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -16,6 +17,7 @@ import java.util.regex.Pattern;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,9 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -39,6 +44,26 @@ class CoordinationRecipesTests {
 	private static final String TIMEOUT = "--distributed-lock.command-timeout=10s";
 
 	private static final String LOG_EXAMPLE = "--logging.level.com.example.demo=info";
+
+	private static final String REPEATABLE_READ = "--spring.datasource.hikari.transaction-isolation=TRANSACTION_REPEATABLE_READ";
+
+	private static final String RATE = "permits = \"5\", minHold = \"1s\"";
+
+	private static final String PARTNER = """
+			import io.distributedlock.spring.DistributedLock;
+			import org.springframework.transaction.annotation.*;
+
+			@org.springframework.stereotype.Service
+			public class Partner {
+				@DistributedLock(name = "rate", waitTime = "30s", %s)
+				public void limited() { }
+				@DistributedLock(name = "partner", permits = "3")
+				@Transactional(propagation = Propagation.NOT_SUPPORTED)
+				public void locked() { }
+				@Transactional(propagation = Propagation.NOT_SUPPORTED)
+				public void suspend(Runnable call) { call.run(); }
+			}
+			""".formatted(RATE);
 
 	private static final Pattern CREATED_REPORT = Pattern.compile("Created the report of .+");
 
@@ -103,6 +128,57 @@ class CoordinationRecipesTests {
 	}
 
 	@Test
+	@Example(page = Page.RECIPES, section = "Refresh a token once", classes = "AccessTokens")
+	void expiredTokenIsRefreshedInsideTransactionWithSnapshot(ExampleProject project) {
+		ExampleInstance instance = project.start(WebApplicationType.NONE, TIMEOUT, REPEATABLE_READ);
+		String client = UUID.randomUUID().toString();
+		Object expired = instance.call("AccessTokens", "get", client);
+		instance.bean(StringRedisTemplate.class).delete("access-token:" + client);
+		afterStatement(instance, () -> {
+			assertThat(instance.call("AccessTokens", "get", client)).isNotNull().isNotEqualTo(expired);
+			assertThat(instance.bean(LockInspector.class).held()).isEmpty();
+			assertThatExceptionOfType(IllegalTransactionStateException.class).as("Without NOT_SUPPORTED")
+				.isThrownBy(() -> instance.bean(LockTemplate.class)
+					.execute(LockRequest.of("token-refresh", client), (lease) -> "token"));
+		});
+	}
+
+	@Test
+	@Example(page = Page.RECIPES, section = "Limit calls to a partner", classes = {})
+	void permitIsHeldUntilCommitUnlessCallerSuspendsTransaction(ExampleProject project) throws IOException {
+		project.add("Partner", PARTNER);
+		ExampleInstance instance = project.start(WebApplicationType.NONE, TIMEOUT, REPEATABLE_READ);
+		LockInspector inspector = instance.bean(LockInspector.class);
+		Runnable call = () -> instance.call("Partner", "locked");
+		afterStatement(instance, () -> {
+			instance.call("Partner", "suspend", call);
+			assertThat(inspector.held()).isEmpty();
+			call.run();
+			assertThat(inspector.held()).hasSize(1);
+		});
+		assertThat(inspector.held()).isEmpty();
+	}
+
+	@Test
+	@Example(page = Page.RECIPES, section = "Limit calls to a partner", classes = {})
+	void permitsWithMinHoldAdmitFiveCallsPerSecond(ExampleProject project) throws IOException {
+		assertThat(Page.REPOSITORY.resolve(Page.RECIPES)).content().contains(RATE);
+		project.add("Partner", PARTNER);
+		List<ExampleInstance> instances = List.of(start(project), start(project));
+		List<Long> requested = new ArrayList<>();
+		for (int call = 0; call < 16; call++) {
+			requested.add(System.nanoTime());
+			instances.get(call % 2).call("Partner", "limited");
+			if (call >= 5) {
+				assertThat(Duration.ofNanos(System.nanoTime() - requested.get(call - 5))).as("Six consecutive calls")
+					.isGreaterThan(Duration.ofMillis(950));
+			}
+		}
+		assertThat(Duration.ofNanos(System.nanoTime() - requested.get(0))).as("The permits are used in parallel")
+			.isLessThan(Duration.ofSeconds(14));
+	}
+
+	@Test
 	@Example(page = Page.RECIPES, section = "Limit calls to a partner", classes = "QuoteController")
 	void fourthConcurrentCallReceivesTooManyRequests(ExampleProject project) {
 		ExampleInstance other = start(project);
@@ -138,6 +214,13 @@ class CoordinationRecipesTests {
 
 	private static ExampleInstance start(ExampleProject project) {
 		return project.start(WebApplicationType.NONE, TIMEOUT);
+	}
+
+	private static void afterStatement(ExampleInstance instance, Runnable calls) {
+		instance.bean(TransactionTemplate.class).executeWithoutResult((status) -> {
+			instance.bean(JdbcTemplate.class).queryForList("SELECT 1");
+			calls.run();
+		});
 	}
 
 	// Unlike a pooled thread, a new thread inherits the class loader of the example.

@@ -37,6 +37,8 @@ class GuideTests {
 
 	private static final String JOBS = "docs/reference/jobs.md";
 
+	private static final String TESTING = "docs/guide/testing.md";
+
 	private static final String TIMEOUT = "--distributed-lock.command-timeout=10s";
 
 	private static final String SERVICE = """
@@ -97,6 +99,28 @@ class GuideTests {
 		instance.call("Guide", "pay", "42");
 		assertNotAcquired(() -> instance.call("Guide", "pay", "42"));
 		assertThat(project.database().queryForList("SELECT id FROM payment", String.class)).containsExactly("42");
+	}
+
+	@Test
+	@Example(page = TESTING, classes = {})
+	void paymentRunsAgainAfterItsKeptKeyIsCleared(ExampleProject project) throws IOException {
+		project.database().execute("CREATE TABLE payment (id text)");
+		project.add("Guide",
+				SERVICE.formatted(methods("void pay(", "jdbc.update(\"INSERT INTO payment VALUES (?)\", paymentId);")));
+		project.add("PaymentTest", """
+				import io.distributedlock.*;
+				import static org.awaitility.Awaitility.await;
+
+				@org.springframework.stereotype.Component
+				public record PaymentTest(Guide payments, LockInspector inspector) {
+					public void run() { %s }
+				}
+				""".formatted(block(TESTING, "clearKeptKey(")));
+		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.store=memory");
+		instance.call("Guide", "pay", "42");
+		assertNotAcquired(() -> instance.call("Guide", "pay", "42"));
+		instance.call("PaymentTest", "run");
+		assertThat(project.database().queryForList("SELECT id FROM payment", String.class)).containsExactly("42", "42");
 	}
 
 	@Test

@@ -77,6 +77,54 @@ class MigrationFailureTests {
 			}
 			""";
 
+	private static final String COOLDOWNS = """
+			import io.distributedlock.spring.DistributedLock;
+
+			@org.springframework.stereotype.Service
+			public class Cooldowns {
+				@DistributedLock(name = "kept", waitTime = "0s", keepFor = "10m")
+				public void keepFor(Runnable work) { work.run(); }
+				@DistributedLock(name = "held", waitTime = "0s", minHold = "10m")
+				public void minHold(Runnable work) { work.run(); }
+			}
+			""";
+
+	@Test
+	@Example(page = Page.MIGRATION, classes = "KeyLocks")
+	void handWrittenLockIsReleasedOnlyByItsTokenOrItsTtl(ExampleProject project) {
+		ExampleInstance first = project.start(WebApplicationType.NONE, TIMEOUT);
+		ExampleInstance second = project.start(WebApplicationType.NONE, TIMEOUT);
+		Duration ttl = Duration.ofMinutes(10);
+		Object token = first.call("KeyLocks", "tryLock", "order:42", ttl);
+		assertThat(first.call("KeyLocks", "tryLock", "order:42", ttl)).as("Not reentrant").isNull();
+		assertThat(second.call("KeyLocks", "unlock", "order:42", "another value")).isEqualTo(false);
+		assertThat(second.call("KeyLocks", "unlock", "order:42", token)).isEqualTo(true);
+		assertThat(second.call("KeyLocks", "tryLock", "order:42", Duration.ofSeconds(9))).isNotNull();
+		Awaitility.await()
+			.atMost(Duration.ofSeconds(30))
+			.pollInSameThread()
+			.until(() -> first.call("KeyLocks", "tryLock", "order:42", ttl) != null);
+	}
+
+	@Test
+	@Example(page = Page.MIGRATION, classes = {})
+	void keepForAdmitsRetryAfterFailureButMinHoldDoesNot(ExampleProject project) throws IOException {
+		project.add("Cooldowns", COOLDOWNS);
+		ExampleInstance instance = project.start(WebApplicationType.NONE, TIMEOUT);
+		Runnable failure = () -> {
+			throw new UnsupportedOperationException();
+		};
+		for (String method : List.of("keepFor", "minHold")) {
+			assertThatExceptionOfType(UnsupportedOperationException.class)
+				.isThrownBy(() -> instance.call("Cooldowns", method, failure));
+		}
+		instance.call("Cooldowns", "keepFor", NOTHING);
+		for (String method : List.of("keepFor", "minHold")) {
+			assertThatExceptionOfType(LockNotAcquiredException.class)
+				.isThrownBy(() -> instance.call("Cooldowns", method, NOTHING));
+		}
+	}
+
 	@Test
 	@Example(page = Page.MIGRATION, classes = "StockJob")
 	void unlockIdiomRunsAgainAfterTimeoutLossAndExpiry(ExampleProject project) {
