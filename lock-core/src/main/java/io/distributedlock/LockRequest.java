@@ -142,9 +142,9 @@ public final class LockRequest {
 	}
 
 	/**
-	 * Returns a request that differs in whether callers get the lock in strict order. The
-	 * order is strict if all that use the key ask for it.
-	 * @param fair true for first come, first served over all threads of all instances
+	 * Returns a request that differs in whether the lock is fair. The order applies only
+	 * to callers that request it, and can change under overload.
+	 * @param fair true to serve the callers of all instances in order of arrival
 	 * @return the new request
 	 * @throws IllegalArgumentException if the request has several permits
 	 */

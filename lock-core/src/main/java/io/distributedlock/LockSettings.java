@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * unless somebody says otherwise
  * @param keepFor how long it then stays taken, counted from acquisition; if nobody says,
  * for its ttl, which is also how long a dead holder keeps others from trying again
- * @param fair whether callers of all instances get the lock strictly in the order in
- * which they came
+ * @param fair whether callers of all instances acquire the lock in order of arrival,
+ * except under overload
  * @param permits how many callers in the cluster may hold the key at once; one is an
  * ordinary lock
  * @param shed whether callers are refused at once who, as it looks, cannot be served
@@ -131,7 +131,7 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @param maxHold after this time the watchdog stops renewing
 	 * @param keep whether the key stays taken after work that ended normally
 	 * @param keepFor how long the key then stays taken
-	 * @param fair whether callers get the lock strictly in order
+	 * @param fair whether callers are served in order of arrival, except under overload
 	 * @param permits how many callers may hold the key at once
 	 * @param shed whether callers that cannot be served in time are rejected
 	 * @param store name of the store to use
@@ -151,7 +151,7 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @param minHold how long the key stays taken at least
 	 * @param maxHold after this time the watchdog stops renewing
 	 * @param keep whether the key stays taken after work that ended normally
-	 * @param fair whether callers get the lock strictly in order
+	 * @param fair whether callers are served in order of arrival, except under overload
 	 * @param permits how many callers may hold the key at once
 	 * @param shed whether callers are refused who cannot be served in time
 	 * @param store name of the store to use

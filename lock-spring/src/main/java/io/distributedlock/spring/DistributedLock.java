@@ -244,9 +244,9 @@ public @interface DistributedLock {
 	String keepFor() default "";
 
 	/**
-	 * Whether callers get the lock strictly in the order in which they came, over all
-	 * threads of all instances. It costs throughput: without it an instance serves a few
-	 * callers of its own at a time.
+	 * Whether the callers of all instances acquire the lock in order of arrival. Under
+	 * overload, callers of different instances can overtake each other. A fair lock has
+	 * less throughput, because each acquisition needs a store command.
 	 * @return {@code true}, {@code false}, or empty to let the configuration decide
 	 */
 	String fair() default "";
