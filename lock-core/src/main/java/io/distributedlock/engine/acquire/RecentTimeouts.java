@@ -43,6 +43,9 @@ final class RecentTimeouts {
 
 		private static final int MIN_BALANCE = -1024;
 
+		/** Up to this multiple of the shortest unused time, a difference is jitter. */
+		private static final double UNDELAYED = 1.15;
+
 		private final String keyId;
 
 		private long latest;
@@ -81,7 +84,7 @@ final class RecentTimeouts {
 			this.shortestUnused = Math.min(this.shortestUnused, unused);
 			double calls = Math.min(unused, 2.0 * this.shortestUnused) / Math.max(1, this.averageHold);
 			// A store that replies without delay gains little from fewer commands.
-			calls += (unused < 1.15 * this.shortestUnused) ? 2 : 0;
+			calls += (unused < UNDELAYED * this.shortestUnused) ? 2 : 0;
 			this.balance = Math.max(this.balance - 2 * calls, MIN_BALANCE);
 		}
 
