@@ -45,6 +45,12 @@ class JdbcLockProperties {
 	private boolean listen = true;
 
 	/**
+	 * Whether to keep one connection for lock commands while the pool is full. If
+	 * disabled, the store keeps no connection except that for PostgreSQL notifications.
+	 */
+	private boolean reserve = true;
+
+	/**
 	 * Database schema initialization mode, which determines whether the lock tables are
 	 * created at startup.
 	 */
@@ -111,6 +117,14 @@ class JdbcLockProperties {
 
 	public void setListen(boolean listen) {
 		this.listen = listen;
+	}
+
+	public boolean isReserve() {
+		return this.reserve;
+	}
+
+	public void setReserve(boolean reserve) {
+		this.reserve = reserve;
 	}
 
 	public DatabaseInitializationMode getInitializeSchema() {

@@ -137,6 +137,13 @@ public final class Reserve {
 		return this.owner.get() != null;
 	}
 
+	/**
+	 * Wakes the owner, which may sleep beyond {@link #INTERVAL} while no command runs.
+	 */
+	public void wakeUp() {
+		LockSupport.unpark(this.owner.get());
+	}
+
 	boolean isIdle() {
 		return System.nanoTime() - this.commandAt > IDLE.toNanos();
 	}
@@ -168,7 +175,11 @@ public final class Reserve {
 	 * @param successor starts a thread for the command, and returns whether it could
 	 */
 	public void beginOpening(BooleanSupplier successor) {
+		boolean idle = isIdle();
 		this.commandAt = System.nanoTime();
+		if (idle) {
+			wakeUp();
+		}
 		this.successors.put(Thread.currentThread(), successor);
 	}
 

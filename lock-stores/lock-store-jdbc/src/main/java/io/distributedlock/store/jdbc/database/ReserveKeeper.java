@@ -2,10 +2,10 @@ package io.distributedlock.store.jdbc.database;
 
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
+import io.distributedlock.store.jdbc.database.Standstills.Decision;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,17 +19,11 @@ public final class ReserveKeeper {
 
 	private static final int SMALLEST_POOL = 4;
 
-	private static final Duration TURN = Duration.ofSeconds(5);
+	/** The reserve is replaced after this time, so that the pool can retire it. */
+	private static final Duration LIFETIME = Duration.ofSeconds(5);
 
-	private static final Duration ONE_WAITER = Duration.ofMillis(500);
-
-	private static final long SEVERAL_WAITERS_MILLIS = 15_000;
-
-	/** Limits the application's standstill to a hundredth of the time. */
-	private static final int PAUSE_FACTOR = 100;
-
-	/** Two brief standstills are likely to be slow queries, and cause no long pause. */
-	private static final Duration ALLOWANCE = Duration.ofMinutes(2);
+	/** The time between two checks while no command and no thread waits. */
+	private static final Duration IDLE_INTERVAL = Duration.ofMillis(500);
 
 	private final Sessions sessions;
 
@@ -37,11 +31,7 @@ public final class ReserveKeeper {
 
 	private final NextSession next;
 
-	private long pausedUntil = System.nanoTime();
-
-	private long compensatedAt = System.nanoTime();
-
-	private long timeoutsAtPause;
+	private final Standstills standstills = new Standstills(System.nanoTime());
 
 	public ReserveKeeper(Sessions sessions, BooleanSupplier wanted) {
 		this.sessions = sessions;
@@ -51,7 +41,7 @@ public final class ReserveKeeper {
 
 	public void runUntil(BooleanSupplier closed) {
 		PoolUsage usage = this.sessions.usage();
-		while (!closed.getAsBoolean() && usage.get(usage.size()) >= SMALLEST_POOL) {
+		while (!closed.getAsBoolean() && usage.size() >= SMALLEST_POOL) {
 			try {
 				while (isWanted() && this.next.request()) {
 					keep(usage);
@@ -66,54 +56,45 @@ public final class ReserveKeeper {
 				}
 				this.sessions.reserve().withdraw();
 			}
-			LockSupport.parkNanos(this, Reserve.INTERVAL.toNanos());
+			LockSupport.parkNanos(this, (isWanted() ? Reserve.INTERVAL : IDLE_INTERVAL).toNanos());
 		}
 		this.next.cancel();
 	}
 
 	private boolean isWanted() {
-		return this.wanted.getAsBoolean()
-				&& (System.nanoTime() - this.pausedUntil >= 0 || this.sessions.poolTimeouts() != this.timeoutsAtPause);
+		return this.wanted.getAsBoolean() && !this.sessions.usage().isSuspended()
+				&& !this.standstills.isPaused(this.sessions.poolTimeouts(), System.nanoTime());
 	}
 
 	private void keep(PoolUsage usage) throws SQLException {
-		long end = System.nanoTime() + this.sessions.longestUse(TURN).toNanos();
-		long timeout = usage.get(usage.timeout());
-		long limit = (timeout > 0) ? Math.min(timeout / 2, SEVERAL_WAITERS_MILLIS) : SEVERAL_WAITERS_MILLIS;
-		long waitingSince = System.nanoTime();
-		long aloneSince = waitingSince;
+		Reserve reserve = this.sessions.reserve();
+		long end = System.nanoTime() + this.sessions.longestUse(LIFETIME).toNanos();
+		boolean replace = false;
+		this.standstills.connectionReceived(usage.timeout(), System.nanoTime());
 		try (Session session = this.next.take()) {
-			while (isWanted() && (System.nanoTime() - end < 0 || !this.next.request())) {
-				if (!this.sessions.reserve().lend(session.connection())) {
-					LockSupport.parkNanos(this, Reserve.INTERVAL.toNanos());
+			while (isWanted() && !(replace && this.next.request())) {
+				if (!reserve.lend(session.connection())) {
+					long left = Math.min(end - System.nanoTime(), this.standstills.tolerance());
+					long idle = Math.min(IDLE_INTERVAL.toNanos(), left);
+					LockSupport.parkNanos(this, (reserve.isIdle() && !replace) ? idle : Reserve.INTERVAL.toNanos());
 				}
-				long waiters = usage.isFull() ? usage.get(usage.waiting()) - this.sessions.borrowers() : 0;
-				waitingSince = (waiters > 0) ? waitingSince : System.nanoTime();
-				aloneSince = (waiters == 1) ? aloneSince : System.nanoTime();
-				long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - waitingSince);
-				// If the pool's queue is moving, the next connection arrives and ends
-				// this turn.
-				end = (millis > limit / 3) ? waitingSince : end;
-				boolean idle = this.sessions.reserve().isIdle();
-				if (waiters == 1 && idle && System.nanoTime() - aloneSince > ONE_WAITER.toNanos()
-						|| millis > limit && (idle || waiters < usage.get(usage.size()))) {
-					pause(TimeUnit.MILLISECONDS.toNanos(millis));
+				long waiters = usage.isFull() ? usage.waitingThreads() - this.sessions.borrowers() : 0;
+				Decision decision = this.standstills.observe(waiters > 0, !reserve.isIdle() && waiters >= usage.size(),
+						System.nanoTime());
+				replace |= decision != Decision.KEEP || System.nanoTime() - end >= 0;
+				if (decision == Decision.GIVE_UP) {
+					warn(this.standstills.pause(this.sessions.poolTimeouts(), System.nanoTime()));
 				}
 			}
 			session.verify();
 		}
 	}
 
-	private void pause(long standstill) {
-		this.timeoutsAtPause = this.sessions.poolTimeouts();
-		long now = System.nanoTime();
-		long earlier = Math.min(Math.max(0, this.compensatedAt - now), ALLOWANCE.toNanos());
-		this.compensatedAt = now + earlier + standstill * PAUSE_FACTOR;
-		long pause = Math.max(standstill, this.compensatedAt - now - ALLOWANCE.toNanos());
-		this.pausedUntil = now + pause;
+	private void warn(Duration pause) {
 		logger.warn("The application waits for the last connection to {}, so the lock store keeps none in reserve for"
 				+ " up to {} s. Locks can then fail while the pool is full. Enlarge the pool, or declare a"
-				+ " @LockDataSource.", this.sessions.address(), Sessions.seconds(this.pausedUntil));
+				+ " @LockDataSource. If the application needs every connection, set distributed-lock.jdbc.reserve=false"
+				+ " to avoid its wait.", this.sessions.address(), Math.max(1, pause.toSeconds()));
 	}
 
 }

@@ -183,45 +183,94 @@ class ReserveTests {
 
 	@ParameterizedTest
 	@EnumSource(names = { "HIKARI", "DRUID", "TOMCAT", "DBCP2", "C3P0" })
-	void applicationCanUseEveryConnectionRepeatedly(Pool pool) throws Exception {
-		start(pool, "mysql");
+	void applicationCanUseEveryConnectionWithoutAReserve(Pool pool) throws Exception {
+		this.source = pool.open(url("mysql"), "SELECT 1", SIZE);
+		this.commands = new Commands(JdbcLockStore.builder(this.source).table("reserve_lock").reserve(false).build());
 		CyclicBarrier all = new CyclicBarrier(SIZE);
 		for (int round = 0; round < 10; round++) {
+			lock();
 			join(submit(SIZE, () -> {
 				try (Connection connection = this.source.getConnection()) {
 					all.await(10, TimeUnit.SECONDS);
 					return Pool.run(connection, "SELECT 1");
 				}
 			}));
-			lock();
-			if (round == 0) {
-				await().until(this::hasReserve);
-			}
+			assertThat(hasReserve()).isFalse();
 		}
 	}
 
+	@Tag("gate")
 	@Test
-	void repeatedStandstillsCauseALongPause() throws Exception {
+	void oneWaitingThreadDoesNotReceiveTheReserve() throws Exception {
 		start(Pool.HIKARI, "poll");
 		occupy();
-		for (int standstill = 0; standstill < 3 && receivesReserve(); standstill++) {
-			this.source.getConnection().close();
-		}
-		assertThat(receivesReserve()).isFalse();
+		List<Future<Object>> waiting = submit(1, this::lockWithConnection);
+		await().during(Duration.ofSeconds(2)).until(() -> hasReserve() && !waiting.get(0).isDone());
+		lock();
+		vacate();
+		join(waiting);
 	}
 
 	@Test
-	@Tag("timing")
-	void lastThreadOfADrainingQueueDoesNotReceiveTheReserve() throws Exception {
+	void replacedWorkerEndsWhenThePoolResponds() throws Exception {
 		start(Pool.HIKARI, "poll");
+		long workers = workers();
 		occupy();
+		lock();
+		assertThat(workers()).isGreaterThan(workers);
+		vacate();
+		await().until(() -> workers() == workers);
+	}
+
+	@Test
+	void commandThatTimesOutEndsALongPause() throws Exception {
+		this.source = Pool.HIKARI.open(url("poll"), "SELECT 1", SIZE);
+		((HikariDataSource) this.source).setConnectionTimeout(6000);
+		start(this.source, false);
+		occupy();
+		this.occupied.add(this.source.getConnection());
 		this.occupied.remove(0).close();
-		join(submit(10, () -> {
-			try (Connection connection = this.source.getConnection()) {
-				return Pool.run(connection, "SELECT pg_sleep(0.15)");
-			}
-		}));
-		assertThat(hasReserve()).isTrue();
+		assertThat(receivesReserve()).isFalse();
+		this.occupied.add(this.source.getConnection());
+		assertThat(this.commands.store.acquire(Commands.command(newKey(), AttemptId.random(), Duration.ofSeconds(1))))
+			.failsWithin(Duration.ofSeconds(10));
+		vacate();
+		await().until(this::hasReserve);
+	}
+
+	@Test
+	void applicationDoesNotReceiveAReserveThatHasBroken() throws Exception {
+		start(Pool.HIKARI, "poll");
+		occupy();
+		for (Connection connection : this.occupied) {
+			Pool.run(connection, "SET application_name = 'occupied'");
+		}
+		String others = " FROM pg_stat_activity WHERE backend_type = 'client backend'"
+				+ " AND application_name <> 'occupied' AND pid <> pg_backend_pid()";
+		assertThat(postgres.query("SELECT pg_terminate_backend(pid, 10000)" + others)).isNotEmpty();
+		this.commands.store.suspend();
+		try (Connection connection = this.source.getConnection()) {
+			assertThat(connection.isValid(10)).isTrue();
+		}
+	}
+
+	@Test
+	void suspendedPoolDrainsAndReceivesAReserveAgain() throws Exception {
+		HikariDataSource pool = (HikariDataSource) Pool.HIKARI.open(url("poll"), "SELECT 1", SIZE);
+		this.source = pool;
+		pool.setAllowPoolSuspension(true);
+		start(pool, false);
+		pool.getHikariPoolMXBean().suspendPool();
+		try {
+			pool.getHikariPoolMXBean().softEvictConnections();
+			await().until(() -> pool.getHikariPoolMXBean().getTotalConnections() == 0);
+		}
+		finally {
+			pool.getHikariPoolMXBean().resumePool();
+		}
+		await().until(this::hasReserve);
+		occupy();
+		lock();
 	}
 
 	@Test
@@ -244,6 +293,7 @@ class ReserveTests {
 		await().during(Duration.ofSeconds(3)).until(() -> !hasReserve());
 	}
 
+	@Tag("gate")
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void reserveIsReturnedBeforeAFullPoolRemovesItAsAbandoned(boolean listen) throws Exception {
@@ -307,6 +357,7 @@ class ReserveTests {
 
 	private void start(DataSource source, boolean listen) {
 		this.commands = new Commands(JdbcLockStore.builder(source)
+			.name("reserve")
 			.table("reserve_lock")
 			.commandTimeout(Duration.ofSeconds(3))
 			.listen(listen)
@@ -317,6 +368,14 @@ class ReserveTests {
 	private boolean hasReserve() {
 		return ((Sessions) new DirectFieldAccessor(this.commands.store).getPropertyValue("sessions")).reserve()
 			.exists();
+	}
+
+	private static long workers() {
+		return Thread.getAllStackTraces()
+			.keySet()
+			.stream()
+			.filter((thread) -> thread.getName().matches("distributed-lock-reserve-\\d+"))
+			.count();
 	}
 
 	private boolean receivesReserve() {
