@@ -15,7 +15,7 @@ readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,MySqlCrashDrill}
   # The other tests of this class use only PostgreSQL.
   'io.distributedlock.store.jdbc.mariadb.ReserveTests#twenty*+lockedRows*+application*+nested*+suspension*'
-  io.distributedlock.application.mappings.RowComparisonTests
+  io.distributedlock.application.mappings.{RowComparison,OwnChanges}Tests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
   io.distributedlock.application.sharedpool.{PoolMatrix,TenantConnection}Tests
   io.distributedlock.application.examples.OperatorRecipesTests

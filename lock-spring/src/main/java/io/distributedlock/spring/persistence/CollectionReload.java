@@ -95,6 +95,11 @@ final class CollectionReload {
 					|| rows.isSame(loaded, stored, ordered, modified ? NO_EVIDENCE : UNCHANGED)) {
 				return false;
 			}
+			// The application has stored its own change through the elements.
+			if (modified && !replaced && role.isOneToMany()
+					&& rows.isSame(CollectionRows.current(known, role), stored, false, UNCHANGED)) {
+				return false;
+			}
 			// Without equals, Hibernate considers even an untouched collection modified.
 			if (!modified || !replaced && !known.isDirty()
 					&& rows.isSame(loaded, CollectionRows.current(known, role), false, Match.SAME::equals)) {

@@ -35,7 +35,7 @@ final class CollectionRows {
 
 	@SuppressWarnings("removal")
 	CollectionRows(SessionImplementor session, CollectionPersister role) {
-		this.comparison = new ValueComparison(session, false);
+		this.comparison = new ValueComparison(session);
 		this.elementType = role.getElementType();
 	}
 

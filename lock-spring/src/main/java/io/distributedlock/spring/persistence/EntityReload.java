@@ -49,7 +49,7 @@ final class EntityReload {
 		this.context = session.getPersistenceContext();
 		this.collections = collections;
 		this.report = report;
-		this.comparison = new ValueComparison(session, false);
+		this.comparison = new ValueComparison(session);
 	}
 
 	/** Returns whether the application may have changed a column. */
@@ -130,15 +130,13 @@ final class EntityReload {
 		}
 		Object[] values = persister.getValues(entity);
 		@Nullable Object[] stored = StoredForm.snapshot(entity, entry);
-		// A current version makes it unnecessary to read a replaced large object.
-		ValueComparison contents = new ValueComparison(this.session, !persister.isVersioned());
 		boolean unflushed = modified || this.session.getActionQueue().hasAnyQueuedActions() || properties.stream()
 			.anyMatch((each) -> each.value() instanceof PersistentCollection<?> collection && collection.isDirty());
 		boolean conflicts = false;
 		boolean changed = false;
 		for (Property each : properties) {
 			int i = each.index();
-			Match row = (each.modified() ? contents : this.comparison).match(each.type(), each.loaded(), stored[i]);
+			Match row = this.comparison.match(each.type(), each.loaded(), stored[i]);
 			boolean outdated = row == Match.DIFFERENT && isEditedCopy(each) && !isMirror(persister, each, properties);
 			// The database's value of a read-only property lacks unflushed changes.
 			boolean conflict = outdated

@@ -2,13 +2,12 @@ package io.distributedlock.spring.persistence;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -74,9 +73,10 @@ final class RowComparison {
 				.iterator();
 			List<Loaded> differing = new ArrayList<>();
 			for (Loaded each : group) {
-				List<List<?>> stored = each.withoutAdded(session, query, rows.next());
+				List<List<?>> stored = rows.next();
 				List<List<?>> known = each.rows(session, query);
-				if (!stored.equals(known) && !count(stored).equals(count(known))) {
+				if (!stored.equals(known) && !count(stored).equals(count(known))
+						&& !each.hasOnlyOwnChanges(session, query, known, stored)) {
 					List<?> difference = List.of(count(known), count(stored));
 					if (!(each.value() instanceof PersistentCollection<?> collection && difference
 						.equals(this.accepted.get(session.getPersistenceContext().getCollectionEntry(collection))))) {
@@ -109,31 +109,49 @@ final class RowComparison {
 	 */
 	record Loaded(Object value, Object persister, EntityEntry entry, List<?> difference) {
 
+		PersistentCollection<?> collection() {
+			return (PersistentCollection<?>) this.value;
+		}
+
+		CollectionPersister role() {
+			return (CollectionPersister) this.persister;
+		}
+
 		/**
-		 * Saving an element can store its foreign key before its collection is flushed.
+		 * Saving or deleting an element changes its row before its collection is flushed.
 		 */
-		private List<List<?>> withoutAdded(SessionImplementor session, StateQuery query, List<List<?>> stored) {
+		private boolean hasOnlyOwnChanges(SessionImplementor session, StateQuery query, List<List<?>> known,
+				List<List<?>> stored) {
 			if (!(this.value instanceof PersistentCollection<?> collection && collection.isDirty()
 					&& this.persister instanceof CollectionPersister role && role.isOneToMany())) {
-				return stored;
+				return false;
 			}
-			// Only such collections with an index are compared. It is the last column.
-			Function<List<?>, List<?>> id = (row) -> row.subList(0, row.size() - 1);
-			Set<List<?>> added = new HashSet<>();
-			CollectionRows.current(collection, role)
-				.forEach((row) -> added
-					.add(id.apply(query.row(session, new @Nullable Object[] { row.element(), row.index() }))));
-			rows(session, query).stream().map(id).forEach(added::remove);
-			return stored.stream().filter((row) -> !added.contains(id.apply(row))).toList();
+			Map<List<?>, List<?>> before = byElement(known);
+			Map<List<?>, List<?>> now = byElement(stored);
+			Map<List<?>, List<?>> own = byElement(rows(session, query, CollectionRows.current(collection, role)));
+			return now.keySet().stream().allMatch((id) -> before.containsKey(id) || own.containsKey(id))
+					&& before.keySet()
+						.stream()
+						.allMatch((id) -> Objects.equals(now.get(id), before.get(id))
+								|| Objects.equals(now.get(id), own.get(id)));
+		}
+
+		// Only collections with an index are compared while dirty. It is the last column.
+		private static Map<List<?>, List<?>> byElement(List<List<?>> rows) {
+			return rows.stream()
+				.collect(Collectors.toMap((row) -> row.subList(0, row.size() - 1), (row) -> row, (one, other) -> one));
+		}
+
+		private static List<List<?>> rows(SessionImplementor session, StateQuery query, List<CollectionRows.Row> rows) {
+			return rows.stream()
+				.<List<?>>map((row) -> query.row(session, new @Nullable Object[] { row.element(), row.index() }))
+				.toList();
 		}
 
 		private List<List<?>> rows(SessionImplementor session, StateQuery query) {
 			if (this.value instanceof PersistentCollection<?> collection
 					&& this.persister instanceof CollectionPersister role) {
-				return CollectionRows.loaded(collection, role)
-					.stream()
-					.<List<?>>map((row) -> query.row(session, new @Nullable Object[] { row.element(), row.index() }))
-					.toList();
+				return rows(session, query, CollectionRows.loaded(collection, role));
 			}
 			return List.of(query.row(session, StoredForm.snapshot(this.value, this.entry)));
 		}

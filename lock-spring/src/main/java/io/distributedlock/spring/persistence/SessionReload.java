@@ -79,21 +79,23 @@ final class SessionReload {
 		stale.forEach((key) -> elements.add(this.context.getEntity(key)));
 		// The comparison ignores an order that depends on the columns of the elements.
 		Map<Boolean, List<Loaded>> reordered = loadedCollections(selection).stream()
-			.collect(Collectors.partitioningBy((one) -> !stale.isEmpty()
-					&& one.persister() instanceof CollectionPersister role
-					&& (role.hasOrdering() || role.hasManyToManyOrdering()) && containsAny(one, elements::contains)));
+			.filter(SessionReload::isReloadable)
+			.collect(Collectors.partitioningBy(
+					(one) -> !stale.isEmpty() && (one.role().hasOrdering() || one.role().hasManyToManyOrdering())
+							&& containsAny(CollectionRows.loaded(one.collection(), one.role()), elements::contains)));
 		Set<EntityKey> owners = reloadCollections(reordered.getOrDefault(true, List.of()));
 		List<Loaded> others = reordered.getOrDefault(false, List.of());
 		owners.addAll(reloadCollections(this.comparison.differing(this.session, others)));
 		owners.removeAll(stale);
 		// An entity that cannot be compared is stale, but has usually not changed.
 		stale.stream().map(this.context::getEntity).filter((entity) -> !reloadEntity(entity)).forEach(elements::remove);
+		Predicate<Object> deleted = (each) -> elements.contains(each) && this.context.getEntry(each) == null;
 		for (Loaded one : elements.isEmpty() ? List.<Loaded>of() : loadedCollections(selection)) {
-			if (containsAny(one, elements::contains)) {
+			if (containsAny(CollectionRows.loaded(one.collection(), one.role()), elements::contains)) {
 				owners.add(one.entry().getEntityKey());
 			}
 			// A join table without a foreign key can retain a deleted element.
-			if (containsAny(one, (each) -> elements.contains(each) && this.context.getEntry(each) == null)) {
+			if (isReloadable(one) && containsAny(CollectionRows.current(one.collection(), one.role()), deleted)) {
 				reloadCollections(List.of(one));
 			}
 		}
@@ -115,8 +117,10 @@ final class SessionReload {
 		this.context.forEachCollectionEntry((collection, entry) -> {
 			CollectionPersister role = entry.getLoadedPersister();
 			EntityEntry owner = (collection.getOwner() != null) ? this.context.getEntry(collection.getOwner()) : null;
+			// A clean set appears modified once an element's hash code has changed.
 			if (role != null && collection.wasInitialized() && owner != null && isStored(owner)
-					&& selection.test(owner.getEntityKey()) && CollectionReload.supports(collection, role)) {
+					&& selection.test(owner.getEntityKey())
+					&& (!collection.isDirty() || CollectionReload.supports(collection, role))) {
 				loaded.add(new Loaded(collection, role, owner, List.of()));
 			}
 		}, true);
@@ -127,8 +131,8 @@ final class SessionReload {
 	private Set<EntityKey> reloadCollections(List<Loaded> stale) {
 		Set<EntityKey> owners = new LinkedHashSet<>();
 		for (Loaded one : stale) {
-			PersistentCollection<?> collection = (PersistentCollection<?>) one.value();
-			CollectionPersister role = (CollectionPersister) one.persister();
+			PersistentCollection<?> collection = one.collection();
+			CollectionPersister role = one.role();
 			if (this.collections.reload(collection, role)) {
 				owners.add(one.entry().getEntityKey());
 			}
@@ -139,10 +143,12 @@ final class SessionReload {
 		return owners;
 	}
 
-	private static boolean containsAny(Loaded collection, Predicate<Object> test) {
-		return CollectionRows
-			.loaded((PersistentCollection<?>) collection.value(), (CollectionPersister) collection.persister())
-			.stream()
+	private static boolean isReloadable(Loaded one) {
+		return CollectionReload.supports(one.collection(), one.role());
+	}
+
+	private static boolean containsAny(List<CollectionRows.Row> rows, Predicate<Object> test) {
+		return rows.stream()
 			.anyMatch((row) -> Hibernate.isInitialized(row.element()) && test.test(Hibernate.unproxy(row.element())));
 	}
 

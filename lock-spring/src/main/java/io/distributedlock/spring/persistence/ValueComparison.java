@@ -29,10 +29,7 @@ import org.hibernate.type.descriptor.java.spi.UnknownBasicJavaType;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.ClassUtils;
-import org.springframework.util.DigestUtils;
-import org.springframework.util.FileCopyUtils;
 import org.springframework.util.SerializationUtils;
-import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Determines how certain it is that a value has changed. Hibernate's dirty check is not
@@ -46,10 +43,7 @@ final class ValueComparison {
 
 	private final StoredForm form;
 
-	private final boolean readsLargeObjects;
-
-	ValueComparison(SessionImplementor session, boolean readsLargeObjects) {
-		this.readsLargeObjects = readsLargeObjects;
+	ValueComparison(SessionImplementor session) {
 		this.session = session;
 		this.form = new StoredForm(session);
 	}
@@ -109,7 +103,7 @@ final class ValueComparison {
 		return result;
 	}
 
-	/** Gives the application's embeddable the read-only parts that have changed. */
+	/** Updates the read-only parts and large objects of the application's embeddable. */
 	@Nullable Object withReadOnlyParts(Type type, @Nullable Object before, @Nullable Object own, @Nullable Object now) {
 		if (!(type instanceof ComponentType component) || own == null || now == null || now.getClass() != own.getClass()
 				|| before == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
@@ -120,9 +114,10 @@ final class ValueComparison {
 		for (int i = 0; i < component.getSubtypes().length; i++) {
 			Type subtype = component.getSubtypes()[i];
 			Object stored = part(component, now, i);
-			Object next = (isReadOnly(component, i)
-					&& match(subtype, part(component, before, i), stored) == Match.DIFFERENT) ? stored
-							: withReadOnlyParts(subtype, part(component, before, i), parts[i], stored);
+			Object loaded = part(component, before, i);
+			boolean outdated = isReadOnly(component, i) && match(subtype, loaded, stored) == Match.DIFFERENT
+					|| parts[i] == loaded && isLargeObject(loaded);
+			Object next = outdated ? stored : withReadOnlyParts(subtype, loaded, parts[i], stored);
 			replaced |= next != parts[i];
 			parts[i] = next;
 		}
@@ -140,9 +135,8 @@ final class ValueComparison {
 	}
 
 	private Match matchBasic(BasicType<?> type, Object before, Object now) {
-		if (before instanceof Blob || before instanceof Clob) {
-			ThrowingSupplier<Match> read = () -> content(before).equals(content(now)) ? Match.UNKNOWN : Match.DIFFERENT;
-			return this.readsLargeObjects ? (Match) attempt(read::get).orElse(Match.DIFFERENT) : Match.UNKNOWN;
+		if (isLargeObject(before)) {
+			return Match.UNKNOWN;
 		}
 		Object written = key(type, before);
 		Object stored = key(type, now);
@@ -177,9 +171,9 @@ final class ValueComparison {
 		return Match.DIFFERENT;
 	}
 
-	private static String content(Object lob) throws Exception {
-		return (lob instanceof Blob blob) ? DigestUtils.md5DigestAsHex(blob.getBinaryStream())
-				: FileCopyUtils.copyToString(((Clob) lob).getCharacterStream());
+	/** Such a value is never read, because its connection may be back in the pool. */
+	private static boolean isLargeObject(@Nullable Object value) {
+		return value instanceof Blob || value instanceof Clob;
 	}
 
 	/** A list keeps its order in every copy, and a random set in about half at most. */

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 
@@ -492,6 +493,50 @@ final class Model {
 		int version;
 
 		Blob image;
+
+		Proof proof;
+
+	}
+
+	@Embeddable
+	static class Proof {
+
+		int approvals;
+
+		Blob scan;
+
+	}
+
+	/** Compares its fields, as a Kotlin data class does. */
+	@Entity(name = "m_ticket")
+	static class Ticket extends Generated {
+
+		@Override
+		public boolean equals(Object other) {
+			return other instanceof Ticket ticket && hashCode() == ticket.hashCode();
+		}
+
+		@Override
+		public int hashCode() {
+			return Objects.hash(this.id, this.amount);
+		}
+
+	}
+
+	@Entity(name = "m_basket")
+	static class Basket extends Generated {
+
+		@OneToMany
+		@JoinColumn(name = "basket_id")
+		Set<Ticket> tickets = new HashSet<>();
+
+		@Transient
+		int total;
+
+		@PostLoad
+		void sum() {
+			this.total = this.tickets.stream().mapToInt((ticket) -> ticket.amount).sum();
+		}
 
 	}
 

@@ -1,7 +1,5 @@
 package io.distributedlock.application.mappings;
 
-import java.nio.charset.StandardCharsets;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,11 +9,10 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
-import javax.sql.rowset.serial.SerialBlob;
-import javax.sql.rowset.serial.SerialClob;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.application.ReturnedConnections;
 import io.distributedlock.application.Servers;
 import io.distributedlock.application.mappings.Model.Artist;
 import io.distributedlock.application.mappings.Model.Concert;
@@ -87,7 +84,7 @@ class RowComparisonTests {
 
 	@BeforeAll
 	void start() {
-		this.context = new SpringApplicationBuilder(Application.class)
+		this.context = new SpringApplicationBuilder(Application.class, ReturnedConnections.class)
 			.run(Servers.argumentsOn(TransactionDatabase.url(), "--spring.main.web-application-type=none",
 					"--distributed-lock.jdbc.enabled=false", "--spring.jpa.hibernate.ddl-auto=create-drop",
 					"--spring.jpa.properties.hibernate.generate_statistics=true",
@@ -123,6 +120,7 @@ class RowComparisonTests {
 	void endRequest() {
 		TransactionSynchronizationManager.unbindResource(this.factory);
 		this.entities.close();
+		assertThat(this.context.getBean(ReturnedConnections.class).takeUses()).isEmpty();
 	}
 
 	@Test
@@ -433,18 +431,6 @@ class RowComparisonTests {
 	}
 
 	@Test
-	void replacedLargeObjectIsNotReadIfTheVersionIsCurrent() throws SQLException {
-		SerialBlob former = new SerialBlob(new byte[] { 1 });
-		Model.Flyer flyer = new Model.Flyer();
-		flyer.image = former;
-		saved(flyer).image = new SerialBlob(new byte[] { 2 });
-		// Reading it would now show a difference from the stored content.
-		former.setBytes(1, new byte[] { 3 });
-		lock();
-		assertThat(flyer.image.getBytes(1, 1)).containsExactly(2);
-	}
-
-	@Test
 	@ExtendWith(OutputCaptureExtension.class)
 	void newEntityInACascadedReferenceSurvivesAReload(CapturedOutput output) {
 		Concert concert = new Concert();
@@ -511,31 +497,6 @@ class RowComparisonTests {
 		evening.program.title = "gala";
 		this.other.update("UPDATE m_evening SET program = '{\"acts\": [\"b\", \"a\"]}'");
 		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "false, false", "false, true", "true, false", "true, true" })
-	void replacedLargeObjectConflictsOnlyWithAnotherChange(boolean text, boolean justSaved) {
-		Evening first = saved(write(new Evening(), text, "first"));
-		if (!justSaved) {
-			this.entities.clear();
-		}
-		Evening evening = write(this.entities.find(Evening.class, first.id), text, "second");
-		lock();
-		write(saved(evening), text, "mine");
-		elsewhere(evening, (same) -> write(same, text, "theirs"));
-		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::lock);
-	}
-
-	private static Evening write(Evening evening, boolean text, String content) {
-		try {
-			evening.review = text ? new SerialClob(content.toCharArray()) : null;
-			evening.poster = text ? null : new SerialBlob(content.getBytes(StandardCharsets.UTF_8));
-			return evening;
-		}
-		catch (SQLException ex) {
-			throw new IllegalStateException(ex);
-		}
 	}
 
 	private <T> T saved(T entity) {
