@@ -80,9 +80,11 @@ record Database(@Nullable String url, @Nullable String catalog, @Nullable String
 		if (dataSource != null && Stream.of("com.p6spy.", "net.ttddyy.").anyMatch(type.getName()::startsWith)) {
 			try {
 				DataSource target = dataSource.unwrap(DataSource.class);
-				return target != dataSource && isSingle(target, mayBeLazy);
+				// Since version 1.10, datasource-proxy returns itself.
+				return isSingle((target != dataSource) ? target
+						: (DataSource) type.getMethod("getDataSource").invoke(dataSource), mayBeLazy);
 			}
-			catch (SQLException | UnsupportedOperationException ex) {
+			catch (SQLException | ReflectiveOperationException | UnsupportedOperationException ex) {
 				return false;
 			}
 		}

@@ -5,6 +5,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -12,13 +14,17 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.application.ReturnedConnections;
 import io.distributedlock.application.Servers;
 import io.distributedlock.application.transactions.TransactionDatabase;
 import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
 
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -31,9 +37,11 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Profile;
+import org.springframework.core.env.Environment;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.jdbc.support.JdbcUtils;
@@ -48,6 +56,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.context.request.ServletWebRequest;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 /**
  * An application with the database store and the default pool.
  */
@@ -57,6 +67,8 @@ final class PoolApplication implements AutoCloseable {
 	static final int CONNECTIONS = 9;
 
 	static final ThreadLocal<String> ROUTING_KEY = new ThreadLocal<>();
+
+	static final AtomicInteger REJECTED = new AtomicInteger();
 
 	final ConfigurableApplicationContext context;
 
@@ -71,7 +83,7 @@ final class PoolApplication implements AutoCloseable {
 	private final List<Connection> occupied = new ArrayList<>();
 
 	PoolApplication(String... properties) {
-		this.context = new SpringApplicationBuilder(Beans.class).web(WebApplicationType.NONE)
+		this.context = new SpringApplicationBuilder(Beans.class, ReturnedConnections.class).web(WebApplicationType.NONE)
 			.properties("spring.jpa.hibernate.ddl-auto=create-drop", "distributed-lock.cache.enabled=true",
 					"distributed-lock.command-timeout=3s", "distributed-lock.ttl=30s", "distributed-lock.wait-time=10s",
 					"distributed-lock.store=jdbc", "management.endpoints.web.exposure.include=locks")
@@ -150,7 +162,9 @@ final class PoolApplication implements AutoCloseable {
 	@Override
 	public void close() {
 		vacate();
+		ReturnedConnections returned = this.context.getBean(ReturnedConnections.class);
 		this.context.close();
+		assertThat(returned.takeUses()).isEmpty();
 	}
 
 	static class Service {
@@ -217,6 +231,48 @@ final class PoolApplication implements AutoCloseable {
 			pool.setSchema("pg_catalog");
 			pool.setMaximumPoolSize(1);
 			return pool;
+		}
+
+		@Bean
+		@Profile("lazy")
+		static BeanPostProcessor lazyProxy() {
+			return wrapping(LazyConnectionDataSourceProxy::new);
+		}
+
+		@Bean
+		@Profile("logged")
+		static BeanPostProcessor queryLog() {
+			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).build());
+		}
+
+		@Bean
+		@Profile("firewall")
+		static BeanPostProcessor firewall() {
+			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).beforeQuery((execution, queries) -> {
+				if (queries.get(0).getQuery().matches("(?s).*(pg_policy|CONNECTION_ID).*")) {
+					REJECTED.incrementAndGet();
+					throw new IllegalStateException("The firewall rejects this query");
+				}
+			}).build());
+		}
+
+		private static BeanPostProcessor wrapping(UnaryOperator<DataSource> wrapper) {
+			return new BeanPostProcessor() {
+				@Override
+				public Object postProcessAfterInitialization(Object bean, String name) {
+					return (bean instanceof DataSource pool) ? wrapper.apply(pool) : bean;
+				}
+			};
+		}
+
+		/**
+		 * Changes one connection before the library reads the defaults, as Liquibase
+		 * does.
+		 */
+		@Bean
+		@Profile("migrated")
+		InitializingBean migration(JdbcTemplate jdbc, Environment environment) {
+			return () -> jdbc.execute(environment.getRequiredProperty("migration"));
 		}
 
 		@Bean

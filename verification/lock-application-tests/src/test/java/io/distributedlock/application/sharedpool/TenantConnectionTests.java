@@ -1,8 +1,10 @@
 package io.distributedlock.application.sharedpool;
 
 import java.sql.Statement;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.application.transactions.TransactionDatabase;
@@ -35,6 +37,12 @@ class TenantConnectionTests {
 
 	private static final String REDIS = "distributed-lock.locks.invoice.store=redis";
 
+	private static final String NO_LISTEN = "distributed-lock.jdbc.listen=false";
+
+	private static final String NO_RESERVE = "distributed-lock.jdbc.reserve=false";
+
+	private static final int CONNECTIONS = 10;
+
 	private static final boolean POSTGRES = TransactionDatabase.url().startsWith("jdbc:postgresql");
 
 	private static final String SELECT_TENANT = POSTGRES ? "SET search_path = public, pool_tenant" : "USE pool_tenant";
@@ -65,24 +73,96 @@ class TenantConnectionTests {
 		assertThat(output).containsOnlyOnce(WARNING);
 	}
 
+	@Tag("gate")
+	@ParameterizedTest
+	@ValueSource(strings = { "lazy", "logged" })
+	void tenantIsDetectedBehindAProxy(String proxy) {
+		try (PoolApplication application = new PoolApplication(REDIS, "spring.profiles.active=" + proxy)) {
+			assertThat(keepsConnection(application, "SELECT 1")).isFalse();
+			assertThat(keepsConnection(application, SELECT_TENANT)).isTrue();
+		}
+	}
+
 	@Test
 	@Tag("gate")
-	void policyKeepsTheConnectionUnlessTheUserBypassesIt() {
+	void onlyAPolicyThatCanSelectTheRowsOfATenantKeepsTheConnection() {
 		assumeTrue(POSTGRES, "only PostgreSQL has policies");
-		admin.execute("CREATE DATABASE pool_tenant OWNER pool_tenant");
-		try (PoolApplication application = new PoolApplication(REDIS,
-				"spring.datasource.hikari.connection-init-sql=SET ROLE pool_tenant",
-				"spring.datasource.hikari.jdbc-url="
-						+ TransactionDatabase.url().replace("/postgres?", "/pool_tenant?"))) {
-			application.jdbc.execute("CREATE POLICY own ON pool_article USING (true)");
-			application.jdbc.execute("ALTER TABLE pool_article ENABLE ROW LEVEL SECURITY");
-			assertThat(keepsConnection(application, "SELECT 1")).isFalse();
-			application.jdbc.execute("ALTER TABLE pool_article FORCE ROW LEVEL SECURITY");
+		String tenant = " USING (id::TEXT = current_setting('app.tenant', true));";
+		withPolicies((application, owner) -> {
+			for (String harmless : List.of(
+					"CREATE POLICY own ON pool_article" + tenant + "ALTER TABLE pool_article ENABLE ROW LEVEL SECURITY",
+					"CREATE POLICY own ON report" + tenant,
+					"CREATE POLICY own ON storage.file" + tenant + "GRANT ALL ON storage.file TO pool_tenant",
+					"CREATE VIEW all_reports AS SELECT * FROM report; GRANT SELECT ON all_reports TO pool_tenant",
+					"CREATE POLICY analysts ON invoice TO pg_monitor" + tenant,
+					"CREATE POLICY visible ON invoice USING (id > 0)",
+					"CREATE POLICY app ON invoice TO pool_tenant USING (true); CREATE POLICY others ON invoice"
+							+ tenant)) {
+				owner.execute(harmless);
+				assertThat(keepsConnection(application, "SELECT 1")).as(harmless).isFalse();
+			}
+			owner.execute("ALTER TABLE pool_article FORCE ROW LEVEL SECURITY");
 			assertThat(keepsConnection(application, "SELECT 1")).isTrue();
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "CREATE POLICY own ON invoice TO pool_tenant USING (id::TEXT = current_user)",
+			"CREATE POLICY app ON invoice USING (true); CREATE POLICY own ON invoice AS RESTRICTIVE USING (id IN (SELECT 1))",
+			"CREATE POLICY app ON invoice FOR SELECT USING (true); CREATE POLICY own ON invoice USING (id IN (SELECT 1))",
+			"CREATE POLICY app ON invoice USING (false); CREATE POLICY own ON invoice USING (id IN (SELECT 1))",
+			"CREATE POLICY own ON invoice USING (true) WITH CHECK (id IN (SELECT 1))",
+			"CREATE POLICY own ON report USING (id IN (SELECT 1)); CREATE VIEW own_report AS SELECT * FROM report;"
+					+ " ALTER VIEW own_report OWNER TO pg_monitor; GRANT SELECT ON own_report TO pool_tenant" })
+	void policyThatRestrictsTheUserKeepsTheConnection(String policy) {
+		assumeTrue(POSTGRES, "only PostgreSQL has policies");
+		withPolicies((application, owner) -> {
+			owner.execute(policy);
+			assertThat(keepsConnection(application, "SELECT 1")).isTrue();
+		});
+	}
+
+	@Test
+	@Tag("gate")
+	void schemaThatAMigrationHasLeftOnTheFirstConnectionIsNoEvidence(CapturedOutput output) {
+		assumeTrue(POSTGRES, "on MySQL, the tables would be in the other schema");
+		try (PoolApplication application = new PoolApplication(REDIS, NO_LISTEN, NO_RESERVE,
+				"spring.profiles.active=migrated", "migration=" + SELECT_TENANT)) {
+			assertThat(keptOfEachConnection(application)).isZero();
 		}
-		finally {
-			admin.execute("DROP DATABASE pool_tenant WITH (FORCE)");
+		assertThat(output).doesNotContain(WARNING);
+	}
+
+	@Test
+	@Tag("gate")
+	void oneConnectionWithAnotherSchemaIsKeptAndASecondOneKeepsAll(CapturedOutput output) {
+		assumeTrue(POSTGRES, "on MySQL, the shutdown could not drop the tables");
+		try (PoolApplication application = new PoolApplication(REDIS, NO_LISTEN, NO_RESERVE)) {
+			application.jdbc.execute(SELECT_TENANT);
+			for (int i = 0; i < 200; i++) {
+				assertThat(keepsConnection(application, "SELECT 1")).isTrue();
+			}
+			assertThat(keptOfEachConnection(application)).isOne();
+			assertThat(output).doesNotContain(WARNING);
+			application.occupy("dataSource", 1);
+			application.jdbc.execute(SELECT_TENANT);
+			application.vacate();
+			keptOfEachConnection(application);
+			assertThat(keptOfEachConnection(application)).isEqualTo(CONNECTIONS);
 		}
+		assertThat(output).containsOnlyOnce(WARNING);
+	}
+
+	@Test
+	void rejectedCheckIsNotRepeatedForEveryRequest(CapturedOutput output) {
+		try (PoolApplication application = new PoolApplication(REDIS, "spring.profiles.active=firewall")) {
+			PoolApplication.REJECTED.set(0);
+			for (int i = 0; i < 200; i++) {
+				assertThat(keepsConnection(application, "SELECT 1")).isFalse();
+			}
+			assertThat(PoolApplication.REJECTED).hasValueBetween(3, 4);
+		}
+		assertThat(output).containsOnlyOnce("could not be checked for a tenant");
 	}
 
 	@Test
@@ -106,6 +186,37 @@ class TenantConnectionTests {
 			assertThat(keepsConnection(application, SELECT_TENANT)).isFalse();
 		}
 		assertThat(output).doesNotContain(WARNING);
+	}
+
+	/** Runs one request on each connection of the pool. */
+	private static int keptOfEachConnection(PoolApplication application) {
+		int kept = 0;
+		for (int i = 0; i < CONNECTIONS; i++) {
+			kept += keepsConnection(application, "SELECT 1") ? 1 : 0;
+			application.occupy("dataSource", 1);
+		}
+		application.vacate();
+		return kept;
+	}
+
+	private static void withPolicies(BiConsumer<PoolApplication, JdbcTemplate> test) {
+		admin.execute("CREATE DATABASE pool_tenant OWNER pool_tenant");
+		String url = TransactionDatabase.url().replace("/postgres?", "/pool_tenant?");
+		try (PoolApplication application = new PoolApplication(REDIS,
+				"spring.datasource.hikari.connection-init-sql=SET ROLE pool_tenant",
+				"spring.datasource.hikari.jdbc-url=" + url)) {
+			JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(url));
+			owner.execute("CREATE SCHEMA storage");
+			for (String table : List.of("invoice", "report", "storage.file")) {
+				owner
+					.execute("CREATE TABLE %1$s (id INT); ALTER TABLE %1$s ENABLE ROW LEVEL SECURITY".formatted(table));
+			}
+			owner.execute("GRANT ALL ON invoice TO pool_tenant");
+			test.accept(application, owner);
+		}
+		finally {
+			admin.execute("DROP DATABASE pool_tenant WITH (FORCE)");
+		}
 	}
 
 	private static boolean keepsConnection(PoolApplication application, String sql) {
