@@ -211,8 +211,9 @@ class ReserveTests {
 		join(waiting);
 	}
 
+	@Tag("gate")
 	@Test
-	void replacedWorkerEndsWhenThePoolResponds() throws Exception {
+	void replacedWorkerReturnsItsConnectionAndEnds() throws Exception {
 		start(Pool.HIKARI, "poll");
 		long workers = workers();
 		occupy();
@@ -220,6 +221,7 @@ class ReserveTests {
 		assertThat(workers()).isGreaterThan(workers);
 		vacate();
 		await().until(() -> workers() == workers);
+		await().until(() -> ((HikariDataSource) this.source).getHikariPoolMXBean().getActiveConnections() == 1);
 	}
 
 	@Test
