@@ -75,6 +75,10 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		LockInspector inspector = this.properties.enabled() ? this.inspector.getIfAvailable() : null;
 		if (inspector != null) {
 			requireConfiguredStores(inspector.stores());
+			logAdapter("ShedLock's LockProvider", "distributedLockProvider", "shedLockName", inspector);
+			logAdapter("Spring Integration's LockRegistry", "distributedLockRegistry", "integrationLockName",
+					inspector);
+			logAdapter("Cache locking", "lockingCaches", "cacheLockName", inspector);
 		}
 		this.audit.audit(this.advisor, this.auditProperties.failOnWarning(), (lock) -> {
 			if (inspector != null) {
@@ -101,6 +105,16 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		warnOfLongTtls(locks);
 		if (!locks.isEmpty()) {
 			ForeignTransactions.warn(this.beanFactory, this.advisor.getPointcut().getMethodMatcher());
+		}
+	}
+
+	private void logAdapter(String adapter, String bean, String nameBean, LockInspector inspector) {
+		if (this.beanFactory.containsLocalBean(bean) && this.beanFactory.containsLocalBean(nameBean)) {
+			String name = this.beanFactory.getBean(nameBean, AdapterLockName.class).value();
+			String store = this.properties.entryFor(name)
+				.map(DistributedLockProperties.Lock::store)
+				.orElse(inspector.stores().get(0));
+			logger.info("{} uses the lock store '{}' and the lock name '{}'", adapter, store, Printable.of(name));
 		}
 	}
 
