@@ -97,7 +97,8 @@ final class StartupCheck {
 			for (AlarmMember alarm : get(this.client.getMaintenanceClient().listAlarms()).getAlarms()) {
 				if (alarm.getAlarmType() == AlarmType.NOSPACE) {
 					return "An etcd member has exceeded its space quota."
-							+ " Compact and defragment it, then run `etcdctl alarm disarm`. [etcd "
+							+ " Compact and defragment it, then run `etcdctl alarm disarm`. Start etcd with"
+							+ " --auto-compaction-retention=1h, because it otherwise keeps the history of every lock. [etcd "
 							+ this.context.errors().servers() + "]";
 				}
 			}

@@ -191,7 +191,8 @@ class EtcdErrorsTests {
 		}).withMessageContaining("space exceeded");
 		assertThatExceptionOfType(StoreException.class)
 			.isThrownBy(() -> one.acquire(LockKey.of("stock", 43), AttemptId.random()))
-			.withMessageContaining("etcdctl alarm disarm");
+			.withMessageContaining("etcdctl alarm disarm")
+			.withMessageContaining("--auto-compaction-retention");
 		assertThat(one.renew(KEY, held, ttl)).isEqualTo(RenewReply.RENEWED);
 		assertThat(one.release(KEY, held)).isEqualTo(new ReleaseReply.Released(false));
 	}

@@ -142,7 +142,8 @@ public final class EtcdErrors {
 	private StoreException noSpace(String said, boolean write, Throwable cause) {
 		String message = "etcd has exceeded its space quota and rejects writes (" + said
 				+ "). Compact and defragment it (`etcdctl compact`, `etcdctl defrag`), then run `etcdctl alarm"
-				+ " disarm`. Increase --quota-backend-bytes if the quota is too small."
+				+ " disarm`. Start etcd with --auto-compaction-retention=1h, because it otherwise keeps the history"
+				+ " of every lock. Increase --quota-backend-bytes if the quota is too small."
 				+ " Held locks can still be renewed and released.";
 		return new NoSpaceException(message + " [etcd " + this.servers + "]", write, cause);
 	}
