@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
+import org.apache.zookeeper.ZooDefs.Perms;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockInspector.StoredLock;
@@ -315,7 +316,7 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 
 	/**
 	 * Looks for settings of ZooKeeper that would harm locks: a shortest session that
-	 * keeps a dead JVM's locks for long.
+	 * keeps a dead JVM's locks for long, and nodes that the credentials do not protect.
 	 * @return advice for the operator, one sentence or two for each finding, empty if all
 	 * is well
 	 * @throws StoreException if ZooKeeper cannot be used for locks at all
@@ -338,7 +339,33 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 					+ this.settings.ttl().toMillis()
 					+ " ms. If that is too long, decrease minSessionTimeout on the servers.");
 		}
+		Session session = main.current();
+		String open = (session != null && this.settings.scheme() != null) ? findOpenNode(session) : null;
+		if (open != null) {
+			advice.add("The ACL of " + open + " lets every client change it (world:anyone), so the credentials do not"
+					+ " protect the locks in this namespace. When all instances use the credentials, run `addauth "
+					+ this.settings.scheme() + " <credentials>` and `setAcl -R " + this.settings.layout()
+					+ " auth::cdrwa` in zkCli.");
+		}
 		return advice;
+	}
+
+	/** Skips nodes that do not exist, and those whose ACL this user cannot read. */
+	private @Nullable String findOpenNode(Session session) {
+		List<String> paths = this.settings.layout().permanentNodes();
+		CompletableFuture<@Nullable String> open = new CompletableFuture<>();
+		// A session receives its replies in the order of its requests.
+		paths.forEach((node) -> session.zk().getACL(node, null, (code, path, last, acl, stat) -> {
+			if (acl != null && acl.stream()
+				.anyMatch((entry) -> entry.getId().getScheme().equals("world")
+						&& (entry.getPerms() & ~Perms.READ) != 0)) {
+				open.complete(path);
+			}
+			else if (path.equals(last)) {
+				open.complete(null);
+			}
+		}, paths.get(paths.size() - 1)));
+		return open.completeOnTimeout(null, this.settings.connectionTimeout().toNanos(), TimeUnit.NANOSECONDS).join();
 	}
 
 	/** For tests: the session of a ttl. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CountDownLatch;
 
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
+import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
@@ -58,6 +59,7 @@ class PermissionsTests {
 			connected.await();
 			Id shop = new Id("digest", DigestAuthenticationProvider.generateDigest("shop:secret"));
 			admin.create("/locks", new byte[0], only(Perms.CREATE, shop), CreateMode.PERSISTENT);
+			admin.create("/open", new byte[0], only(Perms.ALL, new Id("world", "anyone")), CreateMode.PERSISTENT);
 			admin.setACL("/", only(Perms.READ, new Id("world", "anyone")), -1);
 		}
 		finally {
@@ -76,6 +78,37 @@ class PermissionsTests {
 	}
 
 	@Test
+	void nodesFromBeforeTheCredentialsAreReportedUntilAllAreProtected() throws Exception {
+		ZooKeeperLockStore.Builder builder = ZooKeeperLockStore.builder(server.connectString()).namespace("open");
+		try (ZooKeeperLockStore store = builder.build()) {
+			assertThat(Cluster.acquire(store, KEY, AttemptId.random(), Duration.ofSeconds(30)))
+				.isInstanceOf(Granted.class);
+			assertThat(aclAdvice(store)).isEmpty();
+		}
+		try (ZooKeeperLockStore store = builder.authorization("digest", "shop:secret".getBytes()).build()) {
+			ZooKeeper client = store.sessions().main().current().zk();
+			List<ACL> restricted = only(Perms.ALL, new Id("auth", ""));
+			assertThat(aclAdvice(store)).singleElement()
+				.asString()
+				.contains("ACL of /open ", "setAcl -R /open auth::cdrwa");
+			assertThat(client.getACL("/open", null).get(0).getId().getScheme()).isEqualTo("world");
+			for (String parent : List.of("/open", "/open/held", "/open/wait", "/open/jvm")) {
+				client.setACL(parent, restricted, -1);
+			}
+			assertThat(aclAdvice(store)).singleElement().asString().containsPattern("ACL of /open/(held|wait)/.. ");
+			for (String node : ZKUtil.listSubTreeBFS(client, "/open")) {
+				client.setACL(node, restricted, -1);
+			}
+			client.setACL("/open", only(Perms.READ, new Id("world", "anyone")), -1);
+			assertThat(aclAdvice(store)).isEmpty();
+		}
+	}
+
+	private static List<String> aclAdvice(ZooKeeperLockStore store) {
+		return store.check().stream().filter((advice) -> advice.contains("ACL")).toList();
+	}
+
+	@Test
 	@Tag("timing")
 	void toCreateInTheNamespaceIsAllThatTheUserNeeds() {
 		try (ZooKeeperLockStore store = ZooKeeperLockStore.builder(server.connectString())
@@ -83,6 +116,7 @@ class PermissionsTests {
 			.authorization("digest", "shop:secret".getBytes())
 			.ttl(TTL)
 			.build()) {
+			assertThat(aclAdvice(store)).isEmpty();
 			AttemptId alone = AttemptId.random();
 			assertThat(Cluster.acquire(store, KEY, alone, TTL)).isInstanceOf(Granted.class);
 			assertThat(Cluster.renewAll(() -> store.renew(List.of(new RenewCommand(KEY, alone, TTL, Cluster.TIMEOUT)))))

@@ -81,6 +81,15 @@ public final class Layout {
 		return parents;
 	}
 
+	/** Returns the nodes of the namespace that are never deleted, parents first. */
+	public List<String> permanentNodes() {
+		List<String> nodes = new ArrayList<>(List.of(this.root, this.held, this.wait, this.jvm));
+		for (int bucket = 0; bucket < BUCKETS; bucket++) {
+			nodes.addAll(List.of(heldBucket(bucket), waitBucket(bucket)));
+		}
+		return nodes;
+	}
+
 	public String heldBucket(int bucket) {
 		return this.held + hex(bucket);
 	}
