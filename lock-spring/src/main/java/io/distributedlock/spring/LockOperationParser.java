@@ -141,6 +141,7 @@ final class LockOperationParser {
 		warnOfAmounts(method, targetClass, Stream.concat(key.parts().stream(), key.lockAll().stream()).toList());
 		if (this.checkedForCallbacks.add(LockOperation.describe(method, targetClass))) {
 			warnOfCallbacks(method, targetClass, style, Printable.of(key.name()));
+			warnOfQuotes(annotation.getString("name"), key.name(), LockOperation.describe(method, targetClass));
 		}
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
@@ -255,6 +256,15 @@ final class LockOperationParser {
 			methods.add(annotated);
 		}
 		return new MethodVariables(List.copyOf(methods));
+	}
+
+	private static void warnOfQuotes(String declared, String name, String location) {
+		if (declared.matches("[^\"']*\\$\\{[^\"']*") && name.matches(".*([\"']).*\\1.*")) {
+			logger.warn("The lock name {} of {} resolves to {}, and the quotes are part of the name. This instance does"
+					+ " not exclude instances that use the name without quotes. Remove the quotes from the property, and stop all"
+					+ " instances that use them before you start one without them.", declared, location,
+					Printable.of(name));
+		}
 	}
 
 	private LockSettings settings(MergedAnnotation<DistributedLock> annotation, String name) {

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +26,18 @@ import org.springframework.core.env.Environment;
 
 /**
  * Takes part in the binding of {@code distributed-lock.*}. It {@linkplain LockEntries
- * combines the spellings} of a lock name, and warns about durations that have no unit.
+ * combines the spellings} of a lock name, and warns about durations that have no unit and
+ * about quotes in values that separate locks.
  */
 public final class LockPropertiesBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockPropertiesBinding.class);
 
 	private static final ConfigurationPropertyName ROOT = LockEntries.LOCKS.getParent();
+
+	// The ZooKeeper namespace and the JDBC table reject quotes.
+	private static final Pattern SEPARATES_LOCKS = Pattern
+		.compile("distributed-lock\\.((redis|redlock|etcd)\\.prefix|(shedlock|integration|cache)\\.names?)");
 
 	private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
@@ -58,6 +64,7 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 					Object result) {
 				Object bound = result;
 				checkUnit(name, context, result);
+				checkQuotes(name, result);
 				if (name.equals(LockEntries.LOCKS) && result instanceof Map<?, ?> map
 						&& LockPropertiesBinding.this.entries.isEntryType(target.getType().asMap().resolveGeneric(1))) {
 					bound = LockPropertiesBinding.this.entries.combine(map, context.getSources());
@@ -85,6 +92,14 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 			}
 		}
 		return result;
+	}
+
+	private void checkQuotes(ConfigurationPropertyName name, Object value) {
+		if (SEPARATES_LOCKS.matcher(name.toString()).matches() && value.toString().matches(".*([\"']).*\\1.*")) {
+			warn(name + " is " + value + ", and the quotes are part of the value. This instance does not exclude"
+					+ " instances that use the value without quotes. Remove the quotes, and stop all instances"
+					+ " that use them before you start one without them.");
+		}
 	}
 
 	private void warn(String message) {
