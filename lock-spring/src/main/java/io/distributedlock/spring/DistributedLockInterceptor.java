@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.TenantKeys;
@@ -86,7 +87,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		try {
 			scope = this.transactions.get()
 				.enter(new BlockingCall(operation.location(), operation.method(), targetClass, locks, requests,
-						operation.kept(requests)));
+						operation.kept(requests), (name) -> LockSettings.NONE));
 			held = operation.scheduled() ? acquireForJob(operation, locks, requests)
 					: acquire(operation, locks, requests);
 		}

@@ -3,11 +3,13 @@ package io.distributedlock.spring.transaction;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.held.HeldLocks;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +24,21 @@ import org.jspecify.annotations.Nullable;
  * @param locks the template that acquires the locks
  * @param requests the locks, at least one
  * @param kept the requests whose key is kept after successful work
+ * @param configured the settings of a lock name that apply where a request has none
  */
 public record BlockingCall(String location, @Nullable Method method, @Nullable Class<?> targetClass, LockTemplate locks,
-		List<LockRequest> requests, List<LockRequest> kept) {
+		List<LockRequest> requests, List<LockRequest> kept, Function<String, LockSettings> configured) {
 
 	String lockName() {
 		return this.requests.get(0).key().name();
+	}
+
+	/** Returns whether all locks are semaphores, which prevent no lost update. */
+	boolean isSemaphore() {
+		return this.requests.stream()
+			.map((request) -> (request.settings().permits() != null) ? request.settings().permits()
+					: this.configured.apply(request.key().name()).permits())
+			.allMatch((permits) -> permits != null && permits > 1);
 	}
 
 	/**

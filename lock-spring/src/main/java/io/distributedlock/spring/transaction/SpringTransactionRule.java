@@ -92,7 +92,7 @@ final class SpringTransactionRule implements TransactionRule {
 		if (begunByCaller) {
 			rejectIfConfigured(call.location(), call.lockName(), LOCK_FIRST);
 		}
-		if (this.rejectsSnapshots && !separate && DatabaseResources.JDBC
+		if (this.rejectsSnapshots && !separate && !call.isSemaphore() && DatabaseResources.JDBC
 				&& TransactionSnapshot.isTaken(call.lockName())) {
 			throw rejection(call.location(), call.lockName(),
 					" at REPEATABLE READ that has already executed a statement. Its snapshot can be older"

@@ -30,8 +30,8 @@ public final class TransactionalExecutions implements LockEngine.Executions {
 	public <T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
 			LockCallback<T, E> work) throws E {
 		List<LockRequest> requests = List.of(request);
-		CallScope scope = this.rule
-			.enter(new BlockingCall("LockTemplate.execute", null, null, locks, requests, keep ? requests : List.of()));
+		CallScope scope = this.rule.enter(new BlockingCall("LockTemplate.execute", null, null, locks, requests,
+				keep ? requests : List.of(), ((LockEngine) locks)::settings));
 		Lease lease = locks.acquire(request);
 		return scope.run(new HeldLocks.One(lease), () -> work.call(lease));
 	}
@@ -39,8 +39,8 @@ public final class TransactionalExecutions implements LockEngine.Executions {
 	@Override
 	public <T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
 			MultiLockCallback<T, E> work) throws E {
-		CallScope scope = this.rule
-			.enter(new BlockingCall("LockTemplate.executeAll", null, null, locks, requests, kept));
+		CallScope scope = this.rule.enter(new BlockingCall("LockTemplate.executeAll", null, null, locks, requests, kept,
+				((LockEngine) locks)::settings));
 		MultiLease leases = locks.acquireAll(requests);
 		return scope.run(new HeldLocks.Several(leases, kept), () -> work.call(leases));
 	}
