@@ -94,6 +94,14 @@ public final class Refusals {
 				+ "ms because of minHold, keep or keepFor", null, true);
 	}
 
+	/** Describes a period that rejects callers without a command to the store. */
+	static Obstacle keptHere(long left) {
+		return new Obstacle(
+				kept(left).text()
+						+ ". This instance remembers the period, so emptying the store does not end it immediately",
+				null, true);
+	}
+
 	private static long millis(long nanos) {
 		return nanos / 1_000_000;
 	}

@@ -107,7 +107,8 @@ class HoldRulesTests extends VirtualTimeFixture {
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(stock().withWaitTime(Duration.ofMillis(50))))
 			.withMessageContaining("within the wait time of 50ms")
-			.withMessageContaining("kept after its release for another ");
+			.withMessageContaining("kept after its release for another ")
+			.withMessageContaining("This instance remembers the period");
 		long start = this.clock.nanoTime();
 		this.engine.acquire(stock()).close();
 		assertThat(since(start)).isGreaterThan(Duration.ofMillis(300));
