@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -9,13 +10,17 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockException;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.boot.autoconfigure.engine.LockStoreChoiceException;
+import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.FakeLocks;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import org.springframework.aot.AotDetector;
 import org.springframework.aot.generate.DefaultGenerationContext;
 import org.springframework.aot.generate.GenerationContext;
 import org.springframework.aot.generate.InMemoryGeneratedFiles;
@@ -29,6 +34,7 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.test.tools.CompileWithForkedClassLoader;
 import org.springframework.core.test.tools.TestCompiler;
@@ -85,6 +91,22 @@ class DistributedLockAotTests {
 		process(Map.of("distributed-lock.enabled", "true"), (generation, generated) -> runGenerated(generated,
 				Map.of("distributed-lock.enabled", "false"),
 				(context) -> assertThat(context.getBean(Shop.class).buy(new Order("42"))).isEqualTo("nothing")));
+	}
+
+	@Test
+	void storeThatIsMissingFromTheBuildIsAttributedToAot() {
+		SpringProperties.setFlag(AotDetector.AOT_ENABLED);
+		try {
+			assertThat(List.of(new NoLockStoreException(null), new NoLockStoreException("memory"),
+					new NoLockStoreException("jdbc"), new LockStoreChoiceException("memory", List.of("redis"))))
+				.map(FailureAnalyses::of)
+				.map((analysis) -> analysis.getDescription() + analysis.getAction())
+				.allSatisfy((text) -> assertThat(text).contains("built with Spring AOT")
+					.doesNotContain("io.distributedlock"));
+		}
+		finally {
+			SpringProperties.setProperty(AotDetector.AOT_ENABLED, null);
+		}
 	}
 
 	private static void process(Map<String, Object> properties, BiConsumer<GenerationContext, Generated> test) {

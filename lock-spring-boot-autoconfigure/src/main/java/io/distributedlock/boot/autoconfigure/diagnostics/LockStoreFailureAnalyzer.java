@@ -4,6 +4,7 @@ import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.spi.StoreException;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aot.AotDetector;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.env.Environment;
@@ -29,7 +30,8 @@ final class LockStoreFailureAnalyzer extends AbstractFailureAnalyzer<StoreExcept
 						+ " If only one instance ever runs, as in development, you can add the dependency"
 						+ " io.distributedlock:lock-test and set distributed-lock.store=memory."
 						+ " Note that distributed-lock.enabled=false only disables locking for methods with"
-						+ " @DistributedLock. Code that uses LockTemplate still requires a store.",
+						+ " @DistributedLock. Code that uses LockTemplate still requires a store."
+						+ (AotDetector.useGeneratedArtifacts() ? " " + KnownStore.AOT : ""),
 				cause);
 	}
 

@@ -5,6 +5,7 @@ import java.util.Optional;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 
+import org.springframework.aot.AotDetector;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
@@ -15,6 +16,12 @@ final class NoLockStoreFailureAnalyzer extends AbstractFailureAnalyzer<NoLockSto
 
 	@Override
 	protected FailureAnalysis analyze(Throwable rootFailure, NoLockStoreException cause) {
+		if (AotDetector.useGeneratedArtifacts()) {
+			return new FailureAnalysis(
+					"Distributed locks require a lock store, but the build with Spring AOT included none."
+							+ KnownStore.describeUnknown(cause.chosen()),
+					KnownStore.AOT, cause);
+		}
 		if ("memory".equalsIgnoreCase(cause.chosen())) {
 			return new FailureAnalysis(
 					"distributed-lock.store is 'memory', but the module that provides"

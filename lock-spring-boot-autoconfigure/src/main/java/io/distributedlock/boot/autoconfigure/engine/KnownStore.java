@@ -7,6 +7,7 @@ import java.util.Optional;
 import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aot.AotDetector;
 import org.springframework.boot.SpringBootVersion;
 
 /**
@@ -37,6 +38,11 @@ public enum KnownStore {
 	/** This JVM. */
 	MEMORY("the dependency io.distributedlock:lock-test");
 
+	/** Explains a missing store in an application that runs with generated code. */
+	public static final String AOT = "This application was built with Spring AOT, which selects the lock stores at"
+			+ " build time. To use another store, build the application with the dependency and the properties of"
+			+ " that store, or start it without spring.aot.enabled=true.";
+
 	private final String needs;
 
 	KnownStore(String needs) {
@@ -60,9 +66,10 @@ public enum KnownStore {
 	public static Optional<String> needs(@Nullable String name) {
 		return Arrays.stream(values())
 			.filter((store) -> store.name().equalsIgnoreCase(name))
-			.map((store) -> "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock."
-					+ store.name().toLowerCase(Locale.ROOT) + ".enabled must not be false. It must be true"
-					+ " to combine the store 'memory' with another store.")
+			.map((store) -> AotDetector.useGeneratedArtifacts() ? AOT
+					: "The store '" + name + "' requires " + store.needs + ". In addition, distributed-lock."
+							+ store.name().toLowerCase(Locale.ROOT) + ".enabled must not be false. It must be true"
+							+ " to combine the store 'memory' with another store.")
 			.findFirst();
 	}
 
