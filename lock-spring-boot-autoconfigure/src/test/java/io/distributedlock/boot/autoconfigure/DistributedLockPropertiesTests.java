@@ -190,7 +190,14 @@ class DistributedLockPropertiesTests {
 				"distributed-lock.command-timeout", "distributed-lock.instance-id", "distributed-lock.shutdown.timeout",
 				"distributed-lock.transaction.on-active-transaction", "distributed-lock.transaction.commit-margin",
 				"distributed-lock.redis.enabled", "distributed-lock.redis.prefix");
-		assertThat(described).allSatisfy((name, description) -> assertThat(description).as(name).isNotBlank());
+		assertThat(described).allSatisfy((name, description) -> assertThat(description).as(name).matches("[A-Z].*\\."));
+		// The processor gives a property the end of another description if its name is a
+		// prefix of the other name.
+		described.forEach((name, description) -> described.forEach((other, text) -> {
+			if (other.startsWith(name) && !other.equals(name)) {
+				assertThat(description).as(name).doesNotEndWith(text);
+			}
+		}));
 	}
 
 }

@@ -13,13 +13,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled Whether to enable a distributed lock for each cache key, so that only
  * one instance loads the value of a @Cacheable(sync = true) method.
- * @param names Names of the caches to lock. If empty, all caches that are shared between
- * instances are locked.
  * @param name Lock name of all cache locks. The cache name and the cache key form the key
  * of a lock.
+ * @param names Names of the caches to lock. If empty, all caches that are shared between
+ * instances are locked.
  * @param onFailure Behavior when a caller needs to load a value and cannot acquire the
  * lock.
  */
+// The metadata processor matches @param tags by prefix, so name must precede names.
 @ConfigurationProperties("distributed-lock.cache")
 public record CacheLockProperties(@DefaultValue("false") boolean enabled, @DefaultValue Set<String> names,
 		@DefaultValue(LockingCaches.DEFAULT_NAME) String name, @DefaultValue("load") OnLockFailure onFailure) {
