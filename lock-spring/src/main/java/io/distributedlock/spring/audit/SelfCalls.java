@@ -27,6 +27,7 @@ import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
@@ -142,14 +143,25 @@ final class SelfCalls {
 		boolean collects = call.owner().startsWith("java/util/") && call.name().matches("(put|add).*");
 		List<Type> parameters = List.of(Type.getArgumentTypes(call.descriptor()));
 		boolean callable = supertypes(this.type)
-			.anyMatch((view) -> (collects || parameters.contains(Type.getType(view)))
-					&& ClassUtils.hasAtLeastOneMethodWithName(view, lock.method().getName()));
+			.anyMatch((view) -> (collects || parameters.contains(Type.getType(view))) && declares(view, lock.method()));
 		if (callable && this.registered.add(lock.method())) {
 			LoggerFactory.getLogger(SelfCalls.class)
-				.warn("{} passes 'this' to {}. Calls of {} through that reference bypass the proxy and do not acquire"
+				.warn("{} passes 'this' to {}. Calls of {} through that reference may bypass the proxy and run without"
 						+ " the lock '{}'. Move the annotation to a method of another bean, and call that method.",
-						describe(body), call.name(), lock.location(), Printable.of(lock.name()));
+						describe(body), call.name().equals("<init>")
+								? "new " + ClassUtils.getShortName(call.owner().replace('/', '.')) : call.name(),
+						lock.location(), Printable.of(lock.name()));
 		}
+	}
+
+	// Compares the implementations, because a generic type declares erased parameters.
+	private boolean declares(Class<?> view, Method locked) {
+		Class<?>[] parameters = AopUtils.getMostSpecificMethod(locked, this.type).getParameterTypes();
+		return Stream.concat(Stream.of(view), supertypes(view))
+			.flatMap((parent) -> Arrays.stream(parent.getDeclaredMethods()))
+			.filter((method) -> method.getName().equals(locked.getName()))
+			.anyMatch((method) -> Arrays.equals(parameters,
+					AopUtils.getMostSpecificMethod(method, this.type).getParameterTypes()));
 	}
 
 	private static Stream<Class<?>> supertypes(Class<?> type) {

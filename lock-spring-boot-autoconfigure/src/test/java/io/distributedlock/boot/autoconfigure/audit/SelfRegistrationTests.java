@@ -23,15 +23,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 class SelfRegistrationTests {
 
 	@ParameterizedTest
-	@ValueSource(classes = { Subscriber.class, RegisteredStrategy.class, MappedStrategy.class })
+	@ValueSource(classes = { Subscriber.class, RegisteredStrategy.class, MappedStrategy.class, WrappedStrategy.class })
 	void registrationCausesOneWarningAndDoesNotFailStartup(Class<?> bean, CapturedOutput output) {
 		start(bean);
-		assertThat(output).containsOnlyOnce("passes 'this'").contains(bean.getSimpleName(), "the lock 'order'");
+		assertThat(output).containsOnlyOnce("passes 'this'")
+			.contains(bean.getSimpleName(), "may bypass", "the lock 'order'");
 	}
 
 	@Test
 	void otherUsesOfThisCauseNoWarning(CapturedOutput output) {
 		start(Unregistered.class);
+		assertThat(output).doesNotContain("passes 'this'");
+	}
+
+	@Test
+	void constructorIsNamedByItsClass(CapturedOutput output) {
+		start(WrappedStrategy.class);
+		assertThat(output).contains("passes 'this' to new SelfRegistrationTests.Wrapper.").doesNotContain("<init>");
+	}
+
+	@Test
+	void overloadThatTheReceiverCannotCallCausesNoWarning(CapturedOutput output) {
+		start(OverloadedTask.class);
 		assertThat(output).doesNotContain("passes 'this'");
 	}
 
@@ -94,6 +107,34 @@ class SelfRegistrationTests {
 
 		void start(Map<String, Strategy> strategies) {
 			strategies.put("card", this);
+		}
+
+	}
+
+	record Wrapper(Strategy strategy) {
+
+	}
+
+	static class WrappedStrategy extends Strategy {
+
+		Wrapper wrap() {
+			return new Wrapper(this);
+		}
+
+	}
+
+	static class OverloadedTask implements Runnable {
+
+		void start(Executor executor) {
+			executor.execute(this);
+		}
+
+		@Override
+		public void run() {
+		}
+
+		@DistributedLock(name = "order")
+		public void run(String order) {
 		}
 
 	}
