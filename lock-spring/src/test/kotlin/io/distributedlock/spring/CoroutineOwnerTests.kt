@@ -11,6 +11,7 @@ import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.toList
+import kotlinx.coroutines.future.await
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.withContext
 import kotlinx.coroutines.yield
@@ -53,6 +54,21 @@ internal class CoroutineOwnerTests : LockedProxies() {
 			}
 		}
 		assertThat(seen).containsExactly("order", "stock", "stock")
+	}
+
+	@Test
+	fun leasesOfAcquireAsyncExcludeCoroutinesThatShareAThread(): Unit = runBlocking {
+		var sold = 0
+		List(20) {
+			async {
+				engine.acquireAsync(stock.withWaitTime(Duration.ofSeconds(30))).await().use {
+					val before = sold
+					yield()
+					sold = before + 1
+				}
+			}
+		}.awaitAll()
+		assertThat(sold).isEqualTo(20)
 	}
 
 	@Test
