@@ -94,7 +94,7 @@ final class StoreRules {
 		if (servers.stream().anyMatch((server) -> !server.persistent() && server.replicas() == 0)) {
 			this.findings.add(Rule.NO_PERSISTENCE, store,
 					"The store's server has neither an append-only file nor a replica.",
-					"Set appendonly yes in redis.conf, or validate the fencing token where the data is written.");
+					"Set appendonly yes and appendfsync always in redis.conf, or validate the fencing token.");
 		}
 	}
 
