@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,33 +30,41 @@ final class ConnectionTenants {
 
 	private static final Duration INTERVAL = Duration.ofMillis(200);
 
-	/** After this many failed checks in a row, a SQL firewall is the likely cause. */
+	/** If this many working connections fail in a row, a SQL firewall is likely. */
 	private static final int MAX_FAILURES = 3;
 
 	private static final Duration INTERVAL_AFTER_FAILURES = Duration.ofMinutes(1);
 
-	/**
-	 * Counts the policies that can select a tenant's rows. Such a policy calls a function
-	 * or a subquery, and does not belong to an extension such as pg_cron. If the user can
-	 * access its table, it applies to the user, and no {@code USING (true)} overrides it.
-	 * Otherwise, the user can read a view whose owner does not bypass it. The expressions
-	 * are not decompiled, because that would wait for a locked table.
-	 */
 	private static final String POSTGRESQL = """
-			WITH policy AS (SELECT *, CONCAT(polqual, polwithcheck) ~ 'FUNC|SUBLINK' AS varies, 0 = ANY(polroles)
-			OR EXISTS (SELECT 1 FROM pg_roles r WHERE r.oid = ANY(polroles) AND pg_has_role(r.oid, 'USAGE')) AS applies
-			FROM pg_policy WHERE row_security_active(polrelid))
 			SELECT pg_backend_pid(), current_schemas(false)::TEXT,
 			NULLIF(current_user, (SELECT usename FROM pg_stat_activity WHERE pid = pg_backend_pid())),
-			(SELECT COUNT(*) FROM policy p JOIN pg_class t ON t.oid = p.polrelid WHERE p.varies AND NOT EXISTS
-			(SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::REGCLASS AND objid = t.oid AND deptype = 'e') AND CASE
-			WHEN has_schema_privilege(t.relnamespace, 'USAGE') AND has_any_column_privilege(t.oid, 'SELECT, INSERT, UPDATE')
-			THEN p.applies AND NOT (p.polpermissive AND (t.oid, p.polcmd) IN (SELECT polrelid, command
-			FROM policy, UNNEST('{*,r,a,w,d}'::"char"[]) command WHERE polcmd IN ('*', command) AND applies AND polpermissive
-			AND NOT varies AND CASE WHEN polqual::TEXT LIKE '{CONST%' THEN pg_get_expr(polqual, 0) = 'true' END))
-			ELSE EXISTS (SELECT 1 FROM pg_depend d JOIN pg_rewrite r ON r.oid = d.objid JOIN pg_class v ON v.oid = r.ev_class
-			WHERE d.refclassid = 'pg_class'::REGCLASS AND d.refobjid = t.oid AND has_any_column_privilege(v.oid, 'SELECT')
-			AND (v.relowner <> t.relowner OR t.relforcerowsecurity)) END)""";
+			(SELECT COUNT(*) FROM pg_policy WHERE row_security_active(polrelid))""";
+
+	/**
+	 * Finds a policy that restricts a reader to a tenant's rows. A reader is the user, a
+	 * role that it can select, or the owner of a view or function that it can use. The
+	 * policy must call {@code current_setting} (2077, 3294), a custom function or a
+	 * subquery, or use a name (19) such as {@code current_user}. Decompiling it would
+	 * wait for a locked table. Policies of extensions such as pg_cron are ignored.
+	 */
+	private static final String TENANT_POLICY = """
+			WITH reader AS (SELECT oid FROM pg_roles r WHERE NOT rolsuper AND NOT rolbypassrls AND (rolname = current_user
+			OR pg_has_role(r.oid, 'MEMBER') AND NOT pg_has_role(r.oid, 'USAGE')
+			OR r.oid IN (SELECT relowner FROM pg_class WHERE relkind = 'v' AND has_any_column_privilege(oid, 'SELECT'))
+			OR r.oid IN (SELECT proowner FROM pg_proc WHERE prosecdef AND has_function_privilege(oid, 'EXECUTE')))),
+			policy AS (SELECT r.oid AS reader, p.*,
+			CONCAT(polqual, polwithcheck) ~ ':funcid (2077|3294|[0-9]{5,}) |SUBLINK|:type 19 ' AS varies
+			FROM pg_policy p JOIN pg_class t ON t.oid = polrelid JOIN reader r ON CASE
+			WHEN NOT has_any_column_privilege(r.oid, t.oid, 'SELECT, INSERT, UPDATE') OR NOT row_security_active(t.oid)
+			OR pg_has_role(r.oid, t.relowner, 'USAGE') AND NOT t.relforcerowsecurity THEN false
+			ELSE has_schema_privilege(r.oid, t.relnamespace, 'USAGE') OR t.oid IN
+			(SELECT refobjid FROM pg_depend WHERE classid = 'pg_rewrite'::REGCLASS) END
+			WHERE 0 = ANY(polroles) OR EXISTS (SELECT 1 FROM pg_roles g WHERE g.oid = ANY(polroles) AND pg_has_role(r.oid, g.oid, 'USAGE')))
+			SELECT 1 FROM policy p WHERE varies
+			AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::REGCLASS AND objid = polrelid AND deptype = 'e')
+			AND NOT EXISTS (SELECT 1 FROM policy o WHERE (o.reader, o.polrelid) = (p.reader, p.polrelid)
+			AND o.polcmd IN ('*', p.polcmd) AND o.polpermissive AND p.polpermissive AND NOT o.varies
+			AND CASE WHEN o.polqual::TEXT LIKE '{CONST%' THEN pg_get_expr(o.polqual, 0) = 'true' END) LIMIT 1""";
 
 	private final AtomicInteger checks = new AtomicInteger();
 
@@ -65,12 +72,12 @@ final class ConnectionTenants {
 
 	private final AtomicBoolean detected = new AtomicBoolean();
 
-	private final List<State> defaults = new CopyOnWriteArrayList<>();
-
-	/** The first connection that differed from the defaults. */
-	private final AtomicReference<@Nullable State> outlier = new AtomicReference<>();
+	/** The connections that were read at startup, and those that differed later. */
+	private final List<State> known = new CopyOnWriteArrayList<>();
 
 	private final boolean mayHaveReplica;
+
+	private volatile @Nullable State defaults;
 
 	private volatile long checkedAt;
 
@@ -78,13 +85,18 @@ final class ConnectionTenants {
 		this.mayHaveReplica = mayHaveReplica;
 	}
 
+	/** Of up to three connections, the majority determines the default. */
 	void addDefault(Connection connection) throws SQLException {
-		this.defaults.add(State.of(connection));
+		State state = State.of(connection);
+		if (this.known.size() < 2 || this.known.stream().anyMatch(state::hasScopeOf)) {
+			this.defaults = state;
+		}
+		this.known.add(state);
 	}
 
 	boolean mustKeep(Connection connection) throws SQLException {
-		if (this.mayHaveReplica && !this.defaults.isEmpty()
-				&& !Objects.equals(this.defaults.get(0).url(), connection.getMetaData().getURL())) {
+		State pool = this.defaults;
+		if (this.mayHaveReplica && pool != null && !Objects.equals(pool.url(), connection.getMetaData().getURL())) {
 			return false;
 		}
 		if (this.detected.get() || !isDue()) {
@@ -98,7 +110,7 @@ final class ConnectionTenants {
 			return differs || this.detected.get();
 		}
 		catch (SQLException | RuntimeException ex) {
-			this.failures.incrementAndGet();
+			this.failures.addAndGet(connection.isValid(1) ? 1 : 0);
 			throw ex;
 		}
 		finally {
@@ -114,14 +126,16 @@ final class ConnectionTenants {
 
 	/** Returns whether the connection differs from the defaults. */
 	private boolean check(State state) {
-		if (this.defaults.isEmpty()) {
-			this.defaults.add(state);
+		State pool = Objects.requireNonNullElse(this.defaults, state);
+		this.defaults = pool;
+		boolean differs = !state.hasScopeOf(pool);
+		if ((differs || this.known.isEmpty()) && !this.known.contains(state)) {
+			this.known.add(state);
 		}
-		boolean differs = this.defaults.stream().map(State::scope).noneMatch(state.scope()::equals);
-		State first = differs ? this.outlier.compareAndExchange(null, state) : this.outlier.get();
 		// A migration tool leaves one connection in a state that does not change.
-		boolean tenants = first != null
-				&& ((first.id() == state.id()) ? !first.scope().equals(state.scope()) : differs);
+		boolean tenants = this.known.stream()
+			.anyMatch((other) -> (other.id() == state.id()) ? !other.hasScopeOf(state)
+					: differs && !other.hasScopeOf(pool));
 		String found = state.policy() ? "The database has a row-level security policy"
 				: "The database, schema or role of a request differs from the pool's default";
 		if ((state.policy() || tenants) && !this.detected.getAndSet(true)) {
@@ -149,8 +163,13 @@ final class ConnectionTenants {
 									? "SELECT CONNECTION_ID(), DATABASE(), '', 0"
 									: "SELECT CONNECTION_ID(), DATABASE(), CURRENT_ROLE(), 0")) {
 				row.next();
-				return new State(url, row.getLong(1), row.getString(2) + " " + row.getString(3), row.getLong(4) > 0);
+				return new State(url, row.getLong(1), row.getString(2) + " " + row.getString(3),
+						row.getLong(4) > 0 && statement.executeQuery(TENANT_POLICY).next());
 			}
+		}
+
+		boolean hasScopeOf(State other) {
+			return this.scope.equals(other.scope);
 		}
 
 	}

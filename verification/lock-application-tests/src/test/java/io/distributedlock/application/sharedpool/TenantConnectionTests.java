@@ -41,6 +41,8 @@ class TenantConnectionTests {
 
 	private static final String NO_RESERVE = "distributed-lock.jdbc.reserve=false";
 
+	private static final String REPORT_POLICY = "CREATE POLICY own ON report USING (id IN (SELECT 1)); GRANT SELECT ON report TO pg_monitor;";
+
 	private static final int CONNECTIONS = 10;
 
 	private static final boolean POSTGRES = TransactionDatabase.url().startsWith("jdbc:postgresql");
@@ -95,7 +97,7 @@ class TenantConnectionTests {
 					"CREATE POLICY own ON storage.file" + tenant + "GRANT ALL ON storage.file TO pool_tenant",
 					"CREATE VIEW all_reports AS SELECT * FROM report; GRANT SELECT ON all_reports TO pool_tenant",
 					"CREATE POLICY analysts ON invoice TO pg_monitor" + tenant,
-					"CREATE POLICY visible ON invoice USING (id > 0)",
+					"CREATE POLICY visible ON invoice USING (id > 0 AND now() > CURRENT_DATE)",
 					"CREATE POLICY app ON invoice TO pool_tenant USING (true); CREATE POLICY others ON invoice"
 							+ tenant)) {
 				owner.execute(harmless);
@@ -112,8 +114,14 @@ class TenantConnectionTests {
 			"CREATE POLICY app ON invoice FOR SELECT USING (true); CREATE POLICY own ON invoice USING (id IN (SELECT 1))",
 			"CREATE POLICY app ON invoice USING (false); CREATE POLICY own ON invoice USING (id IN (SELECT 1))",
 			"CREATE POLICY own ON invoice USING (true) WITH CHECK (id IN (SELECT 1))",
-			"CREATE POLICY own ON report USING (id IN (SELECT 1)); CREATE VIEW own_report AS SELECT * FROM report;"
-					+ " ALTER VIEW own_report OWNER TO pg_monitor; GRANT SELECT ON own_report TO pool_tenant" })
+			"CREATE POLICY own ON invoice USING (id::TEXT = current_setting('app.tenant'))",
+			REPORT_POLICY + "CREATE VIEW own_report AS SELECT * FROM report;"
+					+ " ALTER VIEW own_report OWNER TO pg_monitor; GRANT SELECT ON own_report TO pool_tenant",
+			REPORT_POLICY
+					+ "CREATE FUNCTION own_report() RETURNS INT SECURITY DEFINER LANGUAGE SQL AS 'SELECT id FROM report';"
+					+ " ALTER FUNCTION own_report OWNER TO pg_monitor",
+			"CREATE POLICY own ON storage.file USING (id IN (SELECT 1)); GRANT SELECT ON storage.file TO pool_tenant;"
+					+ " CREATE VIEW own_file WITH (security_invoker) AS SELECT * FROM storage.file" })
 	void policyThatRestrictsTheUserKeepsTheConnection(String policy) {
 		assumeTrue(POSTGRES, "only PostgreSQL has policies");
 		withPolicies((application, owner) -> {
@@ -124,11 +132,11 @@ class TenantConnectionTests {
 
 	@Test
 	@Tag("gate")
-	void schemaThatAMigrationHasLeftOnTheFirstConnectionIsNoEvidence(CapturedOutput output) {
+	void schemaThatAMigrationHasLeftOnTheFirstConnectionKeepsOnlyThatOne(CapturedOutput output) {
 		assumeTrue(POSTGRES, "on MySQL, the tables would be in the other schema");
 		try (PoolApplication application = new PoolApplication(REDIS, NO_LISTEN, NO_RESERVE,
 				"spring.profiles.active=migrated", "migration=" + SELECT_TENANT)) {
-			assertThat(keptOfEachConnection(application)).isZero();
+			assertThat(keptOfEachConnection(application)).isOne();
 		}
 		assertThat(output).doesNotContain(WARNING);
 	}
@@ -138,19 +146,37 @@ class TenantConnectionTests {
 	void oneConnectionWithAnotherSchemaIsKeptAndASecondOneKeepsAll(CapturedOutput output) {
 		assumeTrue(POSTGRES, "on MySQL, the shutdown could not drop the tables");
 		try (PoolApplication application = new PoolApplication(REDIS, NO_LISTEN, NO_RESERVE)) {
+			// The library has not read this connection at startup.
+			application.occupy("dataSource", CONNECTIONS - 1);
 			application.jdbc.execute(SELECT_TENANT);
 			for (int i = 0; i < 200; i++) {
 				assertThat(keepsConnection(application, "SELECT 1")).isTrue();
 			}
+			application.vacate();
 			assertThat(keptOfEachConnection(application)).isOne();
 			assertThat(output).doesNotContain(WARNING);
-			application.occupy("dataSource", 1);
+			application.occupy("dataSource", CONNECTIONS / 2);
 			application.jdbc.execute(SELECT_TENANT);
 			application.vacate();
-			keptOfEachConnection(application);
-			assertThat(keptOfEachConnection(application)).isEqualTo(CONNECTIONS);
+			await().pollInSameThread().until(() -> keptOfEachConnection(application) == CONNECTIONS);
 		}
 		assertThat(output).containsOnlyOnce(WARNING);
+	}
+
+	@Test
+	void brokenConnectionsDoNotSuspendTheCheck() {
+		assumeTrue(POSTGRES, "the test ends sessions with a function of PostgreSQL");
+		try (PoolApplication application = new PoolApplication(REDIS)) {
+			for (int i = 0; i < 4; i++) {
+				application.openInView(() -> {
+					admin.execute("SELECT pg_terminate_backend("
+							+ application.entities.createNativeQuery("SELECT pg_backend_pid()").getSingleResult()
+							+ ", 10000)");
+					application.locks.acquire(LockRequest.of("invoice")).close();
+				});
+			}
+			assertThat(keepsConnection(application, SELECT_TENANT)).isTrue();
+		}
 	}
 
 	@Test

@@ -41,9 +41,13 @@ record PoolUsage(@Nullable Object pool, Kind kind) {
 		return get(awaited ? "getHikariPoolMXBean.getTotalConnections" : this.kind.active) >= size();
 	}
 
+	boolean isSuspendable() {
+		return isHikari() && Boolean.TRUE.equals(Wrappers.get(this.pool, "isAllowPoolSuspension"));
+	}
+
 	/** HikariCP publishes its state only in a public field. */
 	boolean isSuspended() {
-		Object state = isHikari() ? Wrappers.get(this.pool, "getHikariPoolMXBean") : null;
+		Object state = isSuspendable() ? Wrappers.get(this.pool, "getHikariPoolMXBean") : null;
 		try {
 			return state != null && state.getClass().getField("poolState").getInt(state) == SUSPENDED;
 		}
@@ -54,6 +58,10 @@ record PoolUsage(@Nullable Object pool, Kind kind) {
 
 	long size() {
 		return get(this.kind.size);
+	}
+
+	long active() {
+		return get(this.kind.active);
 	}
 
 	long waitingThreads() {

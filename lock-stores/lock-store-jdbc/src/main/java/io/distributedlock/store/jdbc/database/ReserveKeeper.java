@@ -62,7 +62,7 @@ public final class ReserveKeeper {
 	}
 
 	private boolean isWanted() {
-		return this.wanted.getAsBoolean() && !this.sessions.usage().isSuspended()
+		return this.wanted.getAsBoolean()
 				&& !this.standstills.isPaused(this.sessions.poolTimeouts(), System.nanoTime());
 	}
 
@@ -72,22 +72,29 @@ public final class ReserveKeeper {
 		boolean replace = false;
 		this.standstills.connectionReceived(usage.timeout(), System.nanoTime());
 		try (Session session = this.next.take()) {
-			while (isWanted() && !(replace && this.next.request())) {
+			while (isWanted() && !(replace && (this.next.request() || delaysSuspension(usage, end)))) {
 				if (!reserve.lend(session.connection())) {
 					long left = Math.min(end - System.nanoTime(), this.standstills.tolerance());
 					long idle = Math.min(IDLE_INTERVAL.toNanos(), left);
-					LockSupport.parkNanos(this, (reserve.isIdle() && !replace) ? idle : Reserve.INTERVAL.toNanos());
+					LockSupport.parkNanos(this, (reserve.isIdle() && !replace && !usage.isSuspendable()) ? idle
+							: Reserve.INTERVAL.toNanos());
 				}
 				long waiters = usage.isFull() ? usage.waitingThreads() - this.sessions.borrowers() : 0;
 				Decision decision = this.standstills.observe(waiters > 0, !reserve.isIdle() && waiters >= usage.size(),
 						System.nanoTime());
-				replace |= decision != Decision.KEEP || System.nanoTime() - end >= 0;
+				// An early request is among the first that a resumed pool serves.
+				replace |= decision != Decision.KEEP || System.nanoTime() - end >= 0 || usage.isSuspended();
 				if (decision == Decision.GIVE_UP) {
 					warn(this.standstills.pause(this.sessions.poolTimeouts(), System.nanoTime()));
 				}
 			}
 			session.verify();
 		}
+	}
+
+	/** Running transactions may need the reserve to finish, so it is returned last. */
+	private static boolean delaysSuspension(PoolUsage usage, long end) {
+		return usage.isSuspended() && (usage.active() <= 1 || System.nanoTime() - end > LIFETIME.toNanos());
 	}
 
 	private void warn(Duration pause) {

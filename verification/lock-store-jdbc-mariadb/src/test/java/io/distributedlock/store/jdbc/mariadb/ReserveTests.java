@@ -262,17 +262,21 @@ class ReserveTests {
 		this.source = pool;
 		pool.setAllowPoolSuspension(true);
 		start(pool, false);
+		occupy();
 		pool.getHikariPoolMXBean().suspendPool();
+		List<Future<Object>> queued;
 		try {
 			pool.getHikariPoolMXBean().softEvictConnections();
+			lock();
+			vacate();
 			await().until(() -> pool.getHikariPoolMXBean().getTotalConnections() == 0);
+			queued = submit(SIZE, this::lockWithConnection);
 		}
 		finally {
 			pool.getHikariPoolMXBean().resumePool();
 		}
+		join(queued);
 		await().until(this::hasReserve);
-		occupy();
-		lock();
 	}
 
 	@Test
