@@ -386,7 +386,7 @@
 							*.call, *.engine.*, *.job, *.spi.internal, *.text, *.ttl, *.test.contract, *.test.memory, *.store.*.*,
 							*.spring.audit, *.spring.expression, *.spring.future, *.spring.held, *.spring.method,
 							*.spring.persistence, *.spring.reactive, *.spring.registry, *.spring.transaction,
-							*.autoconfigure.advisor, *.autoconfigure.aop, *.autoconfigure.audit, *.autoconfigure.common,
+							*.autoconfigure.adapter, *.autoconfigure.advisor, *.autoconfigure.aop, *.autoconfigure.audit, *.autoconfigure.common,
 							*.autoconfigure.diagnostics, *.autoconfigure.engine, *.autoconfigure.incident, *.autoconfigure.remedy,
 							*.autoconfigure.server, *.autoconfigure.spelling, *.autoconfigure.transaction
 						</excludePackageNames>

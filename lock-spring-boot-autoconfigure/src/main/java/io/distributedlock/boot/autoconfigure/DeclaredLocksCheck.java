@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.util.ClassUtils;
 
 /**
  * Compares what is annotated with what is configured, when all beans are there. What
@@ -42,6 +45,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	/** For this long everybody can wait whose try has died with an instance. */
 	private static final Duration LONG_TTL = Duration.ofMinutes(1);
+
+	private static final String LOCAL_REGISTRY = "org.springframework.integration.support.locks.DefaultLockRegistry";
 
 	private final DistributedLockAdvisor advisor;
 
@@ -79,6 +84,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			logAdapter("Spring Integration's LockRegistry", "distributedLockRegistry", "integrationLockName",
 					inspector);
 			logAdapter("Cache locking", "lockingCaches", "cacheLockName", inspector);
+			warnOfLocalRegistry();
 		}
 		this.audit.audit(this.advisor, this.auditProperties.failOnWarning(), (lock) -> {
 			if (inspector != null) {
@@ -109,13 +115,37 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private void logAdapter(String adapter, String bean, String nameBean, LockInspector inspector) {
-		if (this.beanFactory.containsLocalBean(bean) && this.beanFactory.containsLocalBean(nameBean)) {
+		if (this.beanFactory.containsLocalBean(bean) && this.beanFactory.containsLocalBean(nameBean)
+				&& source(bean).startsWith("io.distributedlock.boot")) {
 			String name = this.beanFactory.getBean(nameBean, AdapterLockName.class).value();
 			String store = this.properties.entryFor(name)
 				.map(DistributedLockProperties.Lock::store)
 				.orElse(inspector.stores().get(0));
 			logger.info("{} uses the lock store '{}' and the lock name '{}'", adapter, store, Printable.of(name));
 		}
+	}
+
+	private void warnOfLocalRegistry() {
+		ClassLoader loader = this.beanFactory.getBeanClassLoader();
+		if (!ClassUtils.isPresent(LOCAL_REGISTRY, loader) || this.beanFactory.containsBean("distributedLockRegistry")) {
+			return;
+		}
+		for (String bean : this.beanFactory.getBeanNamesForType(ClassUtils.resolveClassName(LOCAL_REGISTRY, loader),
+				false, false)) {
+			if (ClassUtils.isPresent(source(bean), loader)
+					&& ClassUtils.resolveClassName(source(bean), loader).isAnnotationPresent(AutoConfiguration.class)) {
+				logger.warn("The LockRegistry '{}' of {} excludes only the threads of this instance. To exclude other"
+						+ " instances, declare a DistributedLockRegistry bean.", bean, source(bean));
+			}
+		}
+	}
+
+	/** Returns the class that declares a bean, or an empty string. */
+	private String source(String bean) {
+		return (this.beanFactory.containsBeanDefinition(bean)
+				&& this.beanFactory.getBeanDefinition(bean) instanceof AnnotatedBeanDefinition definition
+				&& definition.getFactoryMethodMetadata() != null)
+						? definition.getFactoryMethodMetadata().getDeclaringClassName() : "";
 	}
 
 	// There, what is configured may be for the parent, which has looked at it already.

@@ -1,16 +1,21 @@
 package io.distributedlock.boot.autoconfigure;
 
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 import io.distributedlock.boot.autoconfigure.cache.CacheLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
+import io.distributedlock.otherstarter.Starters.Consumer;
+import io.distributedlock.otherstarter.Starters.Importer;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -21,6 +26,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,7 +48,8 @@ class AdapterOrderTests {
 		this.runner.withConfiguration(AutoConfigurations.of(OtherStarter.class)).run((context) -> {
 			assertThat(context).getBeanNames(LockProvider.class).containsExactly("otherProvider");
 			assertThat(context).getBeanNames(LockRegistry.class).containsExactly("otherRegistry");
-			assertThat(output).doesNotContain("uses the lock store");
+			assertThat(output).doesNotContain("uses the lock store")
+				.contains("'otherRegistry' of " + OtherStarter.class.getName());
 		});
 	}
 
@@ -53,6 +60,32 @@ class AdapterOrderTests {
 					"ShedLock's LockProvider uses the lock store 'memory' and the lock name 'jobs'",
 					"Spring Integration's LockRegistry uses the lock store 'memory'",
 					"Cache locking uses the lock store 'memory'"));
+	}
+
+	@Test
+	void starterThatOnlyUsesTheAdaptersFindsThem() {
+		withStarters(Consumer.class).run((context) -> assertThat(context).hasBean("job"));
+	}
+
+	@Test
+	void starterThatImportsItsBeansReplacesTheAdapters() {
+		withStarters(Importer.class).run((context) -> {
+			assertThat(context).getBeanNames(LockProvider.class).containsExactly("importedProvider");
+			assertThat(context).getBeanNames(LockRegistry.class).containsExactly("distributedLockRegistry");
+		});
+	}
+
+	/** Filters the candidates as Spring Boot does, which the runner omits. */
+	private ApplicationContextRunner withStarters(Class<?> starter) {
+		String order = "io.distributedlock.boot.autoconfigure.adapter.AdapterOrder";
+		String[] names = { order + "$ShedLockOrderAutoConfiguration", order + "$IntegrationOrderAutoConfiguration",
+				starter.getName() };
+		boolean[] matches = ((AutoConfigurationImportFilter) BeanUtils
+			.instantiateClass(ClassUtils.resolveClassName(order, null))).match(names, null);
+		return this.runner.withConfiguration(AutoConfigurations.of(IntStream.range(0, names.length)
+			.filter((i) -> matches[i])
+			.mapToObj((i) -> ClassUtils.resolveClassName(names[i], null))
+			.toArray(Class<?>[]::new)));
 	}
 
 	@AutoConfiguration

@@ -95,7 +95,7 @@ public final class LockPropertiesBinding implements ConfigurationPropertiesBindH
 	}
 
 	private void checkQuotes(ConfigurationPropertyName name, Object value) {
-		if (SEPARATES_LOCKS.matcher(name.toString()).matches() && value.toString().matches(".*([\"']).*\\1.*")) {
+		if (SEPARATES_LOCKS.matcher(name.toString()).matches() && value.toString().matches("(.*\\W)?([\"']).*\\2.*")) {
 			warn(name + " is " + value + ", and the quotes are part of the value. This instance does not exclude"
 					+ " instances that use the value without quotes. Remove the quotes, and stop all instances"
 					+ " that use them before you start one without them.");

@@ -39,7 +39,7 @@ class QuotedValuesTests {
 			"cache.name", "cache.names" })
 	void onlyAQuotedValueCausesAWarning(String name, CapturedOutput output) {
 		String property = "distributed-lock." + name;
-		start(property + "=joe's:");
+		start(property + "=men's,women's:");
 		assertThat(output).doesNotContain("quotes");
 		start(property + "=\"shop:\"");
 		assertThat(output).containsOnlyOnce("quotes are part").contains(property, "\"shop:\"");

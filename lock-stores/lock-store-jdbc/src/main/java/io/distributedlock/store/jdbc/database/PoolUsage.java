@@ -78,7 +78,15 @@ record PoolUsage(@Nullable Object pool, Kind kind) {
 		return (Wrappers.get(this.pool, getters.split("\\.")) instanceof Number value) ? value.longValue() : -1;
 	}
 
-	/** The class of a pool, and the getters for its counters. */
+	/**
+	 * The getters for the counters of a pool.
+	 *
+	 * @param type the class of the pool
+	 * @param size the maximum number of connections
+	 * @param active the number of borrowed connections
+	 * @param waiting the number of waiting threads
+	 * @param timeout the longest wait, in milliseconds
+	 */
 	record Kind(String type, String size, String active, String waiting, String timeout) {
 
 		static final Kind HIKARI = new Kind("com.zaxxer.hikari.HikariDataSource", "getMaximumPoolSize",

@@ -1,0 +1,90 @@
+package io.distributedlock.boot.autoconfigure.adapter;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
+import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.core.type.MethodMetadata;
+import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * An adapter has the lowest precedence, so that it yields to the bean of another starter.
+ * A starter that only uses such a bean would then not find it. An empty
+ * auto-configuration therefore moves the adapter forward, unless another starter declares
+ * that bean.
+ */
+final class AdapterOrder implements AutoConfigurationImportFilter {
+
+	private static final Map<String, String> BEAN_TYPES = Map.of(ShedLockOrderAutoConfiguration.class.getName(),
+			"net.javacrumbs.shedlock.core.LockProvider", IntegrationOrderAutoConfiguration.class.getName(),
+			"org.springframework.integration.support.locks.LockRegistry");
+
+	@Override
+	public boolean[] match(@Nullable String[] candidates, AutoConfigurationMetadata metadata) {
+		boolean[] matches = new boolean[candidates.length];
+		for (int i = 0; i < candidates.length; i++) {
+			String type = (candidates[i] != null) ? BEAN_TYPES.get(candidates[i]) : null;
+			matches[i] = type == null || ClassUtils.isPresent(type, null)
+					&& !isDeclared(ClassUtils.resolveClassName(type, null), candidates);
+		}
+		return matches;
+	}
+
+	private static boolean isDeclared(Class<?> type, @Nullable String[] candidates) {
+		Deque<String> open = new ArrayDeque<>();
+		Arrays.stream(candidates).filter(Objects::nonNull).forEach(open::add);
+		Set<String> seen = new HashSet<>();
+		for (String name = open.poll(); name != null; name = open.poll()) {
+			try {
+				if (!name.matches("(org\\.springframework|io\\.distributedlock)\\.boot3?\\..*") && seen.add(name)) {
+					AnnotationMetadata source = new SimpleMetadataReaderFactory().getMetadataReader(name)
+						.getAnnotationMetadata();
+					if (source.getAnnotatedMethods(Bean.class.getName())
+						.stream()
+						.map(MethodMetadata::getReturnTypeName)
+						.anyMatch((bean) -> ClassUtils.isPresent(bean, null)
+								&& type.isAssignableFrom(ClassUtils.resolveClassName(bean, null)))) {
+						return true;
+					}
+					Collections.addAll(open, source.getMemberClassNames());
+					source.getAnnotations()
+						.stream(Import.class)
+						.forEach((each) -> Collections.addAll(open, each.getStringArray("value")));
+				}
+			}
+			catch (IOException | RuntimeException ex) {
+				LoggerFactory.getLogger(AdapterOrder.class).debug("The beans of {} are unknown", name, ex);
+			}
+		}
+		return false;
+	}
+
+	@AutoConfiguration(afterName = "io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration")
+	public static final class ShedLockOrderAutoConfiguration {
+
+	}
+
+	@AutoConfiguration(
+			afterName = { "io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration",
+					"io.distributedlock.boot3.autoconfigure.IntegrationLockAutoConfiguration" })
+	public static final class IntegrationOrderAutoConfiguration {
+
+	}
+
+}

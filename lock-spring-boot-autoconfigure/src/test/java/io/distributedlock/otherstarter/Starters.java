@@ -1,0 +1,49 @@
+package io.distributedlock.otherstarter;
+
+import java.util.Optional;
+
+import net.javacrumbs.shedlock.core.LockProvider;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/**
+ * Auto-configurations whose names sort after those of this library.
+ */
+public final class Starters {
+
+	private Starters() {
+	}
+
+	@AutoConfiguration
+	public static class Consumer {
+
+		@Bean
+		@ConditionalOnBean({ LockProvider.class, LockRegistry.class })
+		Object job() {
+			return new Object();
+		}
+
+	}
+
+	@AutoConfiguration
+	@Import(Provider.class)
+	public static class Importer {
+
+	}
+
+	static class Provider {
+
+		@Bean
+		@ConditionalOnMissingBean
+		LockProvider importedProvider() {
+			return (configuration) -> Optional.empty();
+		}
+
+	}
+
+}
