@@ -71,7 +71,7 @@ stop_servers() {
 test_server() {
   local server=$1 modules=$2 option=$3
   shift 3
-  run_named_tests "$server" "$modules" "$(IFS=,; echo "$*")" "$option"
+  run_named_tests "$server" "$modules" "$(IFS=,; echo "$*")" "$option" ${forks:+"-Dtest.forks=$forks"}
   require_classes "$server" "${@%%#*}"
 }
 
@@ -99,5 +99,6 @@ require_history
 install_server mysql "$MYSQL"
 export LOCK_TEST_MYSQLD=$work/mysql/bin/mysqld
 start_mysql || { tail -n 20 "$work/mysql.log"; fail "MySQL could not be started"; }
-test_server "$(installed mysql "$MYSQL")" "$MYSQL_MODULES" "-Dlock.test.mysql.port=$mysql_port" "${MYSQL_TESTS[@]}"
+# The application tests share one database, and several of them create and drop the same tables.
+forks=1 test_server "$(installed mysql "$MYSQL")" "$MYSQL_MODULES" "-Dlock.test.mysql.port=$mysql_port" "${MYSQL_TESTS[@]}"
 test_mysql_upgrade
