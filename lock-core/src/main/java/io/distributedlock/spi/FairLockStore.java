@@ -6,7 +6,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A store whose queue can also keep single callers, each with a place of its own, so that
- * they are served strictly in the order in which they came (rule S4).
+ * they are served in order of arrival at the store (rule S4). The order is not strict.
+ * Callers can overtake each other under overload or when a place expires.
  * <p>
  * A free lock with a queue goes to its first living entry: a fair attempt is granted only
  * if no other waits before it. Who re-checks after a reservation or a grant has expired
