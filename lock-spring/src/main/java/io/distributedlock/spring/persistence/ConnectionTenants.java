@@ -64,7 +64,20 @@ final class ConnectionTenants {
 			AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::REGCLASS AND objid = polrelid AND deptype = 'e')
 			AND NOT EXISTS (SELECT 1 FROM policy o WHERE (o.reader, o.polrelid) = (p.reader, p.polrelid)
 			AND o.polcmd IN ('*', p.polcmd) AND o.polpermissive AND p.polpermissive AND NOT o.varies
-			AND CASE WHEN o.polqual::TEXT LIKE '{CONST%' THEN pg_get_expr(o.polqual, 0) = 'true' END) LIMIT 1""";
+			AND CASE WHEN o.polqual::TEXT LIKE '{CONST%' THEN pg_get_expr(o.polqual, 0) = 'true' END)""";
+
+	/**
+	 * Requires a value in a custom variable that the policy or one of its functions
+	 * names. A tenant that a transaction selects has no value after that transaction.
+	 * Parsed expressions list a constant as four header bytes and its characters.
+	 */
+	private static final String WITH_VARIABLE = """
+			AND EXISTS (SELECT 1 FROM CONCAT(polqual, polwithcheck, ARRAY(SELECT f::TEXT FROM pg_proc f WHERE oid = ANY(ARRAY(
+			SELECT id[1]::OID FROM regexp_matches(CONCAT(polqual, polwithcheck), ':funcid ([0-9]{5,})', 'g') id)))) code,
+			regexp_matches(CONCAT(code, ARRAY(
+			SELECT (SELECT string_agg(chr(LEAST(b::INT, 127)), '') FROM unnest(string_to_array(TRIM(bytes[1]), ' ')) b)
+			FROM regexp_matches(code, '[[](?: -?[0-9]+){4}((?: [1-9][0-9]{0,2})+) ]', 'g') bytes)),
+			'[[:alnum:]_$]+[.][[:alnum:]_$.]+', 'g') variable WHERE current_setting(variable[1], true) <> '')""";
 
 	private final AtomicInteger checks = new AtomicInteger();
 
@@ -77,17 +90,20 @@ final class ConnectionTenants {
 
 	private final boolean mayHaveReplica;
 
+	private final String policyQuery;
+
 	private volatile @Nullable State defaults;
 
 	private volatile long checkedAt;
 
-	ConnectionTenants(boolean mayHaveReplica) {
+	ConnectionTenants(boolean mayHaveReplica, boolean behindProxy) {
 		this.mayHaveReplica = mayHaveReplica;
+		this.policyQuery = TENANT_POLICY + (behindProxy ? WITH_VARIABLE : "") + " LIMIT 1";
 	}
 
 	/** Of up to three connections, the majority determines the default. */
 	void addDefault(Connection connection) throws SQLException {
-		State state = State.of(connection);
+		State state = State.of(connection, this.policyQuery);
 		if (this.known.size() < 2 || this.known.stream().anyMatch(state::hasScopeOf)) {
 			this.defaults = state;
 		}
@@ -103,7 +119,7 @@ final class ConnectionTenants {
 			return this.detected.get();
 		}
 		try {
-			boolean differs = check(State.of(connection));
+			boolean differs = check(State.of(connection, this.policyQuery));
 			this.failures.set(0);
 			// Until the cause of a difference is known, every connection is checked.
 			this.checks.updateAndGet((count) -> differs ? 0 : Math.min(count + 1, FIRST_CHECKS));
@@ -150,7 +166,7 @@ final class ConnectionTenants {
 	private record State(@Nullable String url, long id, String scope, boolean policy) {
 
 		// The drivers do not report a role, the rest of a search path, or MySQL's USE.
-		static State of(Connection connection) throws SQLException {
+		static State of(Connection connection, String policyQuery) throws SQLException {
 			String url = connection.getMetaData().getURL();
 			String product = connection.getMetaData().getDatabaseProductName();
 			if (!product.matches("PostgreSQL|MySQL|MariaDB")) {
@@ -164,7 +180,7 @@ final class ConnectionTenants {
 									: "SELECT CONNECTION_ID(), DATABASE(), CURRENT_ROLE(), 0")) {
 				row.next();
 				return new State(url, row.getLong(1), row.getString(2) + " " + row.getString(3),
-						row.getLong(4) > 0 && statement.executeQuery(TENANT_POLICY).next());
+						row.getLong(4) > 0 && statement.executeQuery(policyQuery).next());
 			}
 		}
 

@@ -130,6 +130,24 @@ class TenantConnectionTests {
 		});
 	}
 
+	@Tag("gate")
+	@ParameterizedTest
+	@ValueSource(strings = { "current_setting('app.tenant', true)", "quoted_tenant()", "parsed_tenant()" })
+	void behindAProxyAPolicyKeepsTheConnectionOnlyIfItsVariableHasAValue(String tenant) {
+		assumeTrue(POSTGRES, "only PostgreSQL has policies");
+		withPolicies((application, owner) -> {
+			owner.execute(
+					"""
+							CREATE FUNCTION quoted_tenant() RETURNS TEXT LANGUAGE SQL AS $$SELECT current_setting('app.tenant', true)$$;
+							CREATE FUNCTION parsed_tenant() RETURNS TEXT RETURN current_setting('app.tenant', true);
+							CREATE POLICY own ON invoice USING (id > 0 AND id::TEXT NOT IN ('', 'é') AND id::TEXT = %s)"""
+						.formatted(tenant));
+			assertThat(keepsConnection(application, "BEGIN; SET LOCAL app.tenant = '1'; COMMIT")).isFalse();
+			assertThat(keepsConnection(application, "SET app.other = '1'")).isFalse();
+			assertThat(keepsConnection(application, "SET app.tenant = '1'")).isTrue();
+		}, "logged");
+	}
+
 	@Test
 	@Tag("gate")
 	void schemaThatAMigrationHasLeftOnTheFirstConnectionKeepsOnlyThatOne(CapturedOutput output) {
@@ -225,12 +243,12 @@ class TenantConnectionTests {
 		return kept;
 	}
 
-	private static void withPolicies(BiConsumer<PoolApplication, JdbcTemplate> test) {
+	private static void withPolicies(BiConsumer<PoolApplication, JdbcTemplate> test, String... profiles) {
 		admin.execute("CREATE DATABASE pool_tenant OWNER pool_tenant");
 		String url = TransactionDatabase.url().replace("/postgres?", "/pool_tenant?");
 		try (PoolApplication application = new PoolApplication(REDIS,
 				"spring.datasource.hikari.connection-init-sql=SET ROLE pool_tenant",
-				"spring.datasource.hikari.jdbc-url=" + url)) {
+				"spring.datasource.hikari.jdbc-url=" + url, "spring.profiles.active=" + String.join(",", profiles))) {
 			JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(url));
 			owner.execute("CREATE SCHEMA storage");
 			for (String table : List.of("invoice", "report", "storage.file")) {
@@ -251,7 +269,7 @@ class TenantConnectionTests {
 			Object before = execute(application, sql);
 			application.locks.executeWithoutResult(LockRequest.of("invoice", UUID.randomUUID()),
 					(lease) -> kept.set(execute(application, "SELECT 1") == before));
-			if (!sql.equals("SELECT 1")) {
+			if (!sql.equals("SELECT 1") && !sql.contains(" app.")) {
 				// The shutdown drops the tables.
 				execute(application, POSTGRES ? "RESET ROLE; RESET search_path" : "USE test");
 			}
