@@ -2,6 +2,8 @@ package io.distributedlock.otherstarter;
 
 import java.util.Optional;
 
+import javax.sql.DataSource;
+
 import net.javacrumbs.shedlock.core.LockProvider;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -9,6 +11,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
@@ -33,6 +36,23 @@ public final class Starters {
 	@AutoConfiguration
 	@Import(Provider.class)
 	public static class Importer {
+
+	}
+
+	@AutoConfiguration
+	public static class Defaults {
+
+		@Bean
+		@ConditionalOnMissingBean
+		LockProvider databaseProvider(DataSource source) {
+			return (configuration) -> Optional.empty();
+		}
+
+		@Bean
+		@ConditionalOnMissingBean(LockRegistry.class)
+		DefaultLockRegistry localRegistry() {
+			return new DefaultLockRegistry();
+		}
 
 	}
 

@@ -11,6 +11,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
 import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
@@ -45,8 +46,6 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	/** For this long everybody can wait whose try has died with an instance. */
 	private static final Duration LONG_TTL = Duration.ofMinutes(1);
-
-	private static final String LOCAL_REGISTRY = "org.springframework.integration.support.locks.DefaultLockRegistry";
 
 	private final DistributedLockAdvisor advisor;
 
@@ -115,8 +114,9 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private void logAdapter(String adapter, String bean, String nameBean, LockInspector inspector) {
-		if (this.beanFactory.containsLocalBean(bean) && this.beanFactory.containsLocalBean(nameBean)
-				&& source(bean).startsWith("io.distributedlock.boot")) {
+		// AdapterFallback registers the name without a definition.
+		if (this.beanFactory.containsLocalBean(nameBean) && (!this.beanFactory.containsBeanDefinition(nameBean)
+				|| source(bean).startsWith("io.distributedlock.boot"))) {
 			String name = this.beanFactory.getBean(nameBean, AdapterLockName.class).value();
 			String store = this.properties.entryFor(name)
 				.map(DistributedLockProperties.Lock::store)
@@ -127,13 +127,15 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private void warnOfLocalRegistry() {
 		ClassLoader loader = this.beanFactory.getBeanClassLoader();
-		if (!ClassUtils.isPresent(LOCAL_REGISTRY, loader) || this.beanFactory.containsBean("distributedLockRegistry")) {
+		if (!ClassUtils.isPresent(AdapterFallback.LOCAL_REGISTRY, loader)
+				|| this.beanFactory.containsBean("distributedLockRegistry")) {
 			return;
 		}
-		for (String bean : this.beanFactory.getBeanNamesForType(ClassUtils.resolveClassName(LOCAL_REGISTRY, loader),
-				false, false)) {
+		Class<?> local = ClassUtils.resolveClassName(AdapterFallback.LOCAL_REGISTRY, loader);
+		for (String bean : this.beanFactory.getBeanNamesForType(local, false, false)) {
 			if (ClassUtils.isPresent(source(bean), loader)
-					&& ClassUtils.resolveClassName(source(bean), loader).isAnnotationPresent(AutoConfiguration.class)) {
+					&& ClassUtils.resolveClassName(source(bean), loader).isAnnotationPresent(AutoConfiguration.class)
+					&& local.isInstance(this.beanFactory.getBean(bean))) {
 				logger.warn("The LockRegistry '{}' of {} excludes only the threads of this instance. To exclude other"
 						+ " instances, declare a DistributedLockRegistry bean.", bean, source(bean));
 			}

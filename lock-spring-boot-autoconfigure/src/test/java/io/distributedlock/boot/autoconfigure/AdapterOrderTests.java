@@ -1,19 +1,32 @@
 package io.distributedlock.boot.autoconfigure;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
+import javax.sql.DataSource;
+
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.cache.CacheLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
 import io.distributedlock.otherstarter.Starters.Consumer;
+import io.distributedlock.otherstarter.Starters.Defaults;
 import io.distributedlock.otherstarter.Starters.Importer;
+import io.distributedlock.spring.integration.DistributedLockRegistry;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 import org.springframework.beans.BeanUtils;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -26,6 +39,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,6 +65,53 @@ class AdapterOrderTests {
 			assertThat(output).doesNotContain("uses the lock store")
 				.contains("'otherRegistry' of " + OtherStarter.class.getName());
 		});
+	}
+
+	@Test
+	@Tag("gate")
+	void adaptersReplaceDefaultsThatAreLocalOrLackADependency(CapturedOutput output) {
+		withStarters(Defaults.class)
+			.withPropertyValues("distributed-lock.shedlock.name=jobs", "distributed-lock.locks.jobs.ttl=1m")
+			.run((context) -> {
+				assertThat(context).getBean(LockRegistry.class).isInstanceOf(DistributedLockRegistry.class);
+				LockProvider provider = context.getBean(LockProvider.class);
+				LockConfiguration job = new LockConfiguration(Instant.now(), "job", Duration.ofMinutes(1),
+						Duration.ZERO);
+				SimpleLock lock = provider.lock(job).orElseThrow();
+				assertThat(context.getBean(LockTemplate.class)
+					.tryAcquire(LockRequest.of("jobs", "job").withWaitTime(Duration.ZERO))).isEmpty();
+				lock.unlock();
+				assertThat(output)
+					.contains("replaces the bean 'databaseProvider'", "replaces the bean 'localRegistry'",
+							"uses the lock store 'memory' and the lock name 'jobs'", "LockRegistry uses the lock store",
+							"locks.jobs have no effect")
+					.doesNotContain("The LockRegistry '", "does not match", "not eligible");
+			});
+	}
+
+	@Test
+	void localRegistryIsReplacedWithLazyInitialization(CapturedOutput output) {
+		withStarters(Defaults.class)
+			.withInitializer(
+					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+			.run((context) -> assertThat(context).getBean(LockRegistry.class)
+				.isInstanceOf(DistributedLockRegistry.class));
+		assertThat(output).doesNotContain("The LockRegistry '");
+	}
+
+	@Test
+	void defaultsStayIfTheyHaveTheirDependencyOrTheAdapterIsDisabled() {
+		withStarters(Defaults.class).withBean(DataSource.class, DriverManagerDataSource::new)
+			.withPropertyValues("distributed-lock.integration.enabled=false")
+			.run((context) -> assertThat(context).hasSingleBean(DefaultLockRegistry.class)
+				.doesNotHaveBean(AdapterLockName.class));
+	}
+
+	@Test
+	void localRegistryOfTheApplicationStays() {
+		this.runner.withUserConfiguration(Defaults.class)
+			.withBean(DataSource.class, DriverManagerDataSource::new)
+			.run((context) -> assertThat(context).getBean(LockRegistry.class).isInstanceOf(DefaultLockRegistry.class));
 	}
 
 	@Test
@@ -94,12 +155,12 @@ class AdapterOrderTests {
 
 		@Bean
 		@ConditionalOnMissingBean
-		LockProvider otherProvider() {
+		LockProvider otherProvider(List<DataSource> sources, Optional<DataSource> source) {
 			return (configuration) -> Optional.empty();
 		}
 
 		@Bean
-		@ConditionalOnMissingBean(LockRegistry.class)
+		@ConditionalOnMissingBean
 		DefaultLockRegistry otherRegistry() {
 			return new DefaultLockRegistry();
 		}

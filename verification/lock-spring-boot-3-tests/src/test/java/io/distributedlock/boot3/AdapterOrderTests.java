@@ -1,6 +1,9 @@
 package io.distributedlock.boot3;
 
+import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot3.autoconfigure.IntegrationLockAutoConfiguration;
+import io.distributedlock.spring.integration6.DistributedLockRegistry;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -25,6 +28,16 @@ class AdapterOrderTests {
 		new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(IntegrationLockAutoConfiguration.class, OtherStarter.class))
 			.run((context) -> assertThat(context).getBeanNames(LockRegistry.class).containsExactly("otherRegistry"));
+	}
+
+	@Test
+	void registryReplacesALocalDefault() {
+		new ApplicationContextRunner()
+			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
+					DistributedLockAutoConfiguration.class, IntegrationLockAutoConfiguration.class, OtherStarter.class))
+			.withPropertyValues("distributed-lock.store=memory")
+			.run((context) -> assertThat(context).getBean(LockRegistry.class)
+				.isInstanceOf(DistributedLockRegistry.class));
 	}
 
 	@AutoConfiguration

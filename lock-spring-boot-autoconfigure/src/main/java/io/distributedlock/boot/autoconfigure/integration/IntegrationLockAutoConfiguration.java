@@ -3,9 +3,12 @@ package io.distributedlock.boot.autoconfigure.integration;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
 
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -35,6 +38,14 @@ public final class IntegrationLockAutoConfiguration {
 	@ConditionalOnMissingBean(LockRegistry.class)
 	DistributedLockRegistry distributedLockRegistry(@Lazy LockTemplate locks, IntegrationLockProperties properties) {
 		return new DistributedLockRegistry(locks, properties.name());
+	}
+
+	@Bean
+	@ConditionalOnMissingBean(DistributedLockRegistry.class)
+	static AdapterFallback integrationLockFallback(BeanFactory beans,
+			ObjectProvider<IntegrationLockProperties> properties) {
+		return new AdapterFallback(beans, DistributedLockRegistry.class, DistributedLockRegistry::new,
+				"integrationLockName", () -> properties.getObject().name());
 	}
 
 	@Bean

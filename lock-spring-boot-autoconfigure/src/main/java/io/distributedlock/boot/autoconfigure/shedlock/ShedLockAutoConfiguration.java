@@ -4,11 +4,13 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -39,6 +41,13 @@ public final class ShedLockAutoConfiguration {
 	}
 
 	@Bean
+	@ConditionalOnMissingBean(DistributedLockProvider.class)
+	static AdapterFallback shedLockFallback(BeanFactory beans, ObjectProvider<ShedLockProperties> properties) {
+		return new AdapterFallback(beans, DistributedLockProvider.class, DistributedLockProvider::new, "shedLockName",
+				() -> properties.getObject().name());
+	}
+
+	@Bean
 	@ConditionalOnBean(DistributedLockProvider.class)
 	AdapterLockName shedLockName(ShedLockProperties properties) {
 		return new AdapterLockName(properties.name());
@@ -46,7 +55,7 @@ public final class ShedLockAutoConfiguration {
 
 	@Bean
 	@Lazy(false)
-	@ConditionalOnBean(DistributedLockProvider.class)
+	@ConditionalOnBean(DistributedLockProperties.class)
 	static ShedLockSettingsCheck shedLockSettingsCheck(DistributedLockProperties locks, ShedLockProperties properties,
 			BeanFactory beanFactory) {
 		return new ShedLockSettingsCheck(locks, properties.name(), (ConfigurableListableBeanFactory) beanFactory);

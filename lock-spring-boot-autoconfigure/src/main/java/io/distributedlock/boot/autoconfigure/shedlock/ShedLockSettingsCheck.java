@@ -41,6 +41,9 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		if (!this.beanFactory.containsBean("shedLockName")) {
+			return;
+		}
 		Set<String> unlocked = ANNOTATIONS_PRESENT ? SchedulerLocks.notIntercepted(this.beanFactory) : Set.of();
 		if (!unlocked.isEmpty()) {
 			logger.warn(

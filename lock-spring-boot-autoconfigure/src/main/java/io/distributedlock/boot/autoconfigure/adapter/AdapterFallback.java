@@ -1,0 +1,114 @@
+package io.distributedlock.boot.autoconfigure.adapter;
+
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.AdapterLockName;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.DependencyDescriptor;
+import org.springframework.beans.factory.config.InstantiationAwareBeanPostProcessor;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.MethodParameter;
+
+/**
+ * Substitutes an adapter for the default bean of a later auto-configuration, if that bean
+ * cannot be created or does not exclude other instances.
+ */
+public final class AdapterFallback implements InstantiationAwareBeanPostProcessor {
+
+	/** The class of the registry that excludes only the threads of one instance. */
+	public static final String LOCAL_REGISTRY = "org.springframework.integration.support.locks.DefaultLockRegistry";
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private final Class<?> type;
+
+	private final BiFunction<LockTemplate, String, ?> factory;
+
+	private final String nameBean;
+
+	private final Supplier<String> lockName;
+
+	public <T> AdapterFallback(BeanFactory beans, Class<T> type, BiFunction<LockTemplate, String, T> factory,
+			String nameBean, Supplier<String> lockName) {
+		this.beans = (ConfigurableListableBeanFactory) beans;
+		this.type = type;
+		this.factory = factory;
+		this.nameBean = nameBean;
+		this.lockName = lockName;
+	}
+
+	@Override
+	public @Nullable Object postProcessBeforeInstantiation(Class<?> beanClass, String name) {
+		Method method = findDefault(name);
+		for (int i = 0; method != null && i < method.getParameterCount(); i++) {
+			Class<?> needed = method.getParameterTypes()[i];
+			try {
+				// A factory method receives an empty collection instead of an exception.
+				this.beans.resolveDependency(
+						new DependencyDescriptor(new MethodParameter(method, i), !needed.isArray()
+								&& !Collection.class.isAssignableFrom(needed) && !Map.class.isAssignableFrom(needed)),
+						name);
+			}
+			catch (NoSuchBeanDefinitionException ex) {
+				return substitute(name, "has no unique " + needed.getName());
+			}
+		}
+		return null;
+	}
+
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String name) {
+		return (bean.getClass().getName().equals(LOCAL_REGISTRY) && findDefault(name) != null)
+				? substitute(name, "excludes only the threads of this instance") : bean;
+	}
+
+	/** Returns the bean's factory method if it would have yielded to the adapter. */
+	private @Nullable Method findDefault(String name) {
+		Method method = (this.beans.containsBeanDefinition(name)
+				&& this.beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition)
+						? definition.getResolvedFactoryMethod() : null;
+		if (method == null || Stream.of(method, method.getDeclaringClass())
+			.flatMap((source) -> Stream.of(source.getAnnotationsByType(ConditionalOnMissingBean.class)))
+			.flatMap((condition) -> (condition.value().length + condition.name().length > 0)
+					? Stream.of(condition.value()) : Stream.of(method.getReturnType()))
+			.noneMatch((missing) -> missing.isAssignableFrom(this.type)
+					&& missing.isAssignableFrom(method.getReturnType()))) {
+			return null;
+		}
+		// The application's beans are registered before those of any auto-configuration.
+		List<String> names = List.of(this.beans.getBeanDefinitionNames());
+		return names.subList(0, names.indexOf(name)).contains("lockPropertiesCheck") ? method : null;
+	}
+
+	private Object substitute(String name, String reason) {
+		LoggerFactory.getLogger(AdapterFallback.class)
+			.info("{} replaces the bean '{}' of another starter, which {}", this.type.getSimpleName(), name, reason);
+		if (!this.beans.containsLocalBean(this.nameBean)) {
+			this.beans.registerSingleton(this.nameBean, new AdapterLockName(this.lockName.get()));
+		}
+		Object adapter = this.factory.apply(this.beans.createBean(LazyTemplate.class).locks(), this.lockName.get());
+		if (adapter instanceof BeanFactoryAware aware) {
+			aware.setBeanFactory(this.beans);
+		}
+		return adapter;
+	}
+
+	record LazyTemplate(@Lazy LockTemplate locks) {
+	}
+
+}
