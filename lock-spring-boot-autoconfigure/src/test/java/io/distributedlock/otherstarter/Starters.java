@@ -50,7 +50,18 @@ public final class Starters {
 
 		@Bean
 		@ConditionalOnMissingBean(LockRegistry.class)
-		DefaultLockRegistry localRegistry() {
+		LockRegistry<?> localRegistry() {
+			return new DefaultLockRegistry();
+		}
+
+	}
+
+	@AutoConfiguration
+	public static class Local {
+
+		@Bean
+		@ConditionalOnMissingBean(LockRegistry.class)
+		DefaultLockRegistry declaredRegistry() {
 			return new DefaultLockRegistry();
 		}
 

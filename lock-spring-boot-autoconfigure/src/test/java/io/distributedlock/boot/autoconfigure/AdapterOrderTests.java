@@ -17,6 +17,7 @@ import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
 import io.distributedlock.otherstarter.Starters.Consumer;
 import io.distributedlock.otherstarter.Starters.Defaults;
 import io.distributedlock.otherstarter.Starters.Importer;
+import io.distributedlock.otherstarter.Starters.Local;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -105,6 +106,13 @@ class AdapterOrderTests {
 			.withPropertyValues("distributed-lock.integration.enabled=false")
 			.run((context) -> assertThat(context).hasSingleBean(DefaultLockRegistry.class)
 				.doesNotHaveBean(AdapterLockName.class));
+	}
+
+	@Test
+	void defaultThatIsDeclaredAsALocalRegistryStaysWithAWarning(CapturedOutput output) {
+		withStarters(Local.class)
+			.run((context) -> assertThat(context).getBean(LockRegistry.class).isInstanceOf(DefaultLockRegistry.class));
+		assertThat(output).contains("The LockRegistry 'declaredRegistry'");
 	}
 
 	@Test

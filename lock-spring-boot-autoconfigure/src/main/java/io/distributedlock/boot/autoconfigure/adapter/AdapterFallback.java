@@ -73,7 +73,9 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String name) {
-		return (bean.getClass().getName().equals(LOCAL_REGISTRY) && findDefault(name) != null)
+		Method method = bean.getClass().getName().equals(LOCAL_REGISTRY) ? findDefault(name) : null;
+		// A bean that is declared as a local registry can be injected as one.
+		return (method != null && method.getReturnType().isInterface())
 				? substitute(name, "excludes only the threads of this instance") : bean;
 	}
 
