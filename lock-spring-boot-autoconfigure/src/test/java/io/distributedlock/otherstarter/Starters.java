@@ -67,6 +67,18 @@ public final class Starters {
 
 	}
 
+	@AutoConfiguration(
+			beforeName = "io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration")
+	public static class Earlier {
+
+		@Bean
+		@ConditionalOnMissingBean(LockRegistry.class)
+		LockRegistry<?> earlierRegistry() {
+			return new DefaultLockRegistry();
+		}
+
+	}
+
 	static class Provider {
 
 		@Bean

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 import javax.sql.DataSource;
@@ -16,6 +17,7 @@ import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfigura
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
 import io.distributedlock.otherstarter.Starters.Consumer;
 import io.distributedlock.otherstarter.Starters.Defaults;
+import io.distributedlock.otherstarter.Starters.Earlier;
 import io.distributedlock.otherstarter.Starters.Importer;
 import io.distributedlock.otherstarter.Starters.Local;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
@@ -113,6 +115,21 @@ class AdapterOrderTests {
 		withStarters(Local.class)
 			.run((context) -> assertThat(context).getBean(LockRegistry.class).isInstanceOf(DefaultLockRegistry.class));
 		assertThat(output).contains("The LockRegistry 'declaredRegistry'");
+	}
+
+	@Test
+	void localRegistryThatAStarterOrdersBeforeTheAdapterStays() {
+		withStarters(Earlier.class)
+			.run((context) -> assertThat(context).getBean(LockRegistry.class).isInstanceOf(DefaultLockRegistry.class));
+	}
+
+	@Test
+	void dependencyOfAWorkingDefaultIsCreatedOnce() {
+		AtomicInteger created = new AtomicInteger();
+		withStarters(Defaults.class).withBean(DataSource.class, () -> {
+			created.incrementAndGet();
+			return new DriverManagerDataSource();
+		}, (definition) -> definition.setScope("prototype")).run((context) -> assertThat(created).hasValue(1));
 	}
 
 	@Test

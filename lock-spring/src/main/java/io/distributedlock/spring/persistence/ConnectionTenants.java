@@ -60,24 +60,26 @@ final class ConnectionTenants {
 			ELSE has_schema_privilege(r.oid, t.relnamespace, 'USAGE') OR t.oid IN
 			(SELECT refobjid FROM pg_depend WHERE classid = 'pg_rewrite'::REGCLASS) END
 			WHERE 0 = ANY(polroles) OR EXISTS (SELECT 1 FROM pg_roles g WHERE g.oid = ANY(polroles) AND pg_has_role(r.oid, g.oid, 'USAGE')))
-			SELECT 1 FROM policy p WHERE varies
+			SELECT CONCAT(polqual, polwithcheck) AS expression FROM policy p WHERE varies
 			AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::REGCLASS AND objid = polrelid AND deptype = 'e')
 			AND NOT EXISTS (SELECT 1 FROM policy o WHERE (o.reader, o.polrelid) = (p.reader, p.polrelid)
 			AND o.polcmd IN ('*', p.polcmd) AND o.polpermissive AND p.polpermissive AND NOT o.varies
 			AND CASE WHEN o.polqual::TEXT LIKE '{CONST%' THEN pg_get_expr(o.polqual, 0) = 'true' END)""";
 
 	/**
-	 * Requires a value in a custom variable that the policy or one of its functions
-	 * names. A tenant that a transaction selects has no value after that transaction.
+	 * Lists the values of the custom variables that these policies or their functions
+	 * name. A tenant that a transaction selects has no value after that transaction.
 	 * Parsed expressions list a constant as four header bytes and its characters.
 	 */
-	private static final String WITH_VARIABLE = """
-			AND EXISTS (SELECT 1 FROM CONCAT(polqual, polwithcheck, ARRAY(SELECT f::TEXT FROM pg_proc f WHERE oid = ANY(ARRAY(
-			SELECT id[1]::OID FROM regexp_matches(CONCAT(polqual, polwithcheck), ':funcid ([0-9]{5,})', 'g') id)))) code,
+	private static final String POLICY_VARIABLES = """
+			SELECT string_agg(DISTINCT variable[1] || '=' || current_setting(variable[1], true), ' ')
+			FROM (SELECT DISTINCT expression FROM (""" + TENANT_POLICY + """
+			) p) p, CONCAT(expression, ARRAY(SELECT f::TEXT FROM pg_proc f WHERE oid = ANY(ARRAY(
+			SELECT id[1]::OID FROM regexp_matches(expression, ':funcid ([0-9]{5,})', 'g') id)))) code,
 			regexp_matches(CONCAT(code, ARRAY(
 			SELECT (SELECT string_agg(chr(LEAST(b::INT, 127)), '') FROM unnest(string_to_array(TRIM(bytes[1]), ' ')) b)
 			FROM regexp_matches(code, '[[](?: -?[0-9]+){4}((?: [1-9][0-9]{0,2})+) ]', 'g') bytes)),
-			'[[:alnum:]_$]+[.][[:alnum:]_$.]+', 'g') variable WHERE current_setting(variable[1], true) <> '')""";
+			'[[:alnum:]_$]+[.][[:alnum:]_$.]+', 'g') variable WHERE current_setting(variable[1], true) <> ''""";
 
 	private final AtomicInteger checks = new AtomicInteger();
 
@@ -90,7 +92,7 @@ final class ConnectionTenants {
 
 	private final boolean mayHaveReplica;
 
-	private final String policyQuery;
+	private final boolean behindProxy;
 
 	private volatile @Nullable State defaults;
 
@@ -98,12 +100,12 @@ final class ConnectionTenants {
 
 	ConnectionTenants(boolean mayHaveReplica, boolean behindProxy) {
 		this.mayHaveReplica = mayHaveReplica;
-		this.policyQuery = TENANT_POLICY + (behindProxy ? WITH_VARIABLE : "") + " LIMIT 1";
+		this.behindProxy = behindProxy;
 	}
 
 	/** Of up to three connections, the majority determines the default. */
 	void addDefault(Connection connection) throws SQLException {
-		State state = State.of(connection, this.policyQuery);
+		State state = State.of(connection, this.behindProxy);
 		if (this.known.size() < 2 || this.known.stream().anyMatch(state::hasScopeOf)) {
 			this.defaults = state;
 		}
@@ -119,7 +121,7 @@ final class ConnectionTenants {
 			return this.detected.get();
 		}
 		try {
-			boolean differs = check(State.of(connection, this.policyQuery));
+			boolean differs = check(State.of(connection, this.behindProxy));
 			this.failures.set(0);
 			// Until the cause of a difference is known, every connection is checked.
 			this.checks.updateAndGet((count) -> differs ? 0 : Math.min(count + 1, FIRST_CHECKS));
@@ -153,7 +155,7 @@ final class ConnectionTenants {
 			.anyMatch((other) -> (other.id() == state.id()) ? !other.hasScopeOf(state)
 					: differs && !other.hasScopeOf(pool));
 		String found = state.policy() ? "The database has a row-level security policy"
-				: "The database, schema or role of a request differs from the pool's default";
+				: "The database, schema, role or tenant variable of a request differs from the pool's default";
 		if ((state.policy() || tenants) && !this.detected.getAndSet(true)) {
 			logger.warn("{}, so another connection could show another tenant's rows. Requests now keep their connection"
 					+ " while they wait for a lock, and can fill the pool. Set"
@@ -166,7 +168,7 @@ final class ConnectionTenants {
 	private record State(@Nullable String url, long id, String scope, boolean policy) {
 
 		// The drivers do not report a role, the rest of a search path, or MySQL's USE.
-		static State of(Connection connection, String policyQuery) throws SQLException {
+		static State of(Connection connection, boolean behindProxy) throws SQLException {
 			String url = connection.getMetaData().getURL();
 			String product = connection.getMetaData().getDatabaseProductName();
 			if (!product.matches("PostgreSQL|MySQL|MariaDB")) {
@@ -179,8 +181,15 @@ final class ConnectionTenants {
 									? "SELECT CONNECTION_ID(), DATABASE(), '', 0"
 									: "SELECT CONNECTION_ID(), DATABASE(), CURRENT_ROLE(), 0")) {
 				row.next();
-				return new State(url, row.getLong(1), row.getString(2) + " " + row.getString(3),
-						row.getLong(4) > 0 && statement.executeQuery(policyQuery).next());
+				State state = new State(url, row.getLong(1), row.getString(2) + " " + row.getString(3), false);
+				if (row.getLong(4) == 0) {
+					return state;
+				}
+				ResultSet policies = statement
+					.executeQuery(behindProxy ? POLICY_VARIABLES : TENANT_POLICY + " LIMIT 1");
+				boolean found = policies.next();
+				String variables = behindProxy ? Objects.toString(policies.getString(1), "") : "";
+				return new State(url, state.id(), state.scope() + variables, found && !behindProxy);
 			}
 		}
 

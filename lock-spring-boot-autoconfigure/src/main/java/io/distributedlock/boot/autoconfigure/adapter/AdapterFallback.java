@@ -1,9 +1,7 @@
 package io.distributedlock.boot.autoconfigure.adapter;
 
 import java.lang.reflect.Method;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -15,14 +13,19 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DependencyDescriptor;
 import org.springframework.beans.factory.config.InstantiationAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfigureBefore;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.annotation.MergedAnnotations;
 
 /**
  * Substitutes an adapter for the default bean of a later auto-configuration, if that bean
@@ -56,16 +59,19 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 	public @Nullable Object postProcessBeforeInstantiation(Class<?> beanClass, String name) {
 		Method method = findDefault(name);
 		for (int i = 0; method != null && i < method.getParameterCount(); i++) {
-			Class<?> needed = method.getParameterTypes()[i];
+			DependencyDescriptor parameter = new DependencyDescriptor(new MethodParameter(method, i), true);
+			Class<?> needed = parameter.getDependencyType();
+			// These parameters are never missing, and resolving them would create beans.
+			if (needed.isArray() || needed.getName().startsWith("java.") || parameter.getAnnotation(Value.class) != null
+					|| Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(this.beans, needed))
+						.anyMatch((bean) -> this.beans.isAutowireCandidate(bean, parameter))) {
+				continue;
+			}
 			try {
-				// A factory method receives an empty collection instead of an exception.
-				this.beans.resolveDependency(
-						new DependencyDescriptor(new MethodParameter(method, i), !needed.isArray()
-								&& !Collection.class.isAssignableFrom(needed) && !Map.class.isAssignableFrom(needed)),
-						name);
+				this.beans.resolveDependency(parameter, name);
 			}
 			catch (NoSuchBeanDefinitionException ex) {
-				return substitute(name, "has no unique " + needed.getName());
+				return substitute(name, "lacks a bean of type " + needed.getName());
 			}
 		}
 		return null;
@@ -75,7 +81,7 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 	public Object postProcessAfterInitialization(Object bean, String name) {
 		Method method = bean.getClass().getName().equals(LOCAL_REGISTRY) ? findDefault(name) : null;
 		// A bean that is declared as a local registry can be injected as one.
-		return (method != null && method.getReturnType().isInterface())
+		return (method != null && method.getReturnType().isInterface() && followsAdapter(method.getDeclaringClass()))
 				? substitute(name, "excludes only the threads of this instance") : bean;
 	}
 
@@ -95,6 +101,17 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 		// The application's beans are registered before those of any auto-configuration.
 		List<String> names = List.of(this.beans.getBeanDefinitionNames());
 		return names.subList(0, names.indexOf(name)).contains("lockPropertiesCheck") ? method : null;
+	}
+
+	/** Returns whether the class would follow an adapter that has the default order. */
+	private static boolean followsAdapter(Class<?> source) {
+		MergedAnnotations annotations = MergedAnnotations.from(source);
+		int order = annotations.get(AutoConfigureOrder.class).getValue("value", Integer.class).orElse(0);
+		return ((order != 0) ? order : source.getName().compareTo(AdapterFallback.class.getName())) > 0
+				&& annotations.stream(AutoConfigureBefore.class)
+					.flatMap((before) -> Stream.of(before.getStringArray("value"), before.getStringArray("name")))
+					.flatMap(Stream::of)
+					.noneMatch((other) -> other.startsWith("io.distributedlock."));
 	}
 
 	private Object substitute(String name, String reason) {

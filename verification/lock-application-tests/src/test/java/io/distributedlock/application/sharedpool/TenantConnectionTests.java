@@ -243,6 +243,22 @@ class TenantConnectionTests {
 		return kept;
 	}
 
+	@Test
+	void behindAProxyTheDefaultOfAVariableIsNoTenant() {
+		assumeTrue(POSTGRES, "only PostgreSQL has policies");
+		withPolicies((application, owner) -> {
+			owner.execute("CREATE POLICY own ON invoice USING (id::TEXT = current_setting('app.tenant', true))");
+			try (PoolApplication restarted = new PoolApplication(REDIS,
+					"spring.datasource.hikari.connection-init-sql=SET ROLE pool_tenant; SET app.tenant = 'none'",
+					"spring.datasource.hikari.jdbc-url="
+							+ TransactionDatabase.url().replace("/postgres?", "/pool_tenant?"),
+					"spring.profiles.active=logged")) {
+				assertThat(keepsConnection(restarted, "BEGIN; SET LOCAL app.tenant = '1'; COMMIT")).isFalse();
+				assertThat(keepsConnection(restarted, "SET app.tenant = '1'")).isTrue();
+			}
+		});
+	}
+
 	private static void withPolicies(BiConsumer<PoolApplication, JdbcTemplate> test, String... profiles) {
 		admin.execute("CREATE DATABASE pool_tenant OWNER pool_tenant");
 		String url = TransactionDatabase.url().replace("/postgres?", "/pool_tenant?");
