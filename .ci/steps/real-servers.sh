@@ -11,7 +11,7 @@ readonly MYSQL=mysql-server=9 REDIS=redis-server=8 VALKEY=valkey-server=9
 readonly MYSQL_MODULES=verification/lock-store-jdbc-mariadb,verification/lock-application-tests
 readonly MYSQL_TESTS=(
   io.distributedlock.store.jdbc.mariadb.{MySqlDriverContract,Druid,FenceTableRecipe,FencingRecipe,LockedRows,SessionState}Tests
-  io.distributedlock.store.jdbc.mariadb.{FastPath,ConditionalWrite,RoundTrip,DriverOptions,DriverMatrix,ShardingSphere}Tests
+  io.distributedlock.store.jdbc.mariadb.{FastPath,ConditionalWrite,RoundTrip,SharedTransaction,DriverOptions,DriverMatrix,ShardingSphere}Tests
   io.distributedlock.store.jdbc.mariadb.{AdaptedTablesTests,MySqlCrashDrill}
   # The other tests of this class use only PostgreSQL.
   'io.distributedlock.store.jdbc.mariadb.ReserveTests#twenty*+lockedRows*+application*+nested*+suspension*'

@@ -159,7 +159,7 @@ public interface SqlDialect {
 
 	/**
 	 * Returns whether a driver may need one round trip for each row of a JDBC batch.
-	 * @return whether queue entries should share a statement
+	 * @return whether the rows of a table should share a statement
 	 */
 	default boolean sendsBatchesRowByRow() {
 		return false;

@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.Claim;
@@ -16,12 +17,18 @@ import io.distributedlock.store.jdbc.row.Claim.Kind;
 import io.distributedlock.store.jdbc.row.Claim.State;
 import io.distributedlock.store.jdbc.row.ClaimChanges;
 import io.distributedlock.store.jdbc.row.LockRow;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the queues and shares of locks: the table of waiting JVMs, and the one
  * of all other claims.
  */
 final class ClaimTables {
+
+	private static final List<String> WAITER_VALUES = List.of("attempt", "since", "expires_at");
+
+	private static final List<String> CLAIM_VALUES = List.of("claim_kind", "claim_state", "instance", "permits",
+			"token", "since", "expires_at");
 
 	private final TableNames names;
 
@@ -128,8 +135,9 @@ final class ClaimTables {
 
 	/**
 	 * Writes what changed.
+	 * @param joined if present, replaces the executions that would each take a round trip
 	 */
-	void write(List<LockRow> rows, Writer writer) throws SQLException {
+	void write(List<LockRow> rows, Writer writer, @Nullable JoinedWrites joined) throws SQLException {
 		Batch waiters = new Batch();
 		Batch claims = new Batch();
 		Set<String> stale = new LinkedHashSet<>();
@@ -140,9 +148,9 @@ final class ClaimTables {
 			}
 			for (Claim claim : changes.added()) {
 				Batch batch = of(claim, waiters, claims);
-				if (batch == waiters && !row.read().wasWaited()) {
+				if (batch == waiters && !row.read().wasWaited() && joined == null) {
 					// The queue was not read. Something may be left of it if somebody
-					// deleted the lock's row.
+					// deleted the lock's row. An upsert overwrites that entry.
 					batch.deletes.add(name(row, claim));
 				}
 				if (batch == claims && !row.wereClaimsRead()) {
@@ -155,13 +163,32 @@ final class ClaimTables {
 				of(claim, waiters, claims).updates.add(values(row, claim));
 			}
 		}
-		writer.write(this.deleteWaiter, waiters.deletes);
-		writer.write(this.deleteClaims, stale.stream().map((key) -> new Object[] { key }).toList());
-		writer.write(this.deleteClaim, claims.deletes);
-		writer.write(this.insertWaiter, waiters.inserts);
-		writer.write(this.insertClaim, claims.inserts);
-		writer.write(this.updateWaiter, waiters.updates);
-		writer.write(this.updateClaim, claims.updates);
+		List<Object[]> staleKeys = stale.stream().map((key) -> new Object[] { key }).toList();
+		List<Object[]> claimDeletes = concat(staleKeys, claims.deletes);
+		if (joined != null && Math.max(waiters.deletes.size(), claimDeletes.size()) > 1
+				&& !joined.dialect().deletesSingleRows(joined.connection())) {
+			joined.delete(this.names.waiters(), "instance", waiters.deletes);
+			joined.delete(this.names.claims(), "attempt", claimDeletes);
+		}
+		else {
+			writer.write(this.deleteWaiter, waiters.deletes);
+			writer.write(this.deleteClaims, staleKeys);
+			writer.write(this.deleteClaim, claims.deletes);
+		}
+		if (joined != null) {
+			joined.upsert(this.insertWaiter, WAITER_VALUES, concat(waiters.inserts, waiters.updates));
+			joined.upsert(this.insertClaim, CLAIM_VALUES, concat(claims.inserts, claims.updates));
+		}
+		else {
+			writer.write(this.insertWaiter, waiters.inserts);
+			writer.write(this.insertClaim, claims.inserts);
+			writer.write(this.updateWaiter, waiters.updates);
+			writer.write(this.updateClaim, claims.updates);
+		}
+	}
+
+	private static List<Object[]> concat(List<Object[]> first, List<Object[]> second) {
+		return Stream.concat(first.stream(), second.stream()).toList();
 	}
 
 	private static Batch of(Claim claim, Batch waiters, Batch claims) {

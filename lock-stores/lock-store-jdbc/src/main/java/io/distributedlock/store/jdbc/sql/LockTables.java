@@ -29,6 +29,9 @@ public final class LockTables {
 
 	private static final String PARAMETERS = "?, ?, ?, ?, ?, ?, ?, ?";
 
+	private static final List<String> UPDATED = List.of("lock_state", "attempt", "instance", "first_token",
+			"last_token", "expires_at", "waited");
+
 	/** Becomes no lock's key: keys are percent-encoded. */
 	private static final String MAILBOX = "!";
 
@@ -53,9 +56,8 @@ public final class LockTables {
 		this.dialect = dialect;
 		this.names = names.comparedWith(dialect.sql().key());
 		this.insertRow = insert(1);
-		this.updateRow = "UPDATE " + names.locks() + " SET lock_state = ?, attempt = ?, instance = ?, first_token = ?,"
-				+ " last_token = ?, expires_at = ?, waited = ? WHERE lock_key = " + this.names.key()
-				+ " AND last_token = ? AND expires_at = ?";
+		this.updateRow = "UPDATE " + names.locks() + " SET " + String.join(" = ?, ", UPDATED) + " = ? WHERE lock_key = "
+				+ this.names.key() + " AND last_token = ? AND expires_at = ?";
 		this.claims = new ClaimTables(this.names, dialect.sql().allRows());
 	}
 
@@ -177,15 +179,21 @@ public final class LockTables {
 		else {
 			write(connection, this.insertRow, added, true);
 		}
-		write(connection, this.updateRow,
-				rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList(), false);
-		ClaimTables.Writer writer = (sql, executions) -> batch(connection, sql, executions, timeoutSeconds);
-		if (this.dialect.sql().sendsBatchesRowByRow()) {
-			for (LockRow row : rows) {
-				new QueueWrites(this.names, this.dialect.sql()).write(connection, row, writer);
-			}
+		List<LockRow> updated = rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList();
+		JoinedWrites joined = this.dialect.sql().sendsBatchesRowByRow()
+				? new JoinedWrites(connection, this.dialect.sql(), timeoutSeconds) : null;
+		if (joined != null && updated.size() > 1) {
+			joined.update(this.names.locks(), UPDATED, updated.stream().map(LockTables::updateValues).toList());
 		}
-		this.claims.write(rows, writer);
+		else {
+			write(connection, this.updateRow, updated, false);
+		}
+		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds), joined);
+	}
+
+	private static Object[] updateValues(LockRow row) {
+		return new Object[] { row.state(), row.attempt(), row.instance(), row.firstToken(), row.lastToken(),
+				row.expiresAt(), (long) row.waited(), row.key(), row.read().lastToken(), row.read().expiresAt() };
 	}
 
 	/**
@@ -195,11 +203,10 @@ public final class LockTables {
 	public List<Sql> statements(LockRow row) throws SQLException {
 		List<Sql> all = new ArrayList<>();
 		if (row.isChanged()) {
-			all.add(Sql.of(this.updateRow, row.state(), row.attempt(), row.instance(), row.firstToken(),
-					row.lastToken(), row.expiresAt(), (long) row.waited(), row.key(), row.read().lastToken(),
-					row.read().expiresAt()));
+			all.add(Sql.of(this.updateRow, updateValues(row)));
 		}
-		this.claims.write(List.of(row), (sql, executions) -> executions.forEach((each) -> all.add(Sql.of(sql, each))));
+		this.claims.write(List.of(row), (sql, executions) -> executions.forEach((each) -> all.add(Sql.of(sql, each))),
+				null);
 		return all;
 	}
 
@@ -226,24 +233,22 @@ public final class LockTables {
 	}
 
 	/**
-	 * Inserts several rows per statement. An error or the count reveals a duplicate.
+	 * Inserts the rows with one statement. An error or the count reveals a duplicate.
 	 */
 	private void insertAndCount(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
-		int done = 0;
-		while (done < rows.size()) {
-			List<LockRow> next = rows.subList(done, done + Integer.highestOneBit(rows.size() - done));
-			try (PreparedStatement statement = connection.prepareStatement(insert(next.size()))) {
-				limit(statement, timeoutSeconds);
-				int at = 1;
-				for (LockRow row : next) {
-					statement.setString(at, row.key());
-					at = bind(statement, at + 1, row);
-				}
-				if (statement.executeUpdate() != next.size()) {
-					throw new ConflictException();
-				}
+		if (rows.isEmpty()) {
+			return;
+		}
+		try (PreparedStatement statement = connection.prepareStatement(insert(rows.size()))) {
+			limit(statement, timeoutSeconds);
+			int at = 1;
+			for (LockRow row : rows) {
+				statement.setString(at, row.key());
+				at = bind(statement, at + 1, row);
 			}
-			done += next.size();
+			if (statement.executeUpdate() != rows.size()) {
+				throw new ConflictException();
+			}
 		}
 	}
 

@@ -66,6 +66,9 @@ class DruidTests {
 				.containsOnly(RenewReply.RENEWED);
 			assertThat(holder.acquire(LockKey.of("stock", 4), held)).isInstanceOf(Granted.class);
 			assertThat(hasRun(pool, "LAST_INSERT_ID")).isTrue();
+			// Repeated acquisitions update both rows in a full transaction.
+			assertThat(holder.store.acquireEach(batch)).allMatch((reply) -> Commands.get(reply) instanceof Granted);
+			assertThat(hasRun(pool, "CASE lock_key")).isTrue();
 			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
 		}
 	}
@@ -79,7 +82,7 @@ class DruidTests {
 			queue.refresh();
 			queue.refresh();
 			queue.abandonAllButLast();
-			assertThat(hasRun(pool, "attempt IN")).isTrue();
+			assertThat(List.of("VALUES(expires_at)", "expires_at >= 0")).allMatch((text) -> hasRun(pool, text));
 			assertThat(pool.unwrap(WallFilter.class).getProvider().getViolationCount()).isZero();
 		}
 	}
