@@ -76,7 +76,8 @@ public final class Dispatcher implements AutoCloseable {
 		this.idle = idle;
 		this.name = "distributed-lock-" + store;
 		this.parallelism = parallelism;
-		this.waiting = new WaitingOperations(this.parallelism, routes.get(0).concurrentReleases());
+		this.waiting = new WaitingOperations(this.parallelism, routes.get(0).concurrentReleases(),
+				!routes.get(0).usesSeparateLanes());
 		this.deadlines = new DeadlineWatch(this.name + "-deadlines", logger.getName(), sessions::timedOut,
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent));
 	}
@@ -205,6 +206,9 @@ public final class Dispatcher implements AutoCloseable {
 			while (route == null) {
 				Route next = remaining.next();
 				route = next.accepts(batch.lane(), operations) ? next : null;
+			}
+			if (route instanceof LockTransaction) {
+				this.waiting.gatherDuring(batch);
 			}
 			List<Runnable> answers = new ArrayList<>();
 			Failure failure = attempt(route, batch, operations, answers);

@@ -30,8 +30,10 @@ public record FastStatements(LockStatements statements) implements Route {
 		}
 		Kind kind = operations.get(0).lane().kind();
 		Set<String> keys = new HashSet<>();
-		return kind != null && this.statements.supports(kind) && operations.stream()
-			.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && keys.add(each.id()));
+		return kind != null && this.statements.supports(kind)
+				&& operations.stream()
+					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.wasSkipped()
+							&& keys.add(each.id()));
 	}
 
 	@Override

@@ -42,8 +42,8 @@ import io.distributedlock.store.jdbc.sql.Sql;
  * (also for the insert of a row that nobody sees yet, since it inserts the row itself).
  * And the ttl of the grant counts from the reading of the clock.
  * <p>
- * A row that somebody else has locked is waited for only by an operation that is alone.
- * Of several together those are left out whose rows are locked.
+ * A row that somebody else has locked is waited for only by a batch for that one lock.
+ * Other batches omit the operations whose rows are locked.
  * <p>
  * If the JVM stops in the middle, the locks of the rows last until the database notices.
  * PostgreSQL, MySQL and MariaDB are told to end the transaction by themselves.
@@ -87,7 +87,7 @@ public final class LockTransaction implements Route {
 	}
 
 	/**
-	 * An operation whose row was skipped because it is locked is retried alone.
+	 * An operation whose row was skipped because it is locked joins another batch.
 	 */
 	@Override
 	public boolean continuesOnNextRoute() {
@@ -115,7 +115,7 @@ public final class LockTransaction implements Route {
 				continue;
 			}
 			if (reading.locked().contains(operation.id())) {
-				operation.markAlone();
+				operation.markSkipped();
 				continue;
 			}
 			LockRow row = seen.computeIfAbsent(operation.id(), (id) -> {

@@ -39,6 +39,9 @@ final class WaitingOperations {
 
 	private static final Batch NOTHING = new Batch(Lane.LOOK, List.of());
 
+	/** Limits how long a slow or blocked transaction delays other locks (rule D9). */
+	static final long LONGEST_GATHERING = Duration.ofMillis(50).toNanos();
+
 	private final ReentrantLock mutex = new ReentrantLock();
 
 	/** One condition for each idle thread that has not been woken, the latest first. */
@@ -53,17 +56,27 @@ final class WaitingOperations {
 
 	private final int parallelism;
 
+	private final boolean savesTransactions;
+
 	private int next;
 
 	private boolean closed;
+
+	/** The transaction during which the next batch of {@link Lane#LOOK} gathers. */
+	private @Nullable Batch leading;
+
+	private long gatherUntil;
 
 	/**
 	 * Makes the lanes.
 	 * @param parallelism how many batches are under way at once
 	 * @param releases how many of them may be releases
+	 * @param savesTransactions whether a transaction takes so many round trips that fewer
+	 * and larger ones are faster
 	 */
-	WaitingOperations(int parallelism, int releases) {
+	WaitingOperations(int parallelism, int releases, boolean savesTransactions) {
 		this.parallelism = parallelism;
+		this.savesTransactions = savesTransactions;
 		for (Lane lane : this.order) {
 			this.tracks.put(lane, new Track(Math.min(parallelism, window(lane, parallelism, releases))));
 		}
@@ -85,8 +98,42 @@ final class WaitingOperations {
 	 * end of a batch creates room, and its thread then checks all lanes.
 	 */
 	private boolean hasRoom(Track track) {
-		return track.underWay < track.window || (track.underWay < this.parallelism - 1
-				&& this.busy.size() + track.waiting.size() <= this.parallelism);
+		return track.underWay < track.window || (track.underWay < this.parallelism - 1 && isLightLoad(track));
+	}
+
+	private boolean isLightLoad(Track track) {
+		return this.busy.size() + track.waiting.size() <= this.parallelism;
+	}
+
+	/**
+	 * Delays the next batch of {@link Lane#LOOK} while this one runs a full transaction.
+	 * Concurrent transactions would be smaller, and skip more rows of other instances. A
+	 * batch for one lock may wait for its row, so it delays no other batch.
+	 */
+	void gatherDuring(Batch batch) {
+		List<Operation<?>> sorted = batch.operations();
+		if (this.savesTransactions && batch.lane() == Lane.LOOK
+				&& !sorted.get(0).id().equals(sorted.get(sorted.size() - 1).id())) {
+			this.mutex.lock();
+			try {
+				if (this.leading != batch) {
+					this.leading = batch;
+					this.gatherUntil = System.nanoTime() + LONGEST_GATHERING;
+				}
+			}
+			finally {
+				this.mutex.unlock();
+			}
+		}
+	}
+
+	/**
+	 * Returns the nanoseconds for which the next batch still gathers. Gathering does not
+	 * affect {@link #hasRoom}, so an idle thread is woken and waits for this time.
+	 */
+	private long gathering() {
+		return (this.leading == null || isLightLoad(this.tracks.get(Lane.LOOK))) ? 0
+				: this.gatherUntil - System.nanoTime();
 	}
 
 	/**
@@ -120,10 +167,11 @@ final class WaitingOperations {
 		this.mutex.lockInterruptibly();
 		try {
 			while (!this.closed) {
+				long gathering = gathering();
 				for (int i = 0; i < this.order.length; i++) {
 					Lane lane = this.order[this.next];
 					this.next = (this.next + 1) % this.order.length;
-					Batch batch = poll(lane);
+					Batch batch = (lane == Lane.LOOK && gathering > 0) ? null : poll(lane);
 					if (batch != null) {
 						wakeAnother();
 						return batch;
@@ -132,7 +180,8 @@ final class WaitingOperations {
 				if (left <= 0) {
 					return NOTHING;
 				}
-				left = awaitWork(left);
+				long pause = (gathering > 0) ? Math.min(left, gathering) : left;
+				left -= pause - awaitWork(pause);
 			}
 			return null;
 		}
@@ -187,7 +236,8 @@ final class WaitingOperations {
 			if (operation.isDone()) {
 				continue;
 			}
-			boolean fits = batch.isEmpty() || !operation.isAlone();
+			boolean fits = batch.isEmpty() || (!operation.isAlone()
+					&& (batch.get(0).waitsForRow() ? keys.contains(operation.id()) : !operation.waitsForRow()));
 			boolean joins = !lane.isQuick() && keys.contains(operation.id());
 			if (fits && (joins || this.busy.add(operation.id()))) {
 				keys.add(operation.id());
@@ -205,9 +255,31 @@ final class WaitingOperations {
 		if (batch.isEmpty()) {
 			return null;
 		}
+		Lane used = (this.savesTransactions && !batch.get(0).isAlone()) ? joinShares(lane, batch, keys) : lane;
 		batch.sort(Comparator.comparing(Operation::id));
-		track.underWay++;
-		return new Batch(lane, batch);
+		this.tracks.get(used).underWay++;
+		return new Batch(used, batch);
+	}
+
+	/**
+	 * Lets the releases and the requests of a lock share a batch, with the releases
+	 * first. That batch may wait for the row, so it must not occupy {@link Lane#SHARES}.
+	 * @return the lane in which the batch runs
+	 */
+	private Lane joinShares(Lane lane, List<Operation<?>> batch, Set<String> keys) {
+		if (lane == Lane.LOOK) {
+			batch.addAll(0, remove(Lane.SHARES, keys));
+		}
+		boolean mayJoin = lane == Lane.SHARES && keys.size() == 1 && hasRoom(this.tracks.get(Lane.LOOK));
+		return (mayJoin && batch.addAll(remove(Lane.LOOK, keys))) ? Lane.LOOK : lane;
+	}
+
+	/** Removes and returns up to one batch of the operations for the given keys. */
+	private List<Operation<?>> remove(Lane lane, Set<String> keys) {
+		List<Operation<?>> removed = new ArrayList<>();
+		this.tracks.get(lane).waiting.removeIf((operation) -> removed.size() < lane.most() && !operation.isAlone()
+				&& keys.contains(operation.id()) && removed.add(operation));
+		return removed;
 	}
 
 	/**
@@ -218,6 +290,7 @@ final class WaitingOperations {
 		this.mutex.lock();
 		try {
 			this.tracks.get(batch.lane()).underWay--;
+			this.leading = (this.leading != batch) ? this.leading : null;
 			// This loop allocates nothing, so a full heap leaves no key busy.
 			for (int i = 0; i < batch.operations().size(); i++) {
 				this.busy.remove(batch.operations().get(i).id());

@@ -28,7 +28,7 @@ class WaitingOperationsTests {
 	/** The common pool may have only one thread, which a waiting task would occupy. */
 	private static final Executor NEW_THREAD = (task) -> new Thread(task).start();
 
-	private final WaitingOperations waiting = new WaitingOperations(4, 1);
+	private final WaitingOperations waiting = new WaitingOperations(4, 1, true);
 
 	@AfterEach
 	void close() {
@@ -115,6 +115,100 @@ class WaitingOperationsTests {
 		assertThat(take().operations()).containsExactly(many.get(0));
 		assertThat(take().operations()).containsExactly(many.get(1), many.get(3));
 		assertThat(take().operations()).containsExactly(many.get(2));
+	}
+
+	@Test
+	void skippedOperationJoinsOtherLocksFiveTimesAndThenOnlyItsOwnLock() throws Exception {
+		Operation<?> skipped = operation("a");
+		for (int i = 0; i < 5; i++) {
+			skipped.markSkipped();
+			this.waiting.add(Lane.LOOK, List.of(skipped, operation("b")));
+			Batch batch = take();
+			assertThat(batch.operations()).hasSize(2);
+			this.waiting.ended(batch);
+		}
+		skipped.markSkipped();
+		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped, operation("c")));
+		assertThat(take().operations()).extracting(Operation::id).containsExactly("b", "c");
+		this.waiting.add(Lane.LOOK, List.of(operation("d"), operation("a")));
+		assertThat(take().operations()).extracting(Operation::id).containsExactly("a", "a");
+	}
+
+	@Test
+	void skippedOperationWithLittleTimeWaitsForItsRow() {
+		Operation<?> operation = new Operations.Inspect(LockKey.of("a"), "jdbc", System.nanoTime() + 1000);
+		await().until(operation::isLate);
+		operation.markSkipped();
+		assertThat(operation.waitsForRow()).isTrue();
+	}
+
+	@Test
+	void releasesAndRequestsOfOneSemaphoreShareABatchThatLeavesTheLaneOfSharesFree() throws Exception {
+		Operation<?> request = operation("a");
+		Operation<?> release = operation("a");
+		this.waiting.add(Lane.LOOK, List.of(request));
+		this.waiting.add(Lane.SHARES, List.of(release));
+		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request)));
+		this.waiting.add(Lane.SHARES, many(10));
+		assertThat(take().operations()).hasSize(10);
+	}
+
+	@Test
+	void batchOfRequestsTakesOnlyTheReleasesOfItsOwnLocks() throws Exception {
+		this.waiting.add(Lane.SHARES, many(10));
+		take();
+		Operation<?> request = operation("a");
+		Operation<?> release = operation("a");
+		this.waiting.add(Lane.SHARES, List.of(operation("b"), release));
+		this.waiting.add(Lane.LOOK, List.of(request));
+		assertThat(take().operations()).containsExactly(release, request);
+	}
+
+	@Test
+	void releasesOfSharesDoNotQueueBehindBatchesThatWaitForRows() throws Exception {
+		for (Operation<?> operation : many(3)) {
+			this.waiting.add(Lane.LOOK, List.of(operation));
+			take();
+		}
+		Operation<?> release = operation("a");
+		this.waiting.add(Lane.LOOK, List.of(operation("a")));
+		this.waiting.add(Lane.SHARES, List.of(release));
+		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release)));
+	}
+
+	@Test
+	void blockedTransactionDelaysTheNextBatchOnlyForALimitedTime() throws Exception {
+		this.waiting.add(Lane.LOOK, many(10));
+		Batch blocked = take();
+		CompletableFuture<Batch> next = idleThread();
+		long start = System.nanoTime();
+		this.waiting.gatherDuring(blocked);
+		this.waiting.add(Lane.LOOK, List.of(operation("a")));
+		assertThat(next.get(5, TimeUnit.SECONDS).operations()).hasSize(1);
+		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.LONGEST_GATHERING);
+	}
+
+	@Test
+	void nextBatchDoesNotGatherAfterTheTransactionOrDuringOneForASingleLock() throws Exception {
+		this.waiting.add(Lane.LOOK, many(10));
+		Batch ended = take();
+		this.waiting.gatherDuring(ended);
+		this.waiting.ended(ended);
+		this.waiting.add(Lane.LOOK, List.of(operation("a"), operation("a")));
+		this.waiting.gatherDuring(take());
+		this.waiting.add(Lane.LOOK, many(10));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(10);
+	}
+
+	@Test
+	void cheapTransactionsAreNeitherDelayedNorJoined() throws Exception {
+		WaitingOperations cheap = new WaitingOperations(4, 1, false);
+		cheap.add(Lane.LOOK, many(10));
+		cheap.gatherDuring(cheap.take(Duration.ZERO));
+		cheap.add(Lane.LOOK, List.of(operation("a"), operation("b")));
+		cheap.add(Lane.SHARES, List.of(operation("a")));
+		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(1);
+		assertThat(cheap.take(Duration.ZERO).operations()).extracting(Operation::id).containsExactly("b");
 	}
 
 	@Test
