@@ -6,7 +6,7 @@
 #   run.sh smoke               runs a selection briefly; like "all", it fails on a violation, an error or no work
 #   run.sh report [FILE...]    prints the results of runs again
 #   run.sh docs [FILE...]      writes the results of runs into docs/reference/benchmarks.md and results.md
-#   run.sh fleet [OPTION...]   measures up to 100 instances on one key
+#   run.sh fleet [OPTION...]   measures up to 100 instances that compete for locks
 #   run.sh fleet-docs [FILE...]
 #                              writes the results of "fleet" into docs/reference/benchmarks.md and fleet-results.md
 #   run.sh shop [OPTION...]    measures a sale over HTTP with JPA on two instances
@@ -27,7 +27,7 @@
 #
 # "fleet" accepts --round-trip, --release, --jvm, --out (default: target/benchmarks/fleet/results.json) and these options:
 #
-#   --only NAME,...            scenarios, such as 20x4,100x8
+#   --only NAME,...            scenarios, such as 20x4,100x8,transfers,carts,products
 #   --contenders NAME,...      contenders, such as ours,ours-fair,mixed; with --only, each runs in each selected scenario
 #   --store NAME               redis (default), postgres, mysql, mariadb, etcd or zookeeper
 #   --rounds N                 how often each measurement is repeated (default: 1)

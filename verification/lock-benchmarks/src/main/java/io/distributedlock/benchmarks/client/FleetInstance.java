@@ -1,6 +1,8 @@
 package io.distributedlock.benchmarks.client;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.benchmarks.plan.Contender.Client;
 import io.distributedlock.benchmarks.plan.FleetLock;
@@ -26,6 +28,30 @@ public interface FleetInstance {
 	 * @return {@code false} if the lock was not acquired within the wait time
 	 */
 	boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) throws InterruptedException;
+
+	/**
+	 * Acquires several locks in the given order within one wait time, runs the critical
+	 * section, and releases the locks.
+	 * @return {@code false} if a lock was not acquired within the wait time
+	 */
+	default boolean tryRunAll(List<String> keys, FleetLock kind, Duration waitTime, Runnable section)
+			throws InterruptedException {
+		if (keys.size() == 1) {
+			return tryRun(keys.get(0), kind, waitTime, section);
+		}
+		long deadline = System.nanoTime() + waitTime.toNanos();
+		AtomicBoolean ran = new AtomicBoolean();
+		tryRun(keys.get(0), kind, waitTime, () -> {
+			try {
+				Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+				ran.set(tryRunAll(keys.subList(1, keys.size()), kind, left, section));
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+			}
+		});
+		return ran.get();
+	}
 
 	/**
 	 * Connects a new instance to a server on the loopback interface.

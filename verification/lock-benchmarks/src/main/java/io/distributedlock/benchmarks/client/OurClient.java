@@ -10,6 +10,7 @@ import javax.sql.DataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
+import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
@@ -115,10 +116,32 @@ final class OurClient implements LockClient, FleetInstance {
 
 	@Override
 	public boolean tryRun(String key, FleetLock kind, Duration waitTime, Runnable section) {
-		return tryRun(LockRequest.of(NAME, key)
+		return tryRun(request(key, kind, waitTime), section);
+	}
+
+	@Override
+	public boolean tryRunAll(List<String> keys, FleetLock kind, Duration waitTime, Runnable section) {
+		if (keys.size() == 1) {
+			return tryRun(keys.get(0), kind, waitTime, section);
+		}
+		MultiLease leases;
+		try {
+			leases = this.engine.acquireAll(keys.stream().map((key) -> request(key, kind, waitTime)).toList());
+		}
+		catch (LockNotAcquiredException ex) {
+			return false;
+		}
+		try (leases) {
+			section.run();
+			return true;
+		}
+	}
+
+	private static LockRequest request(String key, FleetLock kind, Duration waitTime) {
+		return LockRequest.of(NAME, key)
 			.withFair(kind == FleetLock.FAIR)
 			.withPermits(kind.permits())
-			.withWaitTime(waitTime), section);
+			.withWaitTime(waitTime);
 	}
 
 	private boolean tryRun(LockRequest request, Runnable section) {

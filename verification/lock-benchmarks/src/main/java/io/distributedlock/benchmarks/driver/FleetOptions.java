@@ -85,7 +85,11 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 	}
 
 	boolean includes(FleetContender contender, FleetScenario scenario) {
-		return this.allCombinations || contender.runsByDefault(scenario);
+		// With several keys, overlaps are detected only for exclusive locks. The
+		// database's own lock would need a connection for each key of a call.
+		boolean supported = scenario.hasOneKey()
+				|| (contender.kind().permits() == 1 && !contender.libraries().contains(Library.NATIVE));
+		return supported && (this.allCombinations || contender.runsByDefault(scenario));
 	}
 
 }

@@ -57,14 +57,14 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 	 * about twice as long.
 	 */
 	public boolean runsByDefault(FleetScenario scenario) {
-		if (this.kind == FleetLock.LARGE_SEMAPHORE) {
+		if (this.kind == FleetLock.LARGE_SEMAPHORE || !scenario.hasOneKey()) {
 			return false;
 		}
 		if (scenario.hasRate()) {
 			return this.libraries.equals(List.of(Library.OURS)) || this.libraries.contains(Library.REDISSON);
 		}
 		return this.kind != FleetLock.SEMAPHORE && switch (scenario.id()) {
-			case "3x4", "4x25" -> false;
+			case "3x4", "4x4", "4x25" -> false;
 			case "10x4", "100x4" -> id().equals("ours");
 			case "20x4", "80x4" -> !needsRelease() || this.kind == FleetLock.ORDINARY;
 			case "100x8" -> !needsRelease() || this.kind == FleetLock.FAIR;

@@ -86,7 +86,7 @@ final class FleetChart {
 			add("<path d=\"M%d %dh%d\" stroke=\"%s\" stroke-opacity=\"0.3\"/>\n", left, y, RUSH_WIDTH, Chart.TEXT);
 			text(left - 6, y + 4, "end", Integer.toString(i * RUSH_CAPACITY / STEPS));
 		}
-		List<FleetScenario> scenarios = FleetScenario.ALL.stream().filter(FleetScenario::hasRate).toList();
+		List<FleetScenario> scenarios = FleetScenario.ALL.stream().filter(FleetScenario::hasRateOnOneKey).toList();
 		scenarios
 			.forEach((each) -> text(left + rushX(each), BOTTOM + 18, "middle", Integer.toString(each.offeredLoad())));
 		text(left + RUSH_WIDTH / 2, BOTTOM + 38, "middle", "Offered calls/s (logarithmic)");

@@ -85,7 +85,7 @@ public final class FleetReport {
 		DocsPage.requireOneEnvironment(runs.stream().map(FleetResults::environment).toList());
 		Map<Boolean, List<Row>> onRedis = runs.stream()
 			.flatMap((run) -> run.rows().stream())
-			.filter((row) -> !row.scenario().hasRate() && !isLargeSemaphore(row))
+			.filter((row) -> !row.scenario().hasRate() && !isLargeSemaphore(row) && !isContention(row))
 			.collect(Collectors.partitioningBy(Row::onRedis));
 		List<Row> redis = onRedis.getOrDefault(true, List.of());
 		List<Row> databases = onRedis.getOrDefault(false, List.of());
@@ -98,7 +98,7 @@ public final class FleetReport {
 		}
 		List<Row> rush = runs.stream()
 			.flatMap((run) -> run.rows().stream())
-			.filter((row) -> row.onRedis() && row.scenario().hasRate())
+			.filter((row) -> row.onRedis() && row.scenario().hasRateOnOneKey())
 			.toList();
 		if (!rush.isEmpty()) {
 			Files.writeString(charts.resolve("rush.svg"), FleetChart.ofRush(rush));
@@ -112,7 +112,17 @@ public final class FleetReport {
 		return row.contender().kind() == FleetLock.LARGE_SEMAPHORE;
 	}
 
+	/** These loads hold their locks for longer than the fleets of the charts. */
+	private static boolean isContention(Row row) {
+		return !row.scenario().hasOneKey() || row.scenario().id().equals("4x4");
+	}
+
 	private static String heading(FleetResults run) {
+		if (run.rows().stream().allMatch(FleetReport::isContention)) {
+			return "Contention ("
+					+ String.join(", ", run.rows().stream().map((row) -> row.scenario().id()).distinct().toList())
+					+ ") on " + run.rows().get(0).server();
+		}
 		if (run.rows().stream().allMatch(FleetReport::isLargeSemaphore)) {
 			return "Large semaphore on " + run.rows().get(0).server();
 		}

@@ -1,11 +1,13 @@
 package io.distributedlock.benchmarks.worker;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
+import io.distributedlock.benchmarks.plan.FleetKeys;
 import io.distributedlock.benchmarks.worker.Tally.Count;
 
 /**
@@ -23,14 +25,13 @@ final class FleetCaller {
 
 	private final FleetTurn turn;
 
-	/** Each turn has its own key, so that it finds no queue entries of an earlier one. */
-	private final String key;
+	private final Zipf popularity;
 
 	FleetCaller(FleetInstance instance, SharedMemory memory, FleetTurn turn) {
 		this.instance = instance;
 		this.memory = memory;
 		this.turn = turn;
-		this.key = Caller.name(turn.start());
+		this.popularity = new Zipf(turn.scenario().keys().count(), turn.scenario().keys().skew());
 	}
 
 	/**
@@ -76,10 +77,13 @@ final class FleetCaller {
 	}
 
 	private void call() throws InterruptedException {
+		List<Integer> keys = drawKeys();
+		// Each turn has its own keys, so that it finds no queue entries of an earlier
+		// one.
+		List<String> names = keys.stream().map((key) -> Caller.name(this.turn.start() + key)).toList();
 		long began = System.nanoTime();
-		Duration waitTime = this.turn.scenario().hasRate() ? FleetInstance.RUSH_WAIT_TIME : FleetInstance.WAIT_TIME;
 		try {
-			if (!this.instance.tryRun(this.key, this.turn.kind(), waitTime, () -> hold(began))) {
+			if (!this.instance.tryRunAll(names, this.turn.kind(), waitTime(), () -> hold(keys, began))) {
 				this.tally.add(Count.TIMEOUTS, recordWait(began, System.nanoTime()) ? 1 : 0);
 			}
 		}
@@ -91,16 +95,38 @@ final class FleetCaller {
 		}
 	}
 
-	private void hold(long began) {
+	/**
+	 * Returns different keys in ascending order. The multiplier is prime, and makes that
+	 * order independent of popularity.
+	 */
+	private List<Integer> drawKeys() {
+		FleetKeys keys = this.turn.scenario().keys();
+		return ThreadLocalRandom.current()
+			.doubles()
+			.mapToObj((uniform) -> (this.popularity.pick(uniform) + 1) * 617 % keys.count())
+			.distinct()
+			.limit(keys.perCall())
+			.sorted()
+			.toList();
+	}
+
+	private Duration waitTime() {
+		if (this.turn.scenario().keys() == FleetKeys.CARTS) {
+			return FleetKeys.CART_WAIT_TIME;
+		}
+		return this.turn.scenario().hasRate() ? FleetInstance.RUSH_WAIT_TIME : FleetInstance.WAIT_TIME;
+	}
+
+	private void hold(List<Integer> keys, long began) {
 		long now = System.nanoTime();
 		int permits = this.turn.kind().permits();
-		this.tally.add(Count.VIOLATIONS, (this.memory.addHolders(1) > permits) ? 1 : 0);
+		keys.forEach((key) -> this.tally.add(Count.VIOLATIONS, (this.memory.addHolders(key, 1) > permits) ? 1 : 0));
 		this.tally.add(Count.CYCLES, 1);
 		if (recordWait(began, now) && now - this.turn.end() < 0) {
 			this.tally.add(Count.CYCLES_WITHIN_TURN, 1);
 		}
 		Caller.sleepUntil(now + permits * TimeUnit.MILLISECONDS.toNanos(this.turn.scenario().holdMillis()));
-		this.memory.addHolders(-1);
+		keys.forEach((key) -> this.memory.addHolders(key, -1));
 	}
 
 	private boolean recordWait(long began, long now) {

@@ -1,5 +1,6 @@
 package io.distributedlock.benchmarks.worker;
 
+import io.distributedlock.benchmarks.plan.FleetKeys;
 import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 
@@ -18,7 +19,8 @@ public record FleetTurn(FleetScenario scenario, FleetLock kind, long start, long
 	static FleetTurn parse(String line) {
 		String[] fields = line.split(" ");
 		FleetScenario scenario = new FleetScenario(Integer.parseInt(fields[0]), Integer.parseInt(fields[1]),
-				Integer.parseInt(fields[2]), Integer.parseInt(fields[3]), Integer.parseInt(fields[7]));
+				Integer.parseInt(fields[2]), Integer.parseInt(fields[3]), Integer.parseInt(fields[7]),
+				FleetKeys.valueOf(fields[8]));
 		return new FleetTurn(scenario, FleetLock.valueOf(fields[4]), Long.parseLong(fields[5]),
 				Long.parseLong(fields[6]));
 	}
@@ -29,7 +31,7 @@ public record FleetTurn(FleetScenario scenario, FleetLock kind, long start, long
 	public String toLine() {
 		return this.scenario.instances() + " " + this.scenario.threads() + " " + this.scenario.holdMillis() + " "
 				+ this.scenario.pauseMillis() + " " + this.kind + " " + this.start + " " + this.end + " "
-				+ this.scenario.rate();
+				+ this.scenario.rate() + " " + this.scenario.keys();
 	}
 
 }

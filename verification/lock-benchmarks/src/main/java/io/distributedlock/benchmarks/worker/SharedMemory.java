@@ -25,7 +25,7 @@ final class SharedMemory {
 
 	private static final int CACHE_LINE = 64;
 
-	/** The second word of the first slot, which no key uses. */
+	/** The second word of a slot, which only fleets use. */
 	private static final int HOLDERS_OFFSET = Long.BYTES;
 
 	private final ByteBuffer memory;
@@ -50,9 +50,9 @@ final class SharedMemory {
 		LONG.compareAndSet(this.memory, offset(key), key, 0L);
 	}
 
-	/** Changes the number of a fleet's holders, and returns the new number. */
-	long addHolders(long change) {
-		return (long) LONG.getAndAdd(this.memory, HOLDERS_OFFSET, change) + change;
+	/** Changes the number of holders of a fleet's key, and returns the new number. */
+	long addHolders(int key, long change) {
+		return (long) LONG.getAndAdd(this.memory, offset(key) + HOLDERS_OFFSET, change) + change;
 	}
 
 	long get(Signal signal) {

@@ -63,7 +63,7 @@ class FleetReportTests {
 		Path page = directory.resolve("benchmarks.md");
 		Path tables = directory.resolve("tables.md");
 		Row row = row("ours-semaphore", 100, 200, 0);
-		Row rush = new Row(FleetScenario.ALL.stream().filter(FleetScenario::hasRate).findFirst().orElseThrow(),
+		Row rush = new Row(FleetScenario.ALL.stream().filter(FleetScenario::hasRateOnOneKey).findFirst().orElseThrow(),
 				row.contender(), "Redis", 100, 200, 0, 2, 1, 50, row.shares(), 0, 0, 0, true);
 		FleetReport.write(List.of(this.results), page, tables);
 		FleetReport.write(List.of(new FleetResults(this.results.environment(), List.of(rush))), page, tables);

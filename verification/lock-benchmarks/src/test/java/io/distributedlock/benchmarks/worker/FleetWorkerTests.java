@@ -1,11 +1,13 @@
 package io.distributedlock.benchmarks.worker;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 import io.distributedlock.benchmarks.client.FleetInstance;
+import io.distributedlock.benchmarks.plan.FleetKeys;
 import io.distributedlock.benchmarks.plan.FleetLock;
 import io.distributedlock.benchmarks.plan.FleetScenario;
 import io.distributedlock.benchmarks.worker.Tally.Count;
@@ -22,7 +24,7 @@ class FleetWorkerTests {
 	void overlapsTimeoutsAndErrorsAreCountedForEachInstance(@TempDir Path directory) throws Exception {
 		SharedMemory memory = new SharedMemory(directory.resolve("shared"));
 		FleetInstance overlapping = (key, kind, waitTime, section) -> {
-			memory.addHolders(1);
+			memory.addHolders(0, 1);
 			section.run();
 			return true;
 		};
@@ -44,6 +46,26 @@ class FleetWorkerTests {
 		finally {
 			thread.shutdownNow();
 		}
+	}
+
+	@Test
+	void transferLocksTwoDifferentKeysAndTimesOutIfTheSecondIsHeld(@TempDir Path directory) throws Exception {
+		List<String> requested = new ArrayList<>();
+		FleetInstance instance = (key, kind, waitTime, section) -> {
+			requested.add(key);
+			boolean first = requested.size() == 1;
+			if (first) {
+				section.run();
+			}
+			return first;
+		};
+		long now = System.nanoTime();
+		FleetScenario scenario = new FleetScenario(1, 1, 0, 0, 0, FleetKeys.TRANSFERS);
+		FleetTurn turn = FleetTurn.parse(new FleetTurn(scenario, FleetLock.ORDINARY, now, now).toLine());
+		Tally tally = new FleetCaller(instance, new SharedMemory(directory.resolve("shared")), turn).loop();
+		assertThat(requested).hasSize(2).doesNotHaveDuplicates();
+		assertThat(tally.get(Count.TIMEOUTS)).isOne();
+		assertThat(tally.get(Count.CYCLES)).isZero();
 	}
 
 }
