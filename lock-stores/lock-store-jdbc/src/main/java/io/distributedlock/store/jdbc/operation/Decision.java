@@ -37,7 +37,7 @@ sealed interface Decision {
 		};
 	}
 
-	private static boolean isRejection(@Nullable Object reply) {
+	static boolean isRejection(@Nullable Object reply) {
 		return reply instanceof AcquireReply.Refused || reply instanceof ExtendReply.Yield
 				|| (reply instanceof List<?> replies && replies.stream().allMatch(Decision::isRejection));
 	}

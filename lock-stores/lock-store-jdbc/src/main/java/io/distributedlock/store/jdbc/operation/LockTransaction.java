@@ -4,6 +4,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import io.distributedlock.store.jdbc.database.PostgresDriver;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;
+import io.distributedlock.store.jdbc.operation.Operation.Expectation;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
 import io.distributedlock.store.jdbc.row.Signal;
@@ -43,7 +45,8 @@ import io.distributedlock.store.jdbc.sql.Sql;
  * And the ttl of the grant counts from the reading of the clock.
  * <p>
  * A row that somebody else has locked is waited for only by a batch for that one lock.
- * Other batches omit the operations whose rows are locked.
+ * Other batches omit the operations whose rows are locked, unless a snapshot decides
+ * them.
  * <p>
  * If the JVM stops in the middle, the locks of the rows last until the database notices.
  * PostgreSQL, MySQL and MariaDB are told to end the transaction by themselves.
@@ -94,6 +97,11 @@ public final class LockTransaction implements Route {
 		return false;
 	}
 
+	/** Waits for one row, before {@link #run} locks the others without waiting. */
+	void awaitRow(Session session, String key, long deadline) throws SQLException {
+		this.reader.awaitRow(session, key, Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
+	}
+
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
@@ -106,7 +114,7 @@ public final class LockTransaction implements Route {
 		this.clock.observe(reading.now(), reading.sent(sent), System.nanoTime());
 		Map<String, LockRow> rows = reading.rows();
 		Rules rules = Rules.of(this.options, this.signals.areWanted());
-		List<Runnable> answers = new ArrayList<>(operations.size());
+		Map<Operation<?>, Runnable> answers = new LinkedHashMap<>();
 		Map<String, LockRow> seen = new HashMap<>();
 		Set<LockRow> touched = new LinkedHashSet<>();
 		List<Operation<?>> urgent = new ArrayList<>();
@@ -116,6 +124,7 @@ public final class LockTransaction implements Route {
 			}
 			if (reading.locked().contains(operation.id())) {
 				operation.markSkipped();
+				decideOnSnapshot(operation, reading, rules, answers);
 				continue;
 			}
 			LockRow row = seen.computeIfAbsent(operation.id(), (id) -> {
@@ -123,7 +132,7 @@ public final class LockTransaction implements Route {
 				known.begin(reading.now(), rules);
 				return known;
 			});
-			answers.add(decide(operation, row));
+			answers.put(operation, decide(operation, row));
 			if (!operation.isReadOnly()) {
 				touched.add(row);
 				if (operation.isForbiddenLate()) {
@@ -132,8 +141,31 @@ public final class LockTransaction implements Route {
 			}
 		}
 		touched.forEach(LockRow::end);
-		finish(session, List.copyOf(touched), urgent, reading.now(), deadline);
-		return answers;
+		Set<String> omitted = finish(session, List.copyOf(touched), urgent, reading.now(), deadline);
+		answers.keySet().removeIf((operation) -> omitted.contains(operation.id()));
+		return List.copyOf(answers.values());
+	}
+
+	/**
+	 * Replies without the row's lock if the reply needs no write (rule D35).
+	 */
+	private static <R> void decideOnSnapshot(Operation<R> operation, LockReader.Reading reading, Rules rules,
+			Map<Operation<?>, Runnable> answers) {
+		Expectation expected = operation.expectation();
+		LockRow row = reading.rows().get(operation.id());
+		if (row == null
+				|| !(operation.isReadOnly() || expected == Expectation.REJECTION || expected == Expectation.YIELD)) {
+			return;
+		}
+		row.begin(reading.now(), rules);
+		R reply = operation.run(row);
+		if (operation.isReadOnly() || Decision.isRejection(reply)) {
+			answers.put(operation, () -> operation.answered(reply));
+		}
+		else {
+			// The discarded decision may have changed the snapshot.
+			reading.rows().remove(operation.id());
+		}
 	}
 
 	private static <R> Runnable decide(Operation<R> operation, LockRow row) {
@@ -143,13 +175,14 @@ public final class LockTransaction implements Route {
 
 	/**
 	 * Writes what changed, if anything did, and tells the JVMs that it concerns.
+	 * @return the keys whose changes were omitted
 	 */
-	private void finish(Session session, List<LockRow> changed, List<Operation<?>> urgent, long now, long deadline)
-			throws SQLException {
+	private Set<String> finish(Session session, List<LockRow> changed, List<Operation<?>> urgent, long now,
+			long deadline) throws SQLException {
 		if (changed.stream().noneMatch(LockRow::needsWrite)) {
 			session.rollback();
 			session.done();
-			return;
+			return Set.of();
 		}
 		List<Signal> news = changed.stream().flatMap((row) -> row.signals().stream()).toList();
 		if (this.joinsStatements && changed.size() == 1 && changed.get(0).read().stored()
@@ -157,11 +190,11 @@ public final class LockTransaction implements Route {
 			List<Sql> writes = this.tables.statements(changed.get(0));
 			if (writes.size() <= MOST_JOINED && urgent.stream().noneMatch(Operation::isLate)) {
 				commitInOneCall(session, changed.get(0), writes, news);
-				return;
+				return Set.of();
 			}
 		}
 		int timeoutSeconds = this.tables.dialect().sql().usesWriteTimeout() ? Sessions.seconds(deadline) : 0;
-		this.tables.write(session.connection(), changed, timeoutSeconds);
+		Set<String> omitted = this.tables.write(session.connection(), changed, timeoutSeconds);
 		this.signals.leave(session.connection(), news, now, timeoutSeconds);
 		if (timeoutSeconds > 0 && System.nanoTime() - deadline >= 0) {
 			// The driver may already be cancelling a statement that has just succeeded,
@@ -173,6 +206,7 @@ public final class LockTransaction implements Route {
 		}
 		session.commit();
 		this.signals.send(session, news);
+		return omitted;
 	}
 
 	/**

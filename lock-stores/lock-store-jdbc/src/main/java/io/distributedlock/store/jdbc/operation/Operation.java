@@ -14,10 +14,6 @@ import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
  */
 public abstract class Operation<R> extends PendingCommand<R> {
 
-	private static final int MOST_SKIPS = 5;
-
-	private static final int SKIP_TIME_DIVISOR = 5;
-
 	private final LockKey key;
 
 	private final Lane lane;
@@ -25,18 +21,11 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/** Whether it shares a transaction with nobody. */
 	private volatile boolean alone;
 
-	/** After this time, another skip could leave too little time to wait for the row. */
-	private final long skipLimit;
-
-	/** Only the thread that runs the operation's batch writes this field and the next. */
+	/** Only the thread that runs the operation's batch writes this field. */
 	private volatile int skips;
-
-	private volatile boolean waitsForRow;
 
 	Operation(LockKey key, long deadline, Lane lane) {
 		super(deadline);
-		long now = System.nanoTime();
-		this.skipLimit = now + (deadline - now) / SKIP_TIME_DIVISOR;
 		this.key = key;
 		this.lane = lane;
 	}
@@ -66,21 +55,17 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		return this.alone;
 	}
 
-	/**
-	 * Records that a batch has skipped the locked row. The row is usually free again for
-	 * the next batch, which is cheaper than a separate transaction (rule D9).
-	 */
+	/** Records that a batch has omitted this operation because its row was locked. */
 	final void markSkipped() {
-		this.waitsForRow = ++this.skips > MOST_SKIPS || System.nanoTime() - this.skipLimit >= 0;
+		this.skips++;
 	}
 
-	final boolean wasSkipped() {
-		return this.skips > 0;
+	final void forgetSkips() {
+		this.skips = 0;
 	}
 
-	/** Returns whether it needs a batch without other locks, which waits for the row. */
-	final boolean waitsForRow() {
-		return this.waitsForRow;
+	final int skips() {
+		return this.skips;
 	}
 
 	/**

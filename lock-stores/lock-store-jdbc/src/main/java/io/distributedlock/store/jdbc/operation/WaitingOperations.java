@@ -37,10 +37,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitingOperations {
 
-	private static final Batch NOTHING = new Batch(Lane.LOOK, List.of());
+	private static final Batch NOTHING = new Batch(Lane.LOOK, List.of(), false);
 
-	/** Limits how long a slow or blocked transaction delays other locks (rule D9). */
-	static final long LONGEST_GATHERING = Duration.ofMillis(50).toNanos();
+	/** Limits how long a batch that waits for a row delays other locks (rule D9). */
+	static final long GATHERING_WHILE_WAITING = Duration.ofMillis(100).toNanos();
+
+	/** The limit once the batch has its row. A busy database can need that long. */
+	static final long GATHERING_WHILE_RUNNING = Duration.ofMillis(250).toNanos();
+
+	/** After this many skips, an operation no longer waits for the next shared batch. */
+	private static final int MOST_SKIPS = 2;
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
@@ -106,25 +112,12 @@ final class WaitingOperations {
 	}
 
 	/**
-	 * Delays the next batch of {@link Lane#LOOK} while this one runs a full transaction.
-	 * Concurrent transactions would be smaller, and skip more rows of other instances. A
-	 * batch for one lock may wait for its row, so it delays no other batch.
+	 * Delays the next batch of {@link Lane#LOOK} while this one runs. Concurrent
+	 * transactions would be smaller, and skip more rows of other instances.
 	 */
-	void gatherDuring(Batch batch) {
-		List<Operation<?>> sorted = batch.operations();
-		if (this.savesTransactions && batch.lane() == Lane.LOOK
-				&& !sorted.get(0).id().equals(sorted.get(sorted.size() - 1).id())) {
-			this.mutex.lock();
-			try {
-				if (this.leading != batch) {
-					this.leading = batch;
-					this.gatherUntil = System.nanoTime() + LONGEST_GATHERING;
-				}
-			}
-			finally {
-				this.mutex.unlock();
-			}
-		}
+	private void gatherDuring(Batch batch, long limit) {
+		this.leading = batch;
+		this.gatherUntil = System.nanoTime() + limit;
 	}
 
 	/**
@@ -171,7 +164,7 @@ final class WaitingOperations {
 				for (int i = 0; i < this.order.length; i++) {
 					Lane lane = this.order[this.next];
 					this.next = (this.next + 1) % this.order.length;
-					Batch batch = (lane == Lane.LOOK && gathering > 0) ? null : poll(lane);
+					Batch batch = poll(lane, lane == Lane.LOOK && gathering > 0);
 					if (batch != null) {
 						wakeAnother();
 						return batch;
@@ -222,22 +215,66 @@ final class WaitingOperations {
 		}
 	}
 
-	private @Nullable Batch poll(Lane lane) {
+	private @Nullable Batch poll(Lane lane, boolean gathers) {
 		Track track = this.tracks.get(lane);
 		if (track.waiting.isEmpty() || !hasRoom(track)) {
 			return null;
 		}
-		Queue<Operation<?>> queue = track.waiting;
+		// A skipped operation waits for its row, which must not delay other locks.
+		String awaited = track.waiting.stream()
+			.filter((each) -> each.skips() >= (gathers ? MOST_SKIPS : 1) && !each.isDone()
+					&& !this.busy.contains(each.id()))
+			.reduce((a, b) -> (a.deadline() - b.deadline() <= 0) ? a : b)
+			.map(Operation::id)
+			.orElse(null);
+		if (gathers && awaited == null) {
+			return null;
+		}
+		boolean grows = awaited != null && !gathers && this.savesTransactions && !isLightLoad(track);
 		List<Operation<?>> batch = new ArrayList<>();
+		Lane used = fill(batch, lane, awaited);
+		if (batch.isEmpty()) {
+			return null;
+		}
+		this.tracks.get(used).underWay++;
+		Batch next = new Batch(used, batch, grows && !batch.get(0).isAlone());
+		if (next.grows()) {
+			gatherDuring(next, GATHERING_WHILE_WAITING);
+		}
+		return next;
+	}
+
+	/**
+	 * Adds the operations that have gathered to a batch that has locked its row. Skipped
+	 * operations would otherwise need one transaction for each lock.
+	 */
+	void grow(Batch batch) {
+		this.mutex.lock();
+		try {
+			fill(batch.operations(), Lane.LOOK, null);
+			gatherDuring(batch, GATHERING_WHILE_RUNNING);
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	/**
+	 * Moves operations from a lane into a batch.
+	 * @param only the key to which the batch is limited
+	 * @return the lane in which the batch runs
+	 */
+	private Lane fill(List<Operation<?>> batch, Lane lane, @Nullable String only) {
+		Queue<Operation<?>> queue = this.tracks.get(lane).waiting;
 		List<Operation<?>> later = new ArrayList<>();
 		Set<String> keys = new HashSet<>();
+		batch.forEach((operation) -> keys.add(operation.id()));
 		while (batch.size() < lane.most() && !queue.isEmpty() && (batch.isEmpty() || !batch.get(0).isAlone())) {
 			Operation<?> operation = queue.remove();
 			if (operation.isDone()) {
 				continue;
 			}
-			boolean fits = batch.isEmpty() || (!operation.isAlone()
-					&& (batch.get(0).waitsForRow() ? keys.contains(operation.id()) : !operation.waitsForRow()));
+			boolean fits = (batch.isEmpty() || !operation.isAlone()) && (only == null || only.equals(operation.id()));
 			boolean joins = !lane.isQuick() && keys.contains(operation.id());
 			if (fits && (joins || this.busy.add(operation.id()))) {
 				keys.add(operation.id());
@@ -252,13 +289,10 @@ final class WaitingOperations {
 			queue.clear();
 			queue.addAll(later);
 		}
-		if (batch.isEmpty()) {
-			return null;
-		}
-		Lane used = (this.savesTransactions && !batch.get(0).isAlone()) ? joinShares(lane, batch, keys) : lane;
+		Lane used = (this.savesTransactions && !batch.isEmpty() && !batch.get(0).isAlone())
+				? joinShares(lane, batch, keys) : lane;
 		batch.sort(Comparator.comparing(Operation::id));
-		this.tracks.get(used).underWay++;
-		return new Batch(used, batch);
+		return used;
 	}
 
 	/**
@@ -338,8 +372,9 @@ final class WaitingOperations {
 	 *
 	 * @param lane what they have in common
 	 * @param operations sorted by key; of different locks if the lane is a quick one
+	 * @param grows whether it waits for one row, and then takes further operations
 	 */
-	record Batch(Lane lane, List<Operation<?>> operations) {
+	record Batch(Lane lane, List<Operation<?>> operations, boolean grows) {
 	}
 
 }

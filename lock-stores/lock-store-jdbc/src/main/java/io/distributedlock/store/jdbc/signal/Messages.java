@@ -102,6 +102,8 @@ public final class Messages implements AutoCloseable {
 	/** Something has happened since the thread last looked. */
 	private boolean news;
 
+	private boolean polling;
+
 	private long pause = SHORTEST;
 
 	/**
@@ -156,6 +158,10 @@ public final class Messages implements AutoCloseable {
 			}
 			if (message != null && this.outgoing.size() < MOST) {
 				this.outgoing.add(message);
+			}
+			// Under contention, waits begin all the time, and one rhythm serves them all.
+			if (message == null && this.thread != null && this.polling) {
+				return;
 			}
 			this.news = true;
 			this.pause = SHORTEST;
@@ -228,7 +234,8 @@ public final class Messages implements AutoCloseable {
 		Written oldest = this.written.peek();
 		long now = System.nanoTime();
 		long left = (oldest != null) ? oldest.at() + LIFE.toNanos() - now : this.idle;
-		if (polls()) {
+		this.polling = polls();
+		if (this.polling) {
 			left = Math.min(left, ThreadLocalRandom.current().nextLong(this.pause / 2, this.pause + this.pause / 4));
 			this.pause = Math.min(LONGEST, this.pause + this.pause / 2);
 		}

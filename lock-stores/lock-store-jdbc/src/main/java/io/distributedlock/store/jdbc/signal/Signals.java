@@ -58,6 +58,8 @@ public final class Signals {
 	/** Whether the latest notification succeeded. */
 	private volatile boolean notifying;
 
+	private volatile long fairUntil = System.nanoTime();
+
 	private volatile Runnable wakeUp = () -> {
 	};
 
@@ -142,6 +144,15 @@ public final class Signals {
 
 	public void ended(AttemptId attempt) {
 		this.held.remove(attempt);
+	}
+
+	/** Records that a caller may join the queue of a fair lock. */
+	public void waitsInOrder() {
+		this.fairUntil = System.nanoTime() + this.waitNanos;
+	}
+
+	boolean mayWaitInOrder() {
+		return this.fairUntil - System.nanoTime() > 0;
 	}
 
 	public void waits(LockKey key, AttemptId attempt) {

@@ -18,9 +18,11 @@ public interface LockReader {
 	 * Returns what reads the tables of a database.
 	 * @param severalStatements whether one call may contain several of PostgreSQL's
 	 * statements
+	 * @param joinsQueries whether the server accepts the snapshots of MySQL and MariaDB
 	 */
-	static LockReader of(LockTables tables, boolean severalStatements, SkipLockedCheck skipLocked) {
-		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables, skipLocked);
+	static LockReader of(LockTables tables, boolean severalStatements, boolean joinsQueries,
+			SkipLockedCheck skipLocked) {
+		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables, skipLocked, joinsQueries);
 	}
 
 	/**
@@ -47,9 +49,16 @@ public interface LockReader {
 	}
 
 	/**
+	 * Waits for the row of one lock, and locks it.
+	 */
+	default void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
+		read(session, List.of(key), true, timeoutMillis);
+	}
+
+	/**
 	 * What was read.
 	 *
-	 * @param rows by key; only those that are there
+	 * @param rows by key; only those that exist, and perhaps snapshots of the locked ones
 	 * @param locked keys of rows that somebody else has locked
 	 * @param now the clock, read after the rows were locked
 	 * @param clockSent when the clock was asked for, 0 if together with the rest

@@ -32,6 +32,9 @@ public final class LockTables {
 	private static final List<String> UPDATED = List.of("lock_state", "attempt", "instance", "first_token",
 			"last_token", "expires_at", "waited");
 
+	/** The error code of MySQL and MariaDB. */
+	private static final int DUPLICATE_KEY = 1062;
+
 	/** Becomes no lock's key: keys are percent-encoded. */
 	private static final String MAILBOX = "!";
 
@@ -95,15 +98,19 @@ public final class LockTables {
 		try (PreparedStatement statement = connection.prepareStatement(this.clock);
 				ResultSet result = statement.executeQuery()) {
 			result.next();
-			String readOnly = this.dialect.sql().readOnlyServer(result);
-			if (readOnly != null) {
-				throw new ReadOnlyServerException(readOnly);
-			}
-			if (afterLocking) {
-				this.lockingServer.observe(this.dialect.sql().server(result), System.nanoTime());
-			}
-			return this.dialect.sql().readClock(result);
+			return now(result, afterLocking);
 		}
+	}
+
+	long now(ResultSet result, boolean afterLocking) throws SQLException {
+		String readOnly = this.dialect.sql().readOnlyServer(result);
+		if (readOnly != null) {
+			throw new ReadOnlyServerException(readOnly);
+		}
+		if (afterLocking) {
+			this.lockingServer.observe(this.dialect.sql().server(result), System.nanoTime());
+		}
+		return this.dialect.sql().readClock(result);
 	}
 
 	/**
@@ -169,12 +176,30 @@ public final class LockTables {
 	/**
 	 * Writes what changed.
 	 * @param timeoutSeconds limit for each statement that may wait for a row, 0 for none
+	 * @return the keys that were omitted because another transaction inserted them first
 	 * @throws ConflictException if somebody else made or changed one of the rows first
 	 */
-	public void write(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
-		List<LockRow> added = rows.stream().filter((row) -> row.isChanged() && !row.read().stored()).toList();
+	public Set<String> write(Connection connection, List<LockRow> all, int timeoutSeconds) throws SQLException {
+		List<LockRow> rows = new ArrayList<>(all);
+		List<LockRow> added = new ArrayList<>(
+				rows.stream().filter((row) -> row.isChanged() && !row.read().stored()).toList());
+		Set<String> omitted = new HashSet<>();
 		if (this.dialect.sql().insertMode() == InsertMode.MULTI_ROW) {
-			insertAndCount(connection, added, timeoutSeconds);
+			while (!added.isEmpty()) {
+				try {
+					insertAndCount(connection, added, timeoutSeconds);
+					break;
+				}
+				catch (SQLException ex) {
+					// This error undoes only its statement, so the other locks continue.
+					if (ex.getErrorCode() != DUPLICATE_KEY || all.size() == 1
+							|| !omitted.addAll(stored(connection, added.stream().map(LockRow::key).toList()))
+							|| !added.removeIf((row) -> omitted.contains(row.key()))) {
+						throw ex;
+					}
+				}
+			}
+			rows.removeIf((row) -> omitted.contains(row.key()));
 		}
 		else {
 			write(connection, this.insertRow, added, true);
@@ -189,6 +214,7 @@ public final class LockTables {
 			write(connection, this.updateRow, updated, false);
 		}
 		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds), joined);
+		return omitted;
 	}
 
 	private static Object[] updateValues(LockRow row) {
@@ -236,9 +262,6 @@ public final class LockTables {
 	 * Inserts the rows with one statement. An error or the count reveals a duplicate.
 	 */
 	private void insertAndCount(Connection connection, List<LockRow> rows, int timeoutSeconds) throws SQLException {
-		if (rows.isEmpty()) {
-			return;
-		}
 		try (PreparedStatement statement = connection.prepareStatement(insert(rows.size()))) {
 			limit(statement, timeoutSeconds);
 			int at = 1;
@@ -351,11 +374,12 @@ public final class LockTables {
 
 	/**
 	 * Finds the reservations for an instance among keys, of the lock or of a share.
-	 * @param ahead receives, for each entry of the instance in the waiter table, the
-	 * number of entries before it
+	 * @param fair whether the instance may wait for a fair lock
+	 * @param ahead receives, for each entry of the instance in the waiter table and its
+	 * first entry for each fair lock, the number of entries before it
 	 */
-	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, IntConsumer ahead)
-			throws SQLException {
+	public Set<Reservation> reservations(Connection connection, String instance, List<String> keys, boolean fair,
+			IntConsumer ahead) throws SQLException {
 		String hint = " " + this.dialect.sql().pollHint();
 		String own = hint + " WHERE lock_key IN " + this.names.placeholders(keys) + " AND instance = ?";
 		String sql = "SELECT lock_key, attempt, -1 FROM " + this.names.locks() + own
@@ -363,10 +387,18 @@ public final class LockTables {
 				+ " AND claim_state = 'R' UNION ALL SELECT lock_key, attempt, (SELECT COUNT(*) FROM "
 				+ this.names.waiters() + " a" + hint + " WHERE a.lock_key = w.lock_key AND a.since < w.since) FROM "
 				+ this.names.waiters() + " w" + own;
+		if (fair) {
+			// A caller can leave a fair queue sooner than an instance, so a limit
+			// applies.
+			sql += " UNION ALL SELECT lock_key, NULL, (SELECT CASE WHEN COUNT(*) < 3 THEN COUNT(*) ELSE 3 END FROM "
+					+ this.names.claims() + " a" + hint + " WHERE a.lock_key = f.lock_key AND a.since < f.since)"
+					+ " FROM (SELECT lock_key, MIN(since) AS since FROM " + this.names.claims() + own
+					+ " AND claim_kind = 'F' GROUP BY lock_key) f";
+		}
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = query(connection, sql)) {
 			int next = 1;
-			for (int table = 0; table < 3; table++) {
+			for (int table = 0; table < (fair ? 4 : 3); table++) {
 				next = bind(statement, next, keys);
 				statement.setString(next++, instance);
 			}

@@ -13,8 +13,12 @@ import io.distributedlock.store.jdbc.row.LockRow;
 
 /**
  * Reads with one statement after the other, as all databases can.
+ *
+ * @param tables the lock tables
+ * @param skipLocked whether {@code SKIP LOCKED} is known to work
+ * @param joinsQueries whether one query of MySQL or MariaDB reads all but the locked rows
  */
-record PlainReader(LockTables tables, SkipLockedCheck skipLocked) implements LockReader {
+record PlainReader(LockTables tables, SkipLockedCheck skipLocked, boolean joinsQueries) implements LockReader {
 
 	@Override
 	public List<String> check() {
@@ -22,42 +26,56 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked) implements Loc
 	}
 
 	@Override
+	public void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
+		this.tables.rows(session.connection(), List.of(key), false, limit(session.connection(), 1, timeoutMillis));
+	}
+
+	@Override
 	public Reading read(Session session, List<String> keys, boolean mayWait, long timeoutMillis) throws SQLException {
 		Connection connection = session.connection();
 		boolean wait = mayWait && !session.isReserve();
-		SqlDialect dialect = this.tables.dialect().sql();
-		dialect.limitTransaction(connection, keys.size(), timeoutMillis);
-		int seconds = dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
+		int seconds = limit(connection, keys.size(), timeoutMillis);
 		Map<String, LockRow> rows = this.tables.rows(connection, keys, !wait, seconds);
 		if (!wait && !rows.isEmpty() && !this.skipLocked.hasPassed()) {
 			// This query waits only if the previous one has not locked the rows.
 			rows = this.tables.rows(connection, List.copyOf(rows.keySet()), false, seconds);
 		}
-		Set<String> locked = wait ? Set.of() : locked(connection, keys, rows);
-		if (mayWait && !locked.isEmpty()) {
+		Reading reading = readRest(connection, rows, wait ? List.of() : keys);
+		if (mayWait && !reading.locked().isEmpty()) {
 			throw new SQLException("The row of " + keys.get(0) + " is locked", "55P03");
 		}
-		long sent = System.nanoTime();
-		long now = this.tables.now(connection, true);
+		return reading;
+	}
+
+	/** Returns the timeout in seconds for a query that locks rows, or 0 for none. */
+	private int limit(Connection connection, int rows, long timeoutMillis) throws SQLException {
+		SqlDialect dialect = this.tables.dialect().sql();
+		dialect.limitTransaction(connection, rows, timeoutMillis);
+		return dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
+	}
+
+	private Reading readRest(Connection connection, Map<String, LockRow> rows, List<String> skippable)
+			throws SQLException {
+		List<String> missing = skippable.stream().filter((key) -> !rows.containsKey(key)).toList();
 		List<String> waited = rows.values().stream().filter((row) -> row.read().wasWaited()).map(LockRow::key).toList();
-		if (!waited.isEmpty()) {
-			this.tables.claims().readQueues(connection, rows, waited);
-		}
 		List<String> claimed = rows.values()
 			.stream()
 			.filter((row) -> row.read().mayHaveClaims())
 			.map(LockRow::key)
 			.toList();
+		if (this.joinsQueries && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
+			return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
+		}
+		Set<String> locked = missing.isEmpty() ? Set.of() : this.tables.stored(connection, missing);
+		long sent = System.nanoTime();
+		long now = this.tables.now(connection, true);
+		if (!waited.isEmpty()) {
+			this.tables.claims().readQueues(connection, rows, waited);
+		}
 		if (!claimed.isEmpty()) {
 			this.tables.claims().readClaims(connection, rows, claimed);
 		}
 		return new Reading(new LinkedHashMap<>(rows), locked, now, sent);
-	}
-
-	private Set<String> locked(Connection connection, List<String> keys, Map<String, LockRow> rows)
-			throws SQLException {
-		List<String> missing = keys.stream().filter((key) -> !rows.containsKey(key)).toList();
-		return missing.isEmpty() ? Set.of() : this.tables.stored(connection, missing);
 	}
 
 }

@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.sql;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,26 +74,35 @@ public final class Snapshots {
 		List<Map.Entry<String, Claim>> claims = new ArrayList<>();
 		long now = 0;
 		while (result.next()) {
-			String key = result.getString("lock_key");
-			String kind = result.getString("kind");
-			String state = result.getString("entry_state");
-			String attempt = result.getString("attempt");
-			String instance = result.getString("instance");
-			long token = result.getLong("token");
-			long since = result.getLong("since");
-			long expiresAt = result.getLong("expires_at");
-			int permits = result.getInt("permits");
-			if (!kind.equals("L")) {
-				claims.add(Map.entry(key, new Claim(Claim.Kind.of(kind), Claim.State.of(state), instance, attempt,
-						permits, token, since, expiresAt)));
+			if (!result.getString("kind").equals("L")) {
+				claims.add(claim(result));
 			}
 			else if (this.dialect.sql().readOnlyServer(result) == null
 					&& this.lockingServer.isCurrent(this.dialect.sql().server(result), System.nanoTime())) {
 				now = this.dialect.sql().readClock(result);
-				// The last token and "waited" share their columns with those of a claim.
-				rows.put(key, new LockRow(key, state, attempt, instance, token, since, expiresAt, permits));
+				rows.put(result.getString("lock_key"), row(result));
 			}
 		}
+		addClaims(rows, claims);
+		return rows.isEmpty() ? null : new Reading(rows, Set.of(), now, 0);
+	}
+
+	/** The last token and "waited" share their columns with those of a claim. */
+	static LockRow row(ResultSet result) throws SQLException {
+		return new LockRow(result.getString("lock_key"), result.getString("entry_state"), result.getString("attempt"),
+				result.getString("instance"), result.getLong("token"), result.getLong("since"),
+				result.getLong("expires_at"), result.getInt("permits"));
+	}
+
+	static Map.Entry<String, Claim> claim(ResultSet result) throws SQLException {
+		return Map.entry(result.getString("lock_key"),
+				new Claim(Claim.Kind.of(result.getString("kind")), Claim.State.of(result.getString("entry_state")),
+						result.getString("instance"), result.getString("attempt"), result.getInt("permits"),
+						result.getLong("token"), result.getLong("since"), result.getLong("expires_at")));
+	}
+
+	static void addClaims(Map<String, LockRow> rows, List<Map.Entry<String, Claim>> claims) {
+		claims.sort(Comparator.comparingLong((claim) -> claim.getValue().since()));
 		for (Map.Entry<String, Claim> claim : claims) {
 			LockRow row = rows.get(claim.getKey());
 			// Entries that the lock's row does not announce have ended (rule D2).
@@ -101,7 +111,6 @@ public final class Snapshots {
 				row.add(claim.getValue());
 			}
 		}
-		return rows.isEmpty() ? null : new Reading(rows, Set.of(), now, 0);
 	}
 
 	/**

@@ -81,7 +81,7 @@ class WaitingOperationsTests {
 		}
 		this.waiting.add(Lane.ACQUIRE, many(10).subList(2, 10));
 		assertThat(this.waiting.take(Duration.ZERO).operations()).isEmpty();
-		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1)));
+		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1), false));
 		assertThat(take().operations()).hasSize(8);
 	}
 
@@ -118,28 +118,45 @@ class WaitingOperationsTests {
 	}
 
 	@Test
-	void skippedOperationJoinsOtherLocksFiveTimesAndThenOnlyItsOwnLock() throws Exception {
-		Operation<?> skipped = operation("a");
-		for (int i = 0; i < 5; i++) {
-			skipped.markSkipped();
-			this.waiting.add(Lane.LOOK, List.of(skipped, operation("b")));
-			Batch batch = take();
-			assertThat(batch.operations()).hasSize(2);
-			this.waiting.ended(batch);
-		}
-		skipped.markSkipped();
-		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped, operation("c")));
-		assertThat(take().operations()).extracting(Operation::id).containsExactly("b", "c");
-		this.waiting.add(Lane.LOOK, List.of(operation("d"), operation("a")));
-		assertThat(take().operations()).extracting(Operation::id).containsExactly("a", "a");
+	void skippedOperationWaitsOnlyWithItsOwnLockUnderALightLoad() throws Exception {
+		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped("a", 1), operation("a")));
+		Batch batch = take();
+		assertThat(batch.operations()).extracting(Operation::id).containsExactly("a", "a");
+		assertThat(batch.grows()).isFalse();
+		assertThat(this.waiting.take(Duration.ZERO).operations()).extracting(Operation::id).containsExactly("b");
 	}
 
 	@Test
-	void skippedOperationWithLittleTimeWaitsForItsRow() {
-		Operation<?> operation = new Operations.Inspect(LockKey.of("a"), "jdbc", System.nanoTime() + 1000);
-		await().until(operation::isLate);
-		operation.markSkipped();
-		assertThat(operation.waitsForRow()).isTrue();
+	void mostUrgentSkippedOperationTakesTheOthersOnceItHasItsRow() throws Exception {
+		Operation<?> urgent = skipped("z", 1);
+		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1), urgent));
+		Batch batch = take();
+		assertThat(batch).isEqualTo(new Batch(Lane.LOOK, List.of(urgent), true));
+		this.waiting.grow(batch);
+		assertThat(batch.operations()).extracting(Operation::id).hasSize(12).isSorted();
+		this.waiting.ended(batch);
+		this.waiting.add(Lane.LOOK, many(10));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(10);
+	}
+
+	@Test
+	void batchGrowsOnlyToItsLimitWithTenTimesTheOperations() throws Exception {
+		this.waiting.add(Lane.LOOK, many(640));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		Batch batch = take();
+		this.waiting.grow(batch);
+		assertThat(batch.operations()).hasSize(64);
+	}
+
+	@Test
+	void operationThatWasSkippedTwiceDoesNotWaitForTheNextSharedBatch() throws Exception {
+		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		take();
+		Operation<?> twice = skipped("b", 2);
+		this.waiting.add(Lane.LOOK, List.of(twice));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).containsExactly(twice);
 	}
 
 	@Test
@@ -148,7 +165,7 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(request));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request)));
+		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request), false));
 		this.waiting.add(Lane.SHARES, many(10));
 		assertThat(take().operations()).hasSize(10);
 	}
@@ -173,42 +190,36 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(operation("a")));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release)));
+		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release), false));
 	}
 
 	@Test
-	void blockedTransactionDelaysTheNextBatchOnlyForALimitedTime() throws Exception {
-		this.waiting.add(Lane.LOOK, many(10));
-		Batch blocked = take();
-		CompletableFuture<Batch> next = idleThread();
+	void batchThatWaitsForItsRowDelaysTheNextOneOnlyForALimitedTime() throws Exception {
 		long start = System.nanoTime();
-		this.waiting.gatherDuring(blocked);
-		this.waiting.add(Lane.LOOK, List.of(operation("a")));
-		assertThat(next.get(5, TimeUnit.SECONDS).operations()).hasSize(1);
-		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.LONGEST_GATHERING);
+		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		assertThat(take().grows()).isTrue();
+		assertThat(take().operations()).hasSize(10);
+		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.GATHERING_WHILE_WAITING);
 	}
 
 	@Test
-	void nextBatchDoesNotGatherAfterTheTransactionOrDuringOneForASingleLock() throws Exception {
+	void batchesWithoutSkippedOperationsDelayNoOtherBatch() throws Exception {
 		this.waiting.add(Lane.LOOK, many(10));
-		Batch ended = take();
-		this.waiting.gatherDuring(ended);
-		this.waiting.ended(ended);
-		this.waiting.add(Lane.LOOK, List.of(operation("a"), operation("a")));
-		this.waiting.gatherDuring(take());
-		this.waiting.add(Lane.LOOK, many(10));
-		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(10);
+		take();
+		this.waiting.add(Lane.LOOK, List.of(operation("a")));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(1);
 	}
 
 	@Test
 	void cheapTransactionsAreNeitherDelayedNorJoined() throws Exception {
 		WaitingOperations cheap = new WaitingOperations(4, 1, false);
 		cheap.add(Lane.LOOK, many(10));
-		cheap.gatherDuring(cheap.take(Duration.ZERO));
-		cheap.add(Lane.LOOK, List.of(operation("a"), operation("b")));
-		cheap.add(Lane.SHARES, List.of(operation("a")));
+		cheap.add(Lane.LOOK, List.of(skipped("c", 1)));
+		assertThat(cheap.take(Duration.ZERO).grows()).isFalse();
+		cheap.add(Lane.SHARES, List.of(operation("k0")));
 		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(1);
-		assertThat(cheap.take(Duration.ZERO).operations()).extracting(Operation::id).containsExactly("b");
+		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(9);
 	}
 
 	@Test
@@ -285,6 +296,14 @@ class WaitingOperationsTests {
 			many.add(operation("k" + i));
 		}
 		return many;
+	}
+
+	private static Operation<?> skipped(String name, int times) {
+		Operation<?> operation = operation(name);
+		for (int i = 0; i < times; i++) {
+			operation.markSkipped();
+		}
+		return operation;
 	}
 
 	private static Operation<?> operation(String name) {

@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
+import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
@@ -31,6 +33,7 @@ import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.row.LockRow;
 import io.distributedlock.store.jdbc.row.Rules;
+import io.distributedlock.store.jdbc.row.SharedCommands;
 import io.distributedlock.store.jdbc.sql.LockTables;
 import io.distributedlock.testsupport.CallRoundTrips;
 import io.distributedlock.testsupport.TcpProxy;
@@ -105,10 +108,12 @@ class SharedTransactionTests {
 			for (String table : List.of("distributed_lock", "distributed_lock_waiter", "distributed_lock_claim")) {
 				execute(outside, "SELECT * FROM " + table + " WHERE lock_key = '" + locked.id() + "' FOR UPDATE");
 			}
-			// The first command for the locked row shares its batch with other locks.
-			List<CompletionStage<?>> blocked = new ArrayList<>(first.store
-				.acquireEach(List.of(acquire(locked, AttemptId.random()), acquire(LockKey.of("free"), this.holder))));
-			assertThat(Commands.get(blocked.remove(1))).isInstanceOf(Granted.class);
+			// A rejection needs no write, so it does not wait for the row.
+			assertThat(first.store
+				.acquireEach(List.of(acquire(locked, AttemptId.random()), acquire(LockKey.of("free"), this.holder))))
+				.<Object>map(Commands::get)
+				.hasExactlyElementsOfTypes(Refused.class, Granted.class);
+			List<CompletionStage<?>> blocked = new ArrayList<>();
 			blocked.add(first.store.acquireShared(permit(locked, AttemptId.random())));
 			blocked.add(first.store.releaseShared(release(locked)));
 			for (int count : List.of(2, 8, 64)) {
@@ -116,8 +121,96 @@ class SharedTransactionTests {
 			}
 			assertThat(blocked).noneMatch((reply) -> reply.toCompletableFuture().isDone());
 			outside.rollback();
-			assertThat(Commands.get(blocked.remove(2))).isInstanceOf(Released.class);
+			assertThat(Commands.get(blocked.remove(1))).isInstanceOf(Released.class);
 			assertThat(blocked).allMatch((reply) -> Commands.get(reply) instanceof Refused);
+		}
+	}
+
+	@ParameterizedTest
+	@Tag("gate")
+	@ValueSource(strings = { "mariadb", "mysql" })
+	void snapshotOfASkippedRowGrantsNoLock(String driver) throws SQLException {
+		try (HikariDataSource pool = this.server.pool(driver);
+				Commands commands = commands(pool);
+				Connection outside = pool.getConnection()) {
+			List<LockKey> keys = keys(20);
+			LockKey locked = keys.get(0);
+			expect(Granted.class, keys, (key) -> commands.store.acquire(acquire(key, this.holder)));
+			expect(Released.class, keys, (key) -> commands.store.release(release(key)));
+			outside.setAutoCommit(false);
+			execute(outside, "UPDATE distributed_lock SET lock_state = 'H', attempt = '" + this.waiter
+					+ "', instance = 'other', expires_at = expires_at * 2 WHERE lock_key = '" + locked.id() + "'");
+			List<CompletionStage<AcquireReply>> replies = commands.store
+				.acquireEach(keys.stream().map((key) -> acquire(key, this.holder)).toList());
+			assertThat(replies.subList(1, 20)).allMatch((reply) -> Commands.get(reply) instanceof Granted);
+			// The command waits for its row, and these commands gather behind it.
+			expect(Granted.class, keys(20), (key) -> commands.store.acquire(acquire(key, this.holder)));
+			assertThat(replies.get(0)).isNotDone();
+			outside.commit();
+			assertThat(Commands.get(replies.get(0))).isInstanceOf(Refused.class);
+		}
+	}
+
+	@ParameterizedTest
+	@Tag("gate")
+	@CsvSource({ "mariadb, 1", "mysql, 1", "mysql, 10" })
+	void rowsThatAnotherTransactionInsertedFirstAreOmittedFromAWrite(String driver, int taken) throws SQLException {
+		try (HikariDataSource pool = this.server.pool(driver); Connection connection = pool.getConnection()) {
+			List<LockRow> rows = new ArrayList<>();
+			for (int i = 0; i < taken + 2; i++) {
+				LockRow row = new LockRow("k" + i);
+				row.begin(100, new Rules("y", 1, 1, false));
+				new SharedCommands(row).acquire("ours", PERMITS, TTL, false);
+				row.end();
+				rows.add(row);
+				if (i < taken) {
+					execute(connection,
+							"INSERT INTO distributed_lock VALUES ('k" + i + "', 'H', 'x', 'z', 7, 7, 9, 0)");
+				}
+			}
+			LockTables tables = new LockTables(Dialect.MYSQL, new TableNames(TableNames.DEFAULT), false);
+			assertThat(tables.write(connection, rows, 10))
+				.containsExactlyInAnyOrderElementsOf(rows.stream().limit(taken).map(LockRow::key).toList());
+			assertThat(Pool.run(connection, "SELECT COUNT(*) FROM distributed_lock WHERE attempt = 'x'"))
+				.isEqualTo(String.valueOf(taken));
+			assertThat(Pool.run(connection, "SELECT COUNT(*) FROM distributed_lock_claim")).isEqualTo("2");
+		}
+	}
+
+	@ParameterizedTest
+	@Tag("gate")
+	@ValueSource(strings = { "mariadb", "mysql" })
+	void instancesThatRequestTheSameNewLocksReceiveEachOnce(String driver) {
+		try (HikariDataSource pool = this.server.pool(driver);
+				Commands first = commands(pool);
+				Commands second = commands(pool)) {
+			List<LockKey> keys = keys(640);
+			List<List<CompletionStage<AcquireReply>>> replies = Stream.of(first, second)
+				.map((each) -> each.store
+					.acquireEach(keys.stream().map((key) -> acquire(key, AttemptId.random())).toList()))
+				.toList();
+			for (int i = 0; i < keys.size(); i++) {
+				assertThat(List.of(Commands.get(replies.get(0).get(i)), Commands.get(replies.get(1).get(i))))
+					.filteredOn(Granted.class::isInstance)
+					.hasSize(1);
+			}
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0, 0", "2, 2", "30, 3" })
+	void pollReportsTheLimitedPositionInAFairQueue(int ahead, int reported) throws SQLException {
+		try (HikariDataSource pool = this.server.pool("mysql"); Connection connection = pool.getConnection()) {
+			for (int i = 0; i < ahead + 2; i++) {
+				execute(connection,
+						"INSERT INTO distributed_lock_claim (lock_key, attempt, claim_kind, claim_state, instance,"
+								+ " permits, token, since, expires_at) VALUES ('a', 'x" + i + "', 'F', 'W', '"
+								+ ((i < ahead) ? "other" : "own") + "', 0, 0, " + i + ", 9)");
+			}
+			List<Integer> positions = new ArrayList<>();
+			new LockTables(Dialect.MYSQL, new TableNames(TableNames.DEFAULT), false).reservations(connection, "own",
+					List.of("a", "b"), true, positions::add);
+			assertThat(positions).containsExactly(reported);
 		}
 	}
 
