@@ -220,11 +220,11 @@ final class WaitingOperations {
 		if (track.waiting.isEmpty() || !hasRoom(track)) {
 			return null;
 		}
-		// A skipped operation waits for its row, which must not delay other locks.
+		// A skipped operation waits for its row, but does not overtake older operations.
 		String awaited = track.waiting.stream()
-			.filter((each) -> each.skips() >= (gathers ? MOST_SKIPS : 1) && !each.isDone()
-					&& !this.busy.contains(each.id()))
+			.filter((each) -> (!gathers || each.skips() >= MOST_SKIPS) && !each.isDone() && !this.busy.contains(each.id()))
 			.reduce((a, b) -> (a.deadline() - b.deadline() <= 0) ? a : b)
+			.filter((each) -> each.skips() > 0)
 			.map(Operation::id)
 			.orElse(null);
 		if (gathers && awaited == null) {
@@ -238,7 +238,8 @@ final class WaitingOperations {
 		}
 		this.tracks.get(used).underWay++;
 		Batch next = new Batch(used, batch, grows && !batch.get(0).isAlone());
-		if (next.grows()) {
+		// Several rows that stay locked must not add up their delays.
+		if (next.grows() && this.leading == null) {
 			gatherDuring(next, GATHERING_WHILE_WAITING);
 		}
 		return next;
@@ -269,7 +270,9 @@ final class WaitingOperations {
 		List<Operation<?>> later = new ArrayList<>();
 		Set<String> keys = new HashSet<>();
 		batch.forEach((operation) -> keys.add(operation.id()));
-		while (batch.size() < lane.most() && !queue.isEmpty() && (batch.isEmpty() || !batch.get(0).isAlone())) {
+		// A growing batch is the only one of its instance, so it must absorb a backlog.
+		int most = batch.isEmpty() ? lane.most() : 2 * lane.most();
+		while (batch.size() < most && !queue.isEmpty() && (batch.isEmpty() || !batch.get(0).isAlone())) {
 			Operation<?> operation = queue.remove();
 			if (operation.isDone()) {
 				continue;

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.store.jdbc.database.Session;
 
@@ -22,7 +23,7 @@ public interface LockReader {
 	 */
 	static LockReader of(LockTables tables, boolean severalStatements, boolean joinsQueries,
 			SkipLockedCheck skipLocked) {
-		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables, skipLocked, joinsQueries);
+		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables, skipLocked, new AtomicBoolean(joinsQueries));
 	}
 
 	/**

@@ -6,10 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
+import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.SqlDialect;
 import io.distributedlock.store.jdbc.row.LockRow;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads with one statement after the other, as all databases can.
@@ -18,7 +21,7 @@ import io.distributedlock.store.jdbc.row.LockRow;
  * @param skipLocked whether {@code SKIP LOCKED} is known to work
  * @param joinsQueries whether one query of MySQL or MariaDB reads all but the locked rows
  */
-record PlainReader(LockTables tables, SkipLockedCheck skipLocked, boolean joinsQueries) implements LockReader {
+record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean joinsQueries) implements LockReader {
 
 	@Override
 	public List<String> check() {
@@ -63,8 +66,19 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, boolean joinsQ
 			.filter((row) -> row.read().mayHaveClaims())
 			.map(LockRow::key)
 			.toList();
-		if (this.joinsQueries && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
-			return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
+		if (this.joinsQueries.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
+			try {
+				return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
+			}
+			catch (SQLException ex) {
+				// A firewall can reject the union, as can tables with different collations.
+				JdbcErrors error = JdbcErrors.of(ex, Session.Phase.WORKING);
+				if (error != JdbcErrors.REJECTED && error != JdbcErrors.OTHER) {
+					throw ex;
+				}
+				this.joinsQueries.set(false);
+				LoggerFactory.getLogger(PlainReader.class).debug("The lock tables are read with separate queries", ex);
+			}
 		}
 		Set<String> locked = missing.isEmpty() ? Set.of() : this.tables.stored(connection, missing);
 		long sent = System.nanoTime();

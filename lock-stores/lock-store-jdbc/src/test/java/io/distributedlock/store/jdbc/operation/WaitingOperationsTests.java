@@ -119,11 +119,19 @@ class WaitingOperationsTests {
 
 	@Test
 	void skippedOperationWaitsOnlyWithItsOwnLockUnderALightLoad() throws Exception {
-		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped("a", 1), operation("a")));
+		Operation<?> skipped = skipped("a", 1);
+		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped, operation("a")));
 		Batch batch = take();
 		assertThat(batch.operations()).extracting(Operation::id).containsExactly("a", "a");
 		assertThat(batch.grows()).isFalse();
 		assertThat(this.waiting.take(Duration.ZERO).operations()).extracting(Operation::id).containsExactly("b");
+	}
+
+	@Test
+	void skippedOperationDoesNotOvertakeOlderOnes() throws Exception {
+		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		assertThat(take().operations()).hasSize(11);
 	}
 
 	@Test
@@ -142,17 +150,17 @@ class WaitingOperationsTests {
 
 	@Test
 	void batchGrowsOnlyToItsLimitWithTenTimesTheOperations() throws Exception {
-		this.waiting.add(Lane.LOOK, many(640));
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		this.waiting.add(Lane.LOOK, many(1280));
 		Batch batch = take();
 		this.waiting.grow(batch);
-		assertThat(batch.operations()).hasSize(64);
+		assertThat(batch.operations()).hasSize(128);
 	}
 
 	@Test
 	void operationThatWasSkippedTwiceDoesNotWaitForTheNextSharedBatch() throws Exception {
-		this.waiting.add(Lane.LOOK, many(10));
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		this.waiting.add(Lane.LOOK, many(10));
 		take();
 		Operation<?> twice = skipped("b", 2);
 		this.waiting.add(Lane.LOOK, List.of(twice));
@@ -196,8 +204,8 @@ class WaitingOperationsTests {
 	@Test
 	void batchThatWaitsForItsRowDelaysTheNextOneOnlyForALimitedTime() throws Exception {
 		long start = System.nanoTime();
-		this.waiting.add(Lane.LOOK, many(10));
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		this.waiting.add(Lane.LOOK, many(10));
 		assertThat(take().grows()).isTrue();
 		assertThat(take().operations()).hasSize(10);
 		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.GATHERING_WHILE_WAITING);
@@ -214,8 +222,8 @@ class WaitingOperationsTests {
 	@Test
 	void cheapTransactionsAreNeitherDelayedNorJoined() throws Exception {
 		WaitingOperations cheap = new WaitingOperations(4, 1, false);
-		cheap.add(Lane.LOOK, many(10));
 		cheap.add(Lane.LOOK, List.of(skipped("c", 1)));
+		cheap.add(Lane.LOOK, many(10));
 		assertThat(cheap.take(Duration.ZERO).grows()).isFalse();
 		cheap.add(Lane.SHARES, List.of(operation("k0")));
 		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(1);

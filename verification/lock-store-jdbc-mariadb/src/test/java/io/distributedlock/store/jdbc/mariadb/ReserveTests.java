@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -171,6 +172,8 @@ class ReserveTests {
 				catch (SQLException | StoreException ex) {
 					inARow.set(0);
 				}
+				// HikariCP lets a thread that borrows again immediately overtake the queue.
+				LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
 			}
 			return null;
 		});

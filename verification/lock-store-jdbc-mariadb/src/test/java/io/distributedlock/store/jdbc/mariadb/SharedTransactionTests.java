@@ -216,6 +216,20 @@ class SharedTransactionTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "mariadb", "mysql" })
+	void tablesWithDifferentCollationsAreReadSeparately(String driver) throws SQLException {
+		try (HikariDataSource pool = this.server.pool(driver); Connection connection = pool.getConnection()) {
+			execute(connection, "ALTER TABLE distributed_lock CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci");
+			execute(connection, "ALTER TABLE distributed_lock_claim CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci");
+			try (Commands commands = commands(pool)) {
+				List<LockKey> keys = keys(20);
+				expect(Granted.class, keys, (key) -> commands.store.acquireShared(permit(key, this.holder)));
+				expect(Released.class, keys, (key) -> commands.store.releaseShared(release(key)));
+			}
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "mariadb", "mysql" })
 	void addedColumnsKeepTheirValues(String driver) throws Exception {
 		try (HikariDataSource pool = this.server.pool(driver); Connection connection = pool.getConnection()) {
 			List<String> tables = List.of("distributed_lock", "distributed_lock_claim");
