@@ -45,6 +45,9 @@ final class WaitingOperations {
 	/** The limit once the batch has its row. A busy database can need that long. */
 	static final long GATHERING_WHILE_RUNNING = Duration.ofMillis(250).toNanos();
 
+	/** With fewer locks in use, concurrent transactions are faster than gathering. */
+	private static final int BACKLOG = 16;
+
 	/** After this many skips, an operation no longer waits for the next shared batch. */
 	private static final int MOST_SKIPS = 2;
 
@@ -104,11 +107,12 @@ final class WaitingOperations {
 	 * end of a batch creates room, and its thread then checks all lanes.
 	 */
 	private boolean hasRoom(Track track) {
-		return track.underWay < track.window || (track.underWay < this.parallelism - 1 && isLightLoad(track));
+		return track.underWay < track.window || (track.underWay < this.parallelism - 1
+				&& this.busy.size() + track.waiting.size() <= this.parallelism);
 	}
 
-	private boolean isLightLoad(Track track) {
-		return this.busy.size() + track.waiting.size() <= this.parallelism;
+	private boolean hasBacklog() {
+		return this.busy.size() + this.tracks.get(Lane.LOOK).waiting.size() > BACKLOG;
 	}
 
 	/**
@@ -125,8 +129,7 @@ final class WaitingOperations {
 	 * affect {@link #hasRoom}, so an idle thread is woken and waits for this time.
 	 */
 	private long gathering() {
-		return (this.leading == null || isLightLoad(this.tracks.get(Lane.LOOK))) ? 0
-				: this.gatherUntil - System.nanoTime();
+		return (this.leading != null && hasBacklog()) ? this.gatherUntil - System.nanoTime() : 0;
 	}
 
 	/**
@@ -230,7 +233,7 @@ final class WaitingOperations {
 		if (gathers && awaited == null) {
 			return null;
 		}
-		boolean grows = awaited != null && !gathers && this.savesTransactions && !isLightLoad(track);
+		boolean grows = awaited != null && !gathers && this.savesTransactions && hasBacklog();
 		List<Operation<?>> batch = new ArrayList<>();
 		Lane used = fill(batch, lane, awaited);
 		if (batch.isEmpty()) {

@@ -118,7 +118,7 @@ class WaitingOperationsTests {
 	}
 
 	@Test
-	void skippedOperationWaitsOnlyWithItsOwnLockUnderALightLoad() throws Exception {
+	void skippedOperationWaitsOnlyWithItsOwnLockWithoutABacklog() throws Exception {
 		Operation<?> skipped = skipped("a", 1);
 		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped, operation("a")));
 		Batch batch = take();
@@ -137,15 +137,15 @@ class WaitingOperationsTests {
 	@Test
 	void mostUrgentSkippedOperationTakesTheOthersOnceItHasItsRow() throws Exception {
 		Operation<?> urgent = skipped("z", 1);
-		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, many(20));
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1), urgent));
 		Batch batch = take();
 		assertThat(batch).isEqualTo(new Batch(Lane.LOOK, List.of(urgent), true));
 		this.waiting.grow(batch);
-		assertThat(batch.operations()).extracting(Operation::id).hasSize(12).isSorted();
+		assertThat(batch.operations()).extracting(Operation::id).hasSize(22).isSorted();
 		this.waiting.ended(batch);
-		this.waiting.add(Lane.LOOK, many(10));
-		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(10);
+		this.waiting.add(Lane.LOOK, many(20));
+		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(20);
 	}
 
 	@Test
@@ -160,7 +160,7 @@ class WaitingOperationsTests {
 	@Test
 	void operationThatWasSkippedTwiceDoesNotWaitForTheNextSharedBatch() throws Exception {
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
-		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, many(20));
 		take();
 		Operation<?> twice = skipped("b", 2);
 		this.waiting.add(Lane.LOOK, List.of(twice));
@@ -205,15 +205,15 @@ class WaitingOperationsTests {
 	void batchThatWaitsForItsRowDelaysTheNextOneOnlyForALimitedTime() throws Exception {
 		long start = System.nanoTime();
 		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
-		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, many(20));
 		assertThat(take().grows()).isTrue();
-		assertThat(take().operations()).hasSize(10);
+		assertThat(take().operations()).hasSize(20);
 		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.GATHERING_WHILE_WAITING);
 	}
 
 	@Test
 	void batchesWithoutSkippedOperationsDelayNoOtherBatch() throws Exception {
-		this.waiting.add(Lane.LOOK, many(10));
+		this.waiting.add(Lane.LOOK, many(20));
 		take();
 		this.waiting.add(Lane.LOOK, List.of(operation("a")));
 		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(1);
@@ -223,11 +223,11 @@ class WaitingOperationsTests {
 	void cheapTransactionsAreNeitherDelayedNorJoined() throws Exception {
 		WaitingOperations cheap = new WaitingOperations(4, 1, false);
 		cheap.add(Lane.LOOK, List.of(skipped("c", 1)));
-		cheap.add(Lane.LOOK, many(10));
+		cheap.add(Lane.LOOK, many(20));
 		assertThat(cheap.take(Duration.ZERO).grows()).isFalse();
 		cheap.add(Lane.SHARES, List.of(operation("k0")));
 		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(1);
-		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(9);
+		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(19);
 	}
 
 	@Test
