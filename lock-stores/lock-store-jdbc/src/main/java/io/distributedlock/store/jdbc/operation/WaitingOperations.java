@@ -225,7 +225,8 @@ final class WaitingOperations {
 		}
 		// A skipped operation waits for its row, but does not overtake older operations.
 		String awaited = track.waiting.stream()
-			.filter((each) -> (!gathers || each.skips() >= MOST_SKIPS) && !each.isDone() && !this.busy.contains(each.id()))
+			.filter((each) -> (!gathers || each.skips() >= MOST_SKIPS) && !each.isDone()
+					&& !this.busy.contains(each.id()))
 			.reduce((a, b) -> (a.deadline() - b.deadline() <= 0) ? a : b)
 			.filter((each) -> each.skips() > 0)
 			.map(Operation::id)

@@ -159,7 +159,7 @@ public final class Messages implements AutoCloseable {
 			if (message != null && this.outgoing.size() < MOST) {
 				this.outgoing.add(message);
 			}
-			// Under contention, waits begin all the time, and one rhythm serves them all.
+			// Under contention, a poll for each new wait would load the database.
 			if (message == null && this.thread != null && this.polling) {
 				return;
 			}

@@ -23,7 +23,8 @@ public interface LockReader {
 	 */
 	static LockReader of(LockTables tables, boolean severalStatements, boolean joinsQueries,
 			SkipLockedCheck skipLocked) {
-		return severalStatements ? new PostgresReader(tables) : new PlainReader(tables, skipLocked, new AtomicBoolean(joinsQueries));
+		return severalStatements ? new PostgresReader(tables)
+				: new PlainReader(tables, skipLocked, new AtomicBoolean(joinsQueries));
 	}
 
 	/**

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param tables the lock tables
  * @param skipLocked whether {@code SKIP LOCKED} is known to work
- * @param joinsQueries whether one query of MySQL or MariaDB reads all but the locked rows
+ * @param joinsQueries whether one query of MySQL or MariaDB reads the other data
  */
 record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean joinsQueries) implements LockReader {
 
@@ -71,7 +71,8 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 				return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
 			}
 			catch (SQLException ex) {
-				// A firewall can reject the union, as can tables with different collations.
+				// A firewall can reject the union, as can tables with different
+				// collations.
 				JdbcErrors error = JdbcErrors.of(ex, Session.Phase.WORKING);
 				if (error != JdbcErrors.REJECTED && error != JdbcErrors.OTHER) {
 					throw ex;

@@ -172,7 +172,8 @@ class ReserveTests {
 				catch (SQLException | StoreException ex) {
 					inARow.set(0);
 				}
-				// HikariCP lets a thread that borrows again immediately overtake the queue.
+				// HikariCP lets a thread that borrows again immediately overtake the
+				// queue.
 				LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
 			}
 			return null;

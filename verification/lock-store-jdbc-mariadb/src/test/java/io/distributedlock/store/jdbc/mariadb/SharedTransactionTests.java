@@ -218,8 +218,10 @@ class SharedTransactionTests {
 	@ValueSource(strings = { "mariadb", "mysql" })
 	void tablesWithDifferentCollationsAreReadSeparately(String driver) throws SQLException {
 		try (HikariDataSource pool = this.server.pool(driver); Connection connection = pool.getConnection()) {
-			execute(connection, "ALTER TABLE distributed_lock CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci");
-			execute(connection, "ALTER TABLE distributed_lock_claim CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci");
+			execute(connection,
+					"ALTER TABLE distributed_lock CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci");
+			execute(connection,
+					"ALTER TABLE distributed_lock_claim CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci");
 			try (Commands commands = commands(pool)) {
 				List<LockKey> keys = keys(20);
 				expect(Granted.class, keys, (key) -> commands.store.acquireShared(permit(key, this.holder)));
