@@ -11,8 +11,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Auto-configurations whose names sort after those of this library.
@@ -75,6 +77,34 @@ public final class Starters {
 		@ConditionalOnMissingBean(LockRegistry.class)
 		LockRegistry<?> earlierRegistry() {
 			return new DefaultLockRegistry();
+		}
+
+	}
+
+	@AutoConfiguration
+	public static class Named {
+
+		@Bean
+		@ConditionalOnMissingBean(name = "aggregatorRegistry")
+		LockRegistry<?> aggregatorRegistry() {
+			return new DefaultLockRegistry();
+		}
+
+	}
+
+	@AutoConfiguration
+	public static class Indirect {
+
+		@Bean
+		@Lazy
+		JdbcTemplate lockTable(DataSource source) {
+			return new JdbcTemplate(source);
+		}
+
+		@Bean
+		@ConditionalOnMissingBean
+		LockProvider tableProvider(JdbcTemplate table) {
+			return (configuration) -> Optional.empty();
 		}
 
 	}

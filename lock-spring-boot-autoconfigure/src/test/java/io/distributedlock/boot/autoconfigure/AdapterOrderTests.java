@@ -19,8 +19,11 @@ import io.distributedlock.otherstarter.Starters.Consumer;
 import io.distributedlock.otherstarter.Starters.Defaults;
 import io.distributedlock.otherstarter.Starters.Earlier;
 import io.distributedlock.otherstarter.Starters.Importer;
+import io.distributedlock.otherstarter.Starters.Indirect;
 import io.distributedlock.otherstarter.Starters.Local;
+import io.distributedlock.otherstarter.Starters.Named;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
+import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
@@ -133,6 +137,25 @@ class AdapterOrderTests {
 	}
 
 	@Test
+	void namedRegistryOfAStarterExistsAlongsideTheAdapter() {
+		withStarters(Named.class).run((context) -> assertThat(context).getBeanNames(LockRegistry.class)
+			.containsExactlyInAnyOrder("aggregatorRegistry", "distributedLockRegistry"));
+	}
+
+	@Test
+	void adapterReplacesADefaultWhoseDependencyLacksABean() {
+		withStarters(Indirect.class).run((context) -> assertThat(context).getBean(LockProvider.class)
+			.isInstanceOf(DistributedLockProvider.class));
+	}
+
+	@Test
+	void postProcessorReceivesTheAdapterThatReplacesADefault() {
+		withStarters(Defaults.class).withBean(ProviderUser.class)
+			.run((context) -> assertThat(context.getBean(ProviderUser.class).provider())
+				.isInstanceOf(DistributedLockProvider.class));
+	}
+
+	@Test
 	void localRegistryOfTheApplicationStays() {
 		this.runner.withUserConfiguration(Defaults.class)
 			.withBean(DataSource.class, DriverManagerDataSource::new)
@@ -172,6 +195,9 @@ class AdapterOrderTests {
 			.filter((i) -> matches[i])
 			.mapToObj((i) -> ClassUtils.resolveClassName(names[i], null))
 			.toArray(Class<?>[]::new)));
+	}
+
+	record ProviderUser(LockProvider provider) implements BeanPostProcessor {
 	}
 
 	@AutoConfiguration

@@ -11,6 +11,7 @@ import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -25,13 +26,14 @@ import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.PriorityOrdered;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /**
  * Substitutes an adapter for the default bean of a later auto-configuration, if that bean
  * cannot be created or does not exclude other instances.
  */
-public final class AdapterFallback implements InstantiationAwareBeanPostProcessor {
+public final class AdapterFallback implements InstantiationAwareBeanPostProcessor, PriorityOrdered {
 
 	/** The class of the registry that excludes only the threads of one instance. */
 	public static final String LOCAL_REGISTRY = "org.springframework.integration.support.locks.DefaultLockRegistry";
@@ -55,23 +57,32 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 		this.lockName = lockName;
 	}
 
+	/** An application's post-processor can depend on the bean. */
+	@Override
+	public int getOrder() {
+		return LOWEST_PRECEDENCE;
+	}
+
 	@Override
 	public @Nullable Object postProcessBeforeInstantiation(Class<?> beanClass, String name) {
 		Method method = findDefault(name);
 		for (int i = 0; method != null && i < method.getParameterCount(); i++) {
 			DependencyDescriptor parameter = new DependencyDescriptor(new MethodParameter(method, i), true);
 			Class<?> needed = parameter.getDependencyType();
-			// These parameters are never missing, and resolving them would create beans.
+			// Resolving these parameters here would create their objects twice.
 			if (needed.isArray() || needed.getName().startsWith("java.") || parameter.getAnnotation(Value.class) != null
 					|| Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(this.beans, needed))
-						.anyMatch((bean) -> this.beans.isAutowireCandidate(bean, parameter))) {
+						.anyMatch((bean) -> !this.beans.isSingleton(bean))) {
 				continue;
 			}
 			try {
 				this.beans.resolveDependency(parameter, name);
 			}
-			catch (NoSuchBeanDefinitionException ex) {
-				return substitute(name, "lacks a bean of type " + needed.getName());
+			catch (BeansException ex) {
+				if (!ex.contains(NoSuchBeanDefinitionException.class)) {
+					throw ex;
+				}
+				return substitute(name, "cannot obtain its " + needed.getName());
 			}
 		}
 		return null;

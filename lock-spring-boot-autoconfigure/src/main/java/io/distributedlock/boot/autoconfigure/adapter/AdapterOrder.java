@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
 import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.type.AnnotationMetadata;
@@ -57,6 +58,7 @@ final class AdapterOrder implements AutoConfigurationImportFilter {
 						.getAnnotationMetadata();
 					if (source.getAnnotatedMethods(Bean.class.getName())
 						.stream()
+						.filter((method) -> !isNamedRegistry(method))
 						.map(MethodMetadata::getReturnTypeName)
 						.anyMatch((bean) -> ClassUtils.isPresent(bean, null)
 								&& type.isAssignableFrom(ClassUtils.resolveClassName(bean, null)))) {
@@ -73,6 +75,14 @@ final class AdapterOrder implements AutoConfigurationImportFilter {
 			}
 		}
 		return false;
+	}
+
+	/** A registry that depends only on its name is meant to exist alongside others. */
+	private static boolean isNamedRegistry(MethodMetadata method) {
+		return method.getReturnTypeName().endsWith("LockRegistry") && method.getAnnotations()
+			.stream(ConditionalOnMissingBean.class)
+			.anyMatch((condition) -> !condition.hasDefaultValue("name") && condition.hasDefaultValue("value")
+					&& condition.hasDefaultValue("type"));
 	}
 
 	@AutoConfiguration(afterName = "io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration")
