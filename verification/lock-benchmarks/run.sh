@@ -41,7 +41,7 @@
 #   --store NAME               redis (default), or postgres for locks on the application's pool
 #   --rounds N                 the measured rounds (default: 9)
 #   --turn MILLISECONDS        the time in which a contender begins new requests (default: 1000)
-#   --warm-up SECONDS          the warm-up of all contenders together (default: 180)
+#   --warm-up SECONDS          the longest warm-up of all contenders together (default: 900)
 set -eu
 module=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=${module%/*/*}

@@ -49,6 +49,12 @@ public final class ShopDriver {
 
 	private static final Duration WARM_UP_TURN = Duration.ofMillis(500);
 
+	/** The compilers work in bursts, so a shorter period would end the warm-up early. */
+	private static final Duration IDLE_PERIOD = Duration.ofSeconds(30);
+
+	/** The share of that period below which the compilers count as idle. */
+	private static final double COMPILER_SHARE = 0.02;
+
 	private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
 
 	private static final String SCHEMA = """
@@ -144,14 +150,27 @@ public final class ShopDriver {
 	}
 
 	private void warmUp() throws IOException, InterruptedException {
-		System.out.println("Warm-up of " + this.options.common().warmUp().toSeconds() + " s");
 		List<ShopScenario> scenarios = this.options.scenarios();
-		long end = System.nanoTime() + this.options.common().warmUp().toNanos();
-		for (int i = 0; System.nanoTime() - end < 0; i++) {
+		long start = System.nanoTime();
+		long nanos = 0;
+		long compilerMillis = 0;
+		for (int i = 0; System.nanoTime() - start < this.options.common().warmUp().toNanos(); i++) {
 			ShopScenario scenario = scenarios.get(i % scenarios.size());
 			for (Contender contender : ShopScenario.GROWTH.contains(scenario) ? List.of(OURS)
 					: this.options.contenders()) {
-				turn(scenario.forWarmUp(), contender, WARM_UP_TURN);
+				Sample sample = turn(scenario.forWarmUp(), contender, WARM_UP_TURN);
+				nanos += sample.nanos();
+				compilerMillis += sample.compilerMillis();
+			}
+			if (nanos >= IDLE_PERIOD.toNanos()) {
+				double share = compilerMillis * 1e6 / nanos;
+				System.out.printf("Warm-up after %.0f s: JIT %.1f %%%n", (System.nanoTime() - start) / 1e9,
+						share * 100);
+				if (share < COMPILER_SHARE) {
+					return;
+				}
+				nanos = 0;
+				compilerMillis = 0;
 			}
 		}
 	}

@@ -50,7 +50,7 @@ public record ShopOptions(boolean database, List<ShopScenario> scenarios, List<C
 				? Stream.concat(ShopScenario.COMPARED.stream(), ShopScenario.GROWTH.stream()).toList()
 				: ShopScenario.COMPARED;
 		Options common = new Options(List.of(), Duration.ofMillis(Options.number(values, "--turn", 1000, 1)),
-				Duration.ofSeconds(Options.number(values, "--warm-up", 180, 0)), Options.roundTrip(values),
+				Duration.ofSeconds(Options.number(values, "--warm-up", 900, 0)), Options.roundTrip(values),
 				(release != null) ? Path.of(release).toAbsolutePath().normalize() : null,
 				Options.split(values, "--jvm", " +"),
 				Path.of(values.getOrDefault("--out", defaultOut.toString())).toAbsolutePath());

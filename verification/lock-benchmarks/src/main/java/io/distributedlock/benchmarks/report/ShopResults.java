@@ -57,7 +57,7 @@ public record ShopResults(Environment environment, List<Sample> samples) {
 		Files.writeString(page, DocsPage.replace(Files.readString(page), database ? "database-shop" : "shop",
 				Report.markdown(rows, 1, false)));
 		DocsPage.writeSections(tables, DocsPage.TABLES_INTRODUCTION,
-				List.of("\n## A shop with JPA%s\n\n%s- Commit `%s`, warm-up of %d s\n".formatted(
+				List.of("\n## A shop with JPA%s\n\n%s- Commit `%s`, warm-up limit of %d s\n".formatted(
 						database ? " and the database store" : "", table(), this.environment.commit(),
 						this.environment.warmUpSeconds())));
 	}
