@@ -61,6 +61,7 @@ public interface FleetInstance {
 		return switch (library) {
 			case OURS, RELEASE -> new OurClient(library, endpoint);
 			case REDISSON -> RedissonLocks.forFleet(endpoint);
+			case CURATOR -> CuratorLocks.forFleet(endpoint);
 			case NATIVE -> new DatabaseLocks(endpoint);
 			case SPRING_INTEGRATION -> {
 				LockRegistry<?> registry = PeerClients.registry(endpoint);

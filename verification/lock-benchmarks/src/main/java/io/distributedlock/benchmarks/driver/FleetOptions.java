@@ -70,6 +70,7 @@ public record FleetOptions(Group store, List<FleetScenario> scenarios, List<Flee
 	private static boolean supports(Library library, Group store) {
 		return switch (library) {
 			case REDISSON -> store == Group.REDIS;
+			case CURATOR -> store == Group.ZOOKEEPER;
 			case NATIVE -> store.isDatabase();
 			case SPRING_INTEGRATION -> store == Group.REDIS || store.isDatabase();
 			default -> true;

@@ -20,7 +20,8 @@ public record FleetContender(List<Library> libraries, FleetLock kind) {
 			of(FleetLock.FAIR, Library.OURS, Library.RELEASE), of(FleetLock.SEMAPHORE, Library.OURS, Library.RELEASE),
 			of(FleetLock.ORDINARY, Library.REDISSON), of(FleetLock.FAIR, Library.REDISSON),
 			of(FleetLock.SEMAPHORE, Library.REDISSON), of(FleetLock.ORDINARY, Library.SPRING_INTEGRATION),
-			of(FleetLock.ORDINARY, Library.NATIVE));
+			of(FleetLock.ORDINARY, Library.NATIVE), of(FleetLock.ORDINARY, Library.CURATOR),
+			of(FleetLock.LARGE_SEMAPHORE, Library.CURATOR));
 
 	private static FleetContender of(FleetLock kind, Library... libraries) {
 		return new FleetContender(List.of(libraries), kind);
