@@ -42,6 +42,8 @@ public final class LockTables {
 
 	private final TableNames names;
 
+	private final boolean routed;
+
 	private final String clock;
 
 	private final String insertRow;
@@ -56,6 +58,7 @@ public final class LockTables {
 		// Without a table, the query could read the clock of any shard or replica.
 		this.clock = dialect.sql().clock()
 				+ (routed ? ", COUNT(*) FROM " + names.locks() + " WHERE 1 = 0 FOR UPDATE" : "");
+		this.routed = routed;
 		this.dialect = dialect;
 		this.names = names.comparedWith(dialect.sql().key());
 		this.insertRow = insert(1);
@@ -387,7 +390,9 @@ public final class LockTables {
 				+ " AND claim_state = 'R' UNION ALL SELECT lock_key, attempt, (SELECT COUNT(*) FROM "
 				+ this.names.waiters() + " a" + hint + " WHERE a.lock_key = w.lock_key AND a.since < w.since) FROM "
 				+ this.names.waiters() + " w" + own;
-		if (fair) {
+		// ShardingSphere rejects a derived table in a union for MySQL.
+		boolean fairPositions = fair && !this.routed;
+		if (fairPositions) {
 			// A caller can leave a fair queue sooner than an instance, so a limit
 			// applies.
 			sql += " UNION ALL SELECT lock_key, NULL, (SELECT CASE WHEN COUNT(*) < 3 THEN COUNT(*) ELSE 3 END FROM "
@@ -398,7 +403,7 @@ public final class LockTables {
 		Set<Reservation> found = new HashSet<>();
 		try (PreparedStatement statement = query(connection, sql)) {
 			int next = 1;
-			for (int table = 0; table < (fair ? 4 : 3); table++) {
+			for (int table = 0; table < (fairPositions ? 4 : 3); table++) {
 				next = bind(statement, next, keys);
 				statement.setString(next++, instance);
 			}
