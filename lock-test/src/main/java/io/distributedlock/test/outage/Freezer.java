@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Makes processes stand still for a while, as on a machine that is suspended: servers
- * that give no answer, and holders that do not renew. Needs the command {@code kill}.
+ * that give no answer, and holders that do not renew. Needs the command {@code sh}.
  */
 public final class Freezer {
 
@@ -53,7 +53,7 @@ public final class Freezer {
 	}
 
 	private static void signal(String signal, ProcessHandle... processes) {
-		List<String> command = new ArrayList<>(List.of("kill", signal));
+		List<String> command = new ArrayList<>(List.of("sh", "-c", "kill \"$@\"", "sh", signal));
 		for (ProcessHandle process : processes) {
 			command.add(Long.toString(process.pid()));
 		}
