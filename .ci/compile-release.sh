@@ -7,7 +7,7 @@
 set -eu -o pipefail
 
 # Oldest first.
-readonly RELEASES=(04e1e32 780daa8 8a1b021a 71c1e418 e65aa5f8 ae1c5185 b5bc76ae 7a1006cd d30805b1 ff180911)
+readonly RELEASES=(04e1e32 780daa8 8a1b021a 71c1e418 e65aa5f8 ae1c5185 b5bc76ae 7a1006cd d30805b1 ff180911 37b50e77)
 readonly MODULES=lock-test,lock-spring-boot-autoconfigure
 readonly BOOT_3_MODULE=lock-spring-boot-3/lock-spring-boot-3-autoconfigure
 

@@ -113,7 +113,7 @@ class KeyShapesTests {
 		Path directory = Path.of(System.getProperty("lock.test.release"));
 		return Files.exists(directory.resolve("pom.xml")) ? List.of(directory.toString())
 				: List.of("03-8a1b021a", "04-71c1e418", "05-e65aa5f8", "06-ae1c5185", "07-b5bc76ae", "08-7a1006cd",
-						"09-d30805b1", "10-ff180911");
+						"09-d30805b1", "10-ff180911", "11-37b50e77");
 	}
 
 	@ParameterizedTest
