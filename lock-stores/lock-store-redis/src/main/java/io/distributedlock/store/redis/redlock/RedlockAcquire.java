@@ -79,6 +79,9 @@ final class RedlockAcquire {
 
 		private boolean ended;
 
+		/** Whether the vote has failed, and is neither reported nor repeated yet. */
+		private boolean undecided;
+
 		Round(AttemptId id, int number) {
 			super(RedlockAcquire.this.context.nodes(), RedlockAcquire.this.command.key(), id,
 					RedlockAcquire.this.command.ttl(), RedlockAcquire.this.deadline);
@@ -126,12 +129,27 @@ final class RedlockAcquire {
 				giveUp(nodes().outage("The lock could not be acquired", failures(), false));
 				return;
 			}
+			takeBack();
+			this.undecided = true;
+			decide();
+		}
+
+		/**
+		 * Reports or repeats a failed vote, which can appear split until the last reply.
+		 * Rivals repeat it in turn, in the order of the servers that they have won.
+		 */
+		private void decide() {
 			boolean split = isSplit();
+			if (split && !hasAllAnswers()) {
+				return;
+			}
+			this.undecided = false;
+			long rank = voters().stream().takeWhile((v) -> v.said != Said.YES).filter((v) -> v.said == Said.NO).count();
+			long turn = Math.min(System.nanoTime() - this.startedAt, (deadline() - this.startedAt) / 16);
 			AcquireReply.Refused refused = new AcquireReply.Refused(holder(), freeIn(), false,
 					holder() == null && holders().containsKey(""));
-			takeBack();
 			then(() -> {
-				if (!split || !againLater(this.number + 1)) {
+				if (!split || !againLater(this.number + 1, turn * (1 + 2 * rank))) {
 					RedlockAcquire.this.result.complete(refused);
 				}
 			});
@@ -177,6 +195,9 @@ final class RedlockAcquire {
 			if ((hasFailed() || this.ended) && voter.mayHold()) {
 				takeBack(voter);
 			}
+			if (this.undecided) {
+				decide();
+			}
 			settleIfDone();
 		}
 
@@ -194,11 +215,14 @@ final class RedlockAcquire {
 		}
 
 		/**
-		 * Tells whether no one holder can have a quorum.
+		 * Tells whether a repetition may be needed. A failed server is no evidence of a
+		 * holder, but a kept key will still be there. A caller that has won no server has
+		 * blocked no rival, and leaves the repetition to them.
 		 */
 		private boolean isSplit() {
-			return holders().values().stream().mapToInt(Integer::intValue).max().orElse(0)
-					+ count(Said.FAILED) < nodes().quorum();
+			return holders().values().stream().allMatch((votes) -> votes < nodes().quorum())
+					&& !nodes().preventQuorum(holders().getOrDefault("", 0) + count(Said.FAILED))
+					&& (this.number > 0 || count(Said.YES) + count(Said.NOTHING) > 0);
 		}
 
 		private Map<String, Integer> holders() {
@@ -244,8 +268,8 @@ final class RedlockAcquire {
 	/**
 	 * Asks again after a random pause, if there is time.
 	 */
-	private boolean againLater(int number) {
-		long pause = ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE, FIRST_PAUSE << number);
+	private boolean againLater(int number, long turn) {
+		long pause = turn + ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE, FIRST_PAUSE << number);
 		if (number >= MOST_ROUNDS || this.deadline - System.nanoTime() < 4 * pause) {
 			return false;
 		}

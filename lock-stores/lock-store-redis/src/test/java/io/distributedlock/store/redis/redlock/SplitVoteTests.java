@@ -1,0 +1,55 @@
+package io.distributedlock.store.redis.redlock;
+
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireReply.Refused;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.RedlockFixture;
+import io.distributedlock.store.redis.RedlockLockStore;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Split votes while a server is down (rule R10). {@link SplitVoteDrill} is the long
+ * version.
+ */
+@Tag("gate")
+class SplitVoteTests {
+
+	private static final LockKey KEY = LockKey.of("job");
+
+	/** Without repetitions, about a quarter of the rounds is missed. */
+	@ParameterizedTest
+	@CsvSource({ "lettuce,3", "jedis,5" })
+	void oneOfSeveralSimultaneousCallersAcquiresTheLock(String client, int servers) throws Exception {
+		try (SimultaneousJobs jobs = new SimultaneousJobs(client, servers, 4)) {
+			assertThat(jobs.missedRounds(60)).isLessThanOrEqualTo(2);
+		}
+	}
+
+	/** The first server is down, the second has the record, and the third is free. */
+	@ParameterizedTest
+	@CsvSource({ "h,other,4", "c,'',1" })
+	void repetitionsHaveABoundAndAKeptKeyCausesNone(String kind, String instance, int votes) {
+		try (RedlockFixture redlock = new RedlockFixture(3)) {
+			RedlockLockStore store = redlock.connect();
+			redlock.server(0).kill();
+			redlock.server(1)
+				.command("SET", "lock:l:" + KEY.id(), "1" + kind + AttemptId.random() + "0".repeat(32) + instance, "PX",
+						"60000");
+			redlock.server(1).command("CONFIG", "RESETSTAT");
+			assertThat(RedlockFixture.acquire(store, KEY, AttemptId.random())).isInstanceOf(Refused.class);
+			// Each rejection reads the remaining ttl once.
+			assertThat(Pattern.compile("(?<=cmdstat_pttl:calls=)\\d+")
+				.matcher(redlock.server(1).command("INFO", "commandstats"))
+				.results()
+				.map(MatchResult::group)).containsExactly(String.valueOf(votes));
+		}
+	}
+
+}
