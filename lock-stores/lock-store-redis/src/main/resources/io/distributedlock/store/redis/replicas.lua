@@ -37,15 +37,21 @@ local function runs_since_then()
   return uptime and (now and math.floor(now / 1000000) or time + 1) - uptime < tonumber(written)
 end
 
+-- The backlog of a restarted primary begins where its id has changed. Older entries show that it has received them as a replica.
+local function has_replicated()
+  local first = tonumber(string.match(info, 'repl_backlog_first_byte_offset:(%d+)') or 0)
+  return first > 0 and first < tonumber(string.match(info, 'second_repl_offset:(%d+)') or 0)
+end
+
 local needed = known and 1 or tonumber(ARGV[1])
 if last then
   needed = tonumber(last)
   -- A failover: it was one of them.
-  if last_id ~= id and last_id == before and runs_since_then() then needed = needed - 1 end
+  if last_id ~= id and last_id == before and (has_replicated() or runs_since_then()) then needed = needed - 1 end
 end
 needed = math.max(1, needed, online)
--- Written again now and then, so that a replica that was started meanwhile is known to have run since.
-if last_id ~= id or tonumber(last) ~= needed or (online >= needed and math.abs(time - written) > 60) then
+-- Written again every second, so that a replica that was started meanwhile is known to have run since.
+if last_id ~= id or tonumber(last) ~= needed or (online >= needed and time ~= tonumber(written)) then
   -- A write that Redis permits at maxmemory; after it, SET is.
   redis.call('DEL', KEYS[1])
   redis.call('SET', KEYS[1], id .. ',' .. needed .. ',' .. time)

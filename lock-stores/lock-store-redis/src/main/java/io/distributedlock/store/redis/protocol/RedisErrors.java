@@ -86,6 +86,9 @@ public enum RedisErrors {
 					+ " Use Redis 6.0 or later, or Valkey 7.2 or later. If the command was renamed, restore its"
 					+ " original name. Also check that the address is not that of a Sentinel."),
 
+	NO_WAIT(true, false, "Redis does not support WAIT, which distributed-lock.redis.wait-replicas requires: %s. Enable"
+			+ " the command, or remove that property. A failover can then lose a lock, so validate the fencing token."),
+
 	/** Only {@link #atStartup} reports this error. */
 	MISMATCH(false, false, "The server does not accept the connection settings: %s. Check the type of the"
 			+ " server (standalone, Sentinel or Cluster), the database index, the password and the client certificate"
@@ -241,6 +244,9 @@ public enum RedisErrors {
 		}
 		if (message.contains("bad lua script for redis cluster")) {
 			return SCRIPT_CHECK;
+		}
+		if (message.matches("(?is).*\\bcommand[a-z ]*:? ['`\"]wait['`\"].*")) {
+			return NO_WAIT;
 		}
 		if (UNKNOWN.matcher(message).find()) {
 			return UNKNOWN_COMMAND;

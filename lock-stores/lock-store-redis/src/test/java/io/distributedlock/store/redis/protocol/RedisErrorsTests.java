@@ -42,6 +42,11 @@ class RedisErrorsTests {
 					WRONGTYPE Operation against a key holding the wrong kind of value|WRONGTYPE
 					ERR unknown command 'EVALSHA', with args beginning with: |UNKNOWN_COMMAND
 					ERR unknown command `EVALSHA`, with args beginning with: |UNKNOWN_COMMAND
+					ERR unknown command 'WAIT', with args beginning with: '1' '500'|NO_WAIT
+					ERR unknown command `wait`, with args beginning with: |NO_WAIT
+					ERR command 'WAIT' is not allowed|NO_WAIT
+					ERR Command is not available: 'WAIT'|NO_WAIT
+					ERR unknown command 'EVAL', with args beginning with: 'wait'|UNKNOWN_COMMAND
 					ERR Unknown Redis command called from script script: 0a, on @user_script:1.|UNKNOWN_COMMAND
 					ERR Unknown command called from script script: 0a, on @user_script:1.|UNKNOWN_COMMAND
 					@user_script: 1: Unknown Redis command called from Lua script|UNKNOWN_COMMAND

@@ -143,6 +143,53 @@ class RedisKnownReplicasTests {
 		}
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "lettuce", "jedis" })
+	void replicaThatRestartedAfterTheLastLockNeedsOneLessAsPrimary(String client) {
+		try (StoreFixture before = connect(client, this.primary)) {
+			awaitGrant(before);
+		}
+		this.first.kill();
+		RedisGroup.awaitFollowers(this.primary, 1);
+		this.first.restart();
+		RedisGroup.awaitFollowers(this.primary, 2);
+		this.primary.command("SET", "unrelated", "write");
+		await().until(() -> this.first.command("GET", "unrelated").equals("write"));
+		assertThatLockingContinuesOnTheFirstReplica(client);
+	}
+
+	private void assertThatLockingContinuesOnTheFirstReplica(String client) {
+		this.primary.kill();
+		this.first.command("REPLICAOF", "NO", "ONE");
+		this.second.command("REPLICAOF", "127.0.0.1", String.valueOf(this.first.port()));
+		RedisGroup.awaitFollowers(this.first, 1);
+		try (StoreFixture after = connect(client, this.first)) {
+			awaitGrant(after);
+		}
+	}
+
+	@Test
+	void locksKeepTheTimeOfTheNumberCurrent() {
+		try (StoreFixture jvm = connect("lettuce", this.primary)) {
+			awaitGrant(jvm);
+			String written = this.primary.command("GET", NUMBER);
+			await().ignoreExceptionsInstanceOf(StoreException.class)
+				.until(() -> grants(jvm) && !this.primary.command("GET", NUMBER).equals(written));
+			assertThat(this.primary.command("GET", NUMBER)).matches("\\p{XDigit}{40},2,\\d+");
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lettuce", "jedis" })
+	void serverWithoutWaitIsReportedWithTheProperty(String client) {
+		try (RedisServerProcess service = RedisServerProcess.start("--rename-command", "WAIT", "");
+				StoreFixture jvm = connect(client, service)) {
+			assertThatExceptionOfType(StoreException.class).isThrownBy(jvm.store()::check)
+				.withMessageContaining("distributed-lock.redis.wait-replicas")
+				.withMessageNotContaining("6.0");
+		}
+	}
+
 	@Test
 	void theNumberIsWrittenAtMaxmemoryToo() {
 		LockKey key = LockKey.of("stock", 1);
