@@ -45,6 +45,8 @@ public final class LockLog implements LockListener {
 
 	private final Map<String, RenewalLog> renewals = new ConcurrentHashMap<>();
 
+	private final KeyForms keyForms = new KeyForms();
+
 	/**
 	 * Makes the listener.
 	 * @param ticker the clock that limits are measured with
@@ -60,6 +62,12 @@ public final class LockLog implements LockListener {
 	public void onAcquired(Lease lease, Duration waited) {
 		if (lease.isDegraded()) {
 			warnOfDegraded(lease);
+		}
+		if (this.keyForms.conflicts(lease.key())) {
+			logger.warn("The lock '{}' has keys of equally many values in different forms: parts, a list or array,"
+					+ " or a record. These are different locks. If they protect the same data, write the values as one"
+					+ " list in every method: key = \"{#a, #b}\", lockAll = \"#items.![{a, b}]\", or List.of(a, b) in"
+					+ " code. Otherwise, use different names.", Printable.of(lease.key().name()));
 		}
 		if (logger.isDebugEnabled()) {
 			String holder = lease.waitedFor();
