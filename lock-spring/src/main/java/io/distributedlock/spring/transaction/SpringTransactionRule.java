@@ -30,6 +30,9 @@ final class SpringTransactionRule implements TransactionRule {
 	private static final String LOCK_FIRST = "To keep one transaction, also put the same lock on the method that"
 			+ " begins it, with the same name and key. " + MOVE_OUT;
 
+	private static final String REORDER = "The method's own transaction has begun before the lock. Remove the order of"
+			+ " @EnableTransactionManagement (or of a custom transaction advisor), or set it above DistributedLockAdvisor.ORDER.";
+
 	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
 
 	private final boolean rejectsActive;
@@ -89,15 +92,17 @@ final class SpringTransactionRule implements TransactionRule {
 		}
 		// A read-only follow-up discards changes, like any other read-only transaction.
 		boolean begunByCaller = !open.stream().allMatch((each) -> each.isFollowUp() && each.writes());
+		String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
+		String remedy = call.location().startsWith(transaction + "(") ? REORDER : LOCK_FIRST;
 		if (begunByCaller) {
-			rejectIfConfigured(call.location(), call.lockName(), LOCK_FIRST);
+			rejectIfConfigured(call.location(), call.lockName(), remedy);
 		}
 		if (this.rejectsSnapshots && !separate && !call.isSemaphore() && DatabaseResources.JDBC
 				&& TransactionSnapshot.isTaken(call.lockName())) {
 			throw rejection(call.location(), call.lockName(),
 					" at REPEATABLE READ that has already executed a statement. Its snapshot can be older"
 							+ " than the lock, so the call could overwrite the changes of the previous holder. "
-							+ LOCK_FIRST + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
+							+ remedy + " Alternatively, set @Transactional(isolation = Isolation.READ_COMMITTED)"
 							+ " on the method that begins the transaction (with JTA, make it the default level"
 							+ " of the connections instead). If the transaction acquires several locks in a loop, use"
 							+ " @DistributedLock(lockAll = ...) on the method that begins it, because the loop can deadlock."
@@ -111,7 +116,7 @@ final class SpringTransactionRule implements TransactionRule {
 							+ " active. The lock is held until that transaction completes. While"
 							+ " the caller waits for the lock, it keeps its database connection."
 							+ " At REPEATABLE READ, and in every MongoDB transaction, it can read data that is"
-							+ " older than the lock. " + LOCK_FIRST,
+							+ " older than the lock. " + remedy,
 					call.location());
 		}
 	}
