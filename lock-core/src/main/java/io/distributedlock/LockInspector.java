@@ -323,9 +323,16 @@ public interface LockInspector {
 	 * was one
 	 * @param startupFailure why the store has not completed its startup, or null if it
 	 * has
+	 * @param lastError the latest error of the outage, or null if there is none
 	 */
 	record StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage,
-			@Nullable String startupFailure) {
+			@Nullable String startupFailure, @Nullable String lastError) {
+
+		/** Creates an activity whose last error is its startup failure. */
+		public StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage,
+				@Nullable String startupFailure) {
+			this(store, answered, totalTime, failed, outage, startupFailure, startupFailure);
+		}
 
 		/**
 		 * Creates the activity of a store that has completed its startup.

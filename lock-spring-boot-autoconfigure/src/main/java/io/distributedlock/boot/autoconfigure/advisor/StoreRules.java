@@ -61,9 +61,9 @@ final class StoreRules {
 		if (activity.outage() != null) {
 			this.findings.add(Rule.STORE_OUT, store,
 					"The store has been unavailable for " + Times.text(activity.outage()) + ".",
-					"Check that the server is running and reachable from this instance."
-							+ " The LockStoreException that callers receive contains the address and the error."
-							+ " This instance does not need a restart.");
+					"Correct the cause of the store's last error. This instance then recovers without a restart. "
+							+ Objects.requireNonNullElse(activity.lastError(),
+									"The LockStoreException of a caller contains the error."));
 			return List.of();
 		}
 		try {

@@ -103,7 +103,7 @@ public final class LockHealth implements LockListener {
 		for (StoreActivity store : this.activity.get()) {
 			Duration outage = store.outage();
 			down |= outage != null;
-			String cause = (store.startupFailure() != null) ? ". " + store.startupFailure() : "";
+			String cause = (store.lastError() != null) ? ". " + store.lastError() : "";
 			answers.put(store.store(), (outage != null) ? "unavailable for " + outage.toSeconds() + "s" + cause
 					: (store.answered() + store.failed() > 0) ? "answers" : "not used yet");
 		}

@@ -1,5 +1,6 @@
 package io.distributedlock.store.jdbc.database;
 
+import java.sql.BatchUpdateException;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTimeoutException;
@@ -272,6 +273,10 @@ public enum JdbcErrors {
 	}
 
 	private static String firstLine(Throwable error) {
+		// The message of a batch can quote lock keys, which health details must not show.
+		if (error instanceof BatchUpdateException batch && batch.getNextException() != null) {
+			return firstLine(batch.getNextException());
+		}
 		String message = (error.getMessage() != null) ? error.getMessage() : error.toString();
 		return message.lines().findFirst().orElse("");
 	}

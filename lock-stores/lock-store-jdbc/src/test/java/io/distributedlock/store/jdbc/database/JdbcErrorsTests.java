@@ -110,6 +110,16 @@ class JdbcErrorsTests {
 	}
 
 	@Test
+	void messageOfABatchOmitsItsKeys() {
+		SQLException batch = new BatchUpdateException("Batch entry 0 UPDATE 'account:secret' was aborted", "57014", 0,
+				new int[0]);
+		batch.setNextException(new SQLException("statement timeout", "57014"));
+		assertThat(JdbcErrors.of(batch, Phase.WORKING).exception(batch, Phase.WORKING, "db", Dialect.H2))
+			.hasMessageContaining("statement timeout")
+			.hasMessageNotContaining("secret");
+	}
+
+	@Test
 	void nothingCanHaveHappenedBeforeTheCommitWasSentAndAnythingAfterwards() {
 		SQLException lost = new SQLException("lost", "08006", new IOException("reset"));
 		for (Phase phase : Phase.values()) {

@@ -85,7 +85,7 @@ public final class Buckets {
 		String path = this.context.layout().wait(keyId);
 		byte[] data = record.isEmpty() ? Session.NOTHING : record.bytes();
 		if (data.length > MOST_BYTES && record.isLargerThan(view.waitingOrEmpty())) {
-			throw this.context.failures().tooMany(keyId);
+			throw this.context.failures().tooMany();
 		}
 		if (view.waiting() == null) {
 			return record.isEmpty() ? List.of()

@@ -61,9 +61,8 @@ public final class Failures {
 				+ " the ttl does. The error is temporary; retry.");
 	}
 
-	public StoreException tooMany(String keyId) {
-		return later("The lock '" + Printable.ofId(keyId)
-				+ "' has more waiting callers, read locks or permits than fit in a ZooKeeper node."
+	public StoreException tooMany() {
+		return later("The lock has more waiting callers, read locks or permits than fit in a ZooKeeper node."
 				+ " Reduce the number of callers that wait for one fair lock or semaphore, or increase the"
 				+ " system property jute.maxbuffer (1 MB by default) on the servers and in all applications.");
 	}
