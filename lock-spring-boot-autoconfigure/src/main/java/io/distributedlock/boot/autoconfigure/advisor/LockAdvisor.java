@@ -20,6 +20,7 @@ import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.call.SharedPool;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.internal.PooledStore;
+import io.distributedlock.spi.internal.SentinelStore;
 import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 
@@ -138,6 +139,10 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		for (LockStore store : this.beans.getBeansOfType(LockStore.class, false, false).values()) {
 			if (store instanceof PooledStore pooled) {
 				shared.put(store.name(), pooled.pool());
+			}
+			String disagreement = (store instanceof SentinelStore redis) ? redis.disagreement() : null;
+			if (disagreement != null) {
+				findings.add(Rule.SENTINELS_DISAGREE, store.name(), "The Sentinels disagree.", disagreement);
 			}
 		}
 		for (StoreActivity now : inspector.storeActivity()) {

@@ -11,6 +11,8 @@ public enum Rule {
 
 	REPLICAS_NOT_AWAITED("critical", "A failover can lose a lock record, so two holders can run concurrently."),
 
+	SENTINELS_DISAGREE("critical", "Instances that reach different Sentinels can hold the same lock."),
+
 	TTL_BELOW_HOLD("critical",
 			"The lock expires while its critical section is running, so the next holder runs concurrently."),
 

@@ -45,6 +45,7 @@ import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.internal.DeferringStore;
 import io.distributedlock.spi.internal.ResendingStore;
+import io.distributedlock.spi.internal.SentinelStore;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
@@ -68,6 +69,7 @@ import io.distributedlock.store.redis.operation.ShareReleaseOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.Connector;
 import io.distributedlock.store.redis.startup.RedisStartup;
 import io.distributedlock.store.redis.startup.StoreConnection;
@@ -94,9 +96,9 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * logs a warning and reconnects later. With Jedis and token-based authentication, the
  * connections of a stopped application close only after up to 16 idle seconds.
  */
-public final class RedisLockStore
-		implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore, InspectableLockStore,
-		MultiLockStore, SuspendableLockStore, DetachedLockStore, ClearableLockStore, ResendingStore, DeferringStore {
+public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
+		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore, ClearableLockStore,
+		ResendingStore, DeferringStore, SentinelStore {
 
 	private static final int LONGEST_MESSAGE = 65_536;
 
@@ -393,6 +395,11 @@ public final class RedisLockStore
 		return (this.connector.connection() != null) ? null : this.connector.failure();
 	}
 
+	@Override
+	public @Nullable String disagreement() {
+		return this.startup.primary().disagreement();
+	}
+
 	private StoreConnection connection() {
 		StoreConnection connection = this.connector.connection();
 		if (connection == null) {
@@ -654,8 +661,8 @@ public final class RedisLockStore
 		}
 
 		private RedisStartup startup() {
-			return new RedisStartup(this.application, this.prefix, this.options, replicas(),
-					new Signals(Transports.address(this.application)));
+			return new RedisStartup(this.application, Transports.database(this.application), new PrimaryTracker(),
+					this.prefix, this.options, replicas(), new Signals(Transports.address(this.application)));
 		}
 
 	}

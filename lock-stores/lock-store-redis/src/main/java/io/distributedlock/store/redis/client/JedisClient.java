@@ -68,16 +68,19 @@ public final class JedisClient implements BlockingClient {
 	/** The server, or null in a Cluster. */
 	private final @Nullable RedisStandaloneConfiguration server;
 
+	private final int database;
+
 	private final JedisConnectionFactory connections;
 
 	private volatile boolean sharesLogin;
 
-	private JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server,
+	private JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server, int database,
 			Duration timeout, boolean single) {
 		JedisConnectionFactory theirs = (JedisConnectionFactory) application;
-		this.address = address(application);
+		this.address = ServerNames.address(servers(application));
 		this.cluster = isCluster(application);
 		this.server = server;
+		this.database = database;
 		this.timeout = timeout;
 		// Jedis uses the socket timeout for the handshake, so it is lowered afterwards.
 		// That is not possible for the connections that the Cluster client selects.
@@ -90,9 +93,9 @@ public final class JedisClient implements BlockingClient {
 	 * Creates a client.
 	 * @param server the result of {@link #server}
 	 */
-	public JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server,
+	public JedisClient(RedisConnectionFactory application, @Nullable RedisStandaloneConfiguration server, int database,
 			Duration timeout) {
-		this(application, server, timeout, false);
+		this(application, server, database, timeout, false);
 	}
 
 	/**
@@ -110,8 +113,13 @@ public final class JedisClient implements BlockingClient {
 
 	private JedisConnectionFactory open(JedisConnectionFactory theirs, JedisClientConfiguration settings,
 			boolean single) {
-		JedisConnectionFactory ours = (this.server != null) ? new JedisConnectionFactory(this.server, settings)
-				: new JedisConnectionFactory(Objects.requireNonNull(theirs.getClusterConfiguration()), settings);
+		JedisConnectionFactory ours = (this.server != null) ? new JedisConnectionFactory(this.server, settings) {
+			// A copy of the server would also keep a rotated password.
+			@Override
+			public int getDatabase() {
+				return JedisClient.this.database;
+			}
+		} : new JedisConnectionFactory(Objects.requireNonNull(theirs.getClusterConfiguration()), settings);
 		if (single && !this.cluster) {
 			withoutSharedClient(ours);
 		}
@@ -145,8 +153,8 @@ public final class JedisClient implements BlockingClient {
 	 * at a time. In a Cluster only those of a node are so.
 	 */
 	public static JedisClient ofSingleConnections(RedisConnectionFactory application,
-			@Nullable RedisStandaloneConfiguration server, Duration timeout) {
-		return new JedisClient(application, server, timeout, true);
+			@Nullable RedisStandaloneConfiguration server, int database, Duration timeout) {
+		return new JedisClient(application, server, database, timeout, true);
 	}
 
 	public static boolean handles(RedisConnectionFactory application) {
@@ -178,10 +186,7 @@ public final class JedisClient implements BlockingClient {
 		return factory;
 	}
 
-	/**
-	 * Names the servers of the application's connection factory.
-	 */
-	public static String address(RedisConnectionFactory application) {
+	public static RedisConfiguration servers(RedisConnectionFactory application) {
 		JedisConnectionFactory theirs = (JedisConnectionFactory) application;
 		RedisConfiguration servers = theirs.getClusterConfiguration();
 		if (servers == null) {
@@ -193,7 +198,7 @@ public final class JedisClient implements BlockingClient {
 		if (servers == null) {
 			throw new IllegalArgumentException(application + " has no server configuration");
 		}
-		return ServerNames.address(servers);
+		return servers;
 	}
 
 	/**

@@ -106,12 +106,13 @@ public final class LettuceClient implements AutoCloseable {
 	 * Creates a client.
 	 * @param primary the server that the Sentinels name, or null without Sentinels
 	 */
-	public LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout) {
-		this(application, primary, timeout, true);
+	public LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, int database,
+			Duration timeout) {
+		this(application, primary, database, timeout, true);
 	}
 
-	private LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
-			boolean reconnect) {
+	private LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, int database,
+			Duration timeout, boolean reconnect) {
 		RedisConfiguration servers = (primary != null)
 				? Servers.primary(Objects.requireNonNull(application.getSentinelConfiguration()), primary)
 				: servers(application);
@@ -126,18 +127,18 @@ public final class LettuceClient implements AutoCloseable {
 		this.guards = new LettuceSilenceGuard.Customizer(this.resolver,
 				LettuceSilenceGuard.patience(timeout, servers instanceof RedisConfiguration.ClusterConfiguration));
 		this.resources = resources(theirs.getClientResources().orElse(null), this.loops, this.guards);
-		this.address = address(application);
+		this.address = ServerNames.address(servers(application));
 		ClientOptions options = options(theirs, this.connectTimeout, reconnect,
 				servers instanceof RedisConfiguration.ClusterConfiguration);
 		// Lettuce applies its command timeout to the handshake. Commands have deadlines.
 		LettuceClientConfiguration ours = own(theirs, servers(application), this.resources, this.connectTimeout,
 				options);
-		this.factory = new Factory(servers, ours);
+		this.factory = new Factory(servers, database, ours);
 		this.client = (reconnect || !(servers instanceof RedisConfiguration.ClusterConfiguration))
 				? this.factory.createClient() : plainClient(this.resources, options);
 		// What a primary publishes reaches its replicas, so any node will do.
 		this.signalFactory = (servers instanceof RedisStaticMasterReplicaConfiguration nodes)
-				? new Factory(firstNode(nodes), ours) : null;
+				? new Factory(firstNode(nodes), database, ours) : null;
 		this.signalClient = (this.signalFactory != null) ? (RedisClient) this.signalFactory.createClient() : null;
 	}
 
@@ -189,8 +190,8 @@ public final class LettuceClient implements AutoCloseable {
 	 * another server.
 	 */
 	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, @Nullable RedisNode primary,
-			Duration timeout) {
-		return new LettuceClient(application, primary, timeout, false);
+			int database, Duration timeout) {
+		return new LettuceClient(application, primary, database, timeout, false);
 	}
 
 	private static RedisClient plainClient(ClientResources resources, ClientOptions options) {
@@ -216,13 +217,6 @@ public final class LettuceClient implements AutoCloseable {
 	}
 
 	/**
-	 * Names the servers of the application's connection factory.
-	 */
-	public static String address(LettuceConnectionFactory application) {
-		return ServerNames.address(servers(application));
-	}
-
-	/**
 	 * Returns the connect timeout of the application, but at least the command timeout.
 	 */
 	public static Duration connectTimeout(LettuceConnectionFactory application, Duration commandTimeout) {
@@ -238,7 +232,7 @@ public final class LettuceClient implements AutoCloseable {
 		return this.connectTimeout;
 	}
 
-	private static RedisConfiguration servers(LettuceConnectionFactory application) {
+	public static RedisConfiguration servers(LettuceConnectionFactory application) {
 		if (application.getClusterConfiguration() != null) {
 			return application.getClusterConfiguration();
 		}
@@ -259,7 +253,6 @@ public final class LettuceClient implements AutoCloseable {
 		RedisStandaloneConfiguration node = new RedisStandaloneConfiguration(first.getHostName(), first.getPort());
 		node.setUsername(nodes.getUsername());
 		node.setPassword(nodes.getPassword());
-		node.setDatabase(nodes.getDatabase());
 		return node;
 	}
 
@@ -490,8 +483,17 @@ public final class LettuceClient implements AutoCloseable {
 	 */
 	private static final class Factory extends LettuceConnectionFactory {
 
-		Factory(RedisConfiguration servers, LettuceClientConfiguration configuration) {
+		private final int database;
+
+		Factory(RedisConfiguration servers, int database, LettuceClientConfiguration configuration) {
 			super(servers, configuration);
+			this.database = database;
+		}
+
+		// A copy of the servers would also keep a rotated password.
+		@Override
+		public int getDatabase() {
+			return this.database;
 		}
 
 		@Override

@@ -8,7 +8,7 @@ import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfigu
 /**
  * Names servers for messages.
  */
-final class ServerNames {
+public final class ServerNames {
 
 	private ServerNames() {
 	}
@@ -16,7 +16,7 @@ final class ServerNames {
 	/**
 	 * Names the servers of a configuration, without credentials.
 	 */
-	static String address(RedisConfiguration servers) {
+	public static String address(RedisConfiguration servers) {
 		if (servers instanceof RedisConfiguration.ClusterConfiguration cluster) {
 			return cluster.getClusterNodes().stream().map(Object::toString).collect(Collectors.joining(","));
 		}

@@ -20,7 +20,6 @@ final class Servers {
 		RedisStandaloneConfiguration server = at(node);
 		server.setUsername(group.getUsername());
 		server.setPassword(group.getPassword());
-		server.setDatabase(group.getDatabase());
 		return server;
 	}
 

@@ -46,6 +46,7 @@ import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
 import io.distributedlock.store.redis.startup.Transports;
@@ -69,6 +70,8 @@ final class RedlockNode implements AutoCloseable {
 	private final RedisConnectionFactory application;
 
 	private final String address;
+
+	private final int database;
 
 	private final RedlockSettings settings;
 
@@ -95,6 +98,7 @@ final class RedlockNode implements AutoCloseable {
 	RedlockNode(RedisConnectionFactory application, RedlockSettings settings) {
 		this.application = application;
 		this.address = Transports.address(application);
+		this.database = Transports.database(application);
 		this.settings = settings;
 		this.retry = Transports.commandRetry(application, settings.options().commandTimeout());
 		this.trouble = "There is no connection to Redis yet. [server " + this.address + "]";
@@ -114,8 +118,8 @@ final class RedlockNode implements AutoCloseable {
 	void connect(Consumer<Map<String, String>> examiner) {
 		TransportSupervisor transport;
 		try {
-			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.application,
-					this.settings.options().commandTimeout(), ReplicaRule.NONE));
+			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, this.database,
+					new PrimaryTracker(), this.settings.options().commandTimeout(), ReplicaRule.NONE));
 		}
 		catch (StoreException ex) {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));

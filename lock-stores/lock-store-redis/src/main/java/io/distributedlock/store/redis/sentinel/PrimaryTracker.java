@@ -1,9 +1,11 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import org.jspecify.annotations.Nullable;
@@ -48,13 +50,19 @@ public final class PrimaryTracker {
 	/** When a Sentinel last named the current primary. */
 	private long confirmedAt;
 
-	/** When the primary last changed, or null if it is still the first one reported. */
-	private @Nullable Long changedAt;
+	/** When a Sentinel last named another server than before, or null if none has. */
+	private @Nullable Long switchedAt;
+
+	private volatile @Nullable String disagreement;
 
 	private volatile Term term = new Term(null, true);
 
 	Term current() {
 		return this.term;
+	}
+
+	public @Nullable String disagreement() {
+		return this.disagreement;
 	}
 
 	/**
@@ -74,10 +82,12 @@ public final class PrimaryTracker {
 			if (report != null) {
 				SentinelReport previous = this.history.put(sentinel, report);
 				this.reports.put(sentinel, report);
-				if (primary == null || (!report.primary().equals(primary) && (report.epoch() > this.epoch
-						|| hasSwitched(previous, report, primary) || isUndisputed(report, sentinels, now)
-						|| isMajorityWithoutEpochs(report, sentinels, now)))) {
-					this.changedAt = (primary != null) ? Long.valueOf(now) : null;
+				if (previous != null && !previous.primary().equals(report.primary())) {
+					this.switchedAt = now;
+				}
+				if (primary == null || (!report.primary().equals(primary)
+						&& (report.epoch() > this.epoch || hasSwitched(previous, report, primary)
+								|| isUndisputed(report, sentinels, now) || isElected(report, now)))) {
 					primary = report.primary();
 					this.epoch = report.epoch();
 					this.promotions.clear();
@@ -109,7 +119,9 @@ public final class PrimaryTracker {
 	 */
 	private boolean hasSwitched(@Nullable SentinelReport previous, SentinelReport report, RedisNode primary) {
 		return previous != null && previous.primary().equals(primary) && previous.epoch() <= report.epoch()
-				&& this.reports.values().stream().allMatch((other) -> other.epoch() <= report.epoch());
+				&& this.reports.values().stream().allMatch((other) -> other.epoch() <= report.epoch())
+				&& (report.epoch() == SentinelReport.NO_EPOCH
+						|| this.reports.values().stream().noneMatch(report::disputes));
 	}
 
 	/**
@@ -117,25 +129,46 @@ public final class PrimaryTracker {
 	 */
 	private boolean isUndisputed(SentinelReport report, int sentinels, long now) {
 		return now - this.confirmedAt >= LONGEST_DISAGREEMENT.toNanos() && this.reports.size() > sentinels / 2
-				&& this.reports.values().stream().allMatch((other) -> other.primary().equals(report.primary()));
-	}
-
-	/**
-	 * Detects that an outdated Sentinel was followed. Directly after a change, the
-	 * majority may itself be outdated.
-	 */
-	private boolean isMajorityWithoutEpochs(SentinelReport report, int sentinels, long now) {
-		return this.epoch == SentinelReport.NO_EPOCH
-				&& (this.changedAt == null || now - this.changedAt >= LONGEST_DISAGREEMENT.toNanos())
 				&& this.reports.values()
 					.stream()
-					.filter((other) -> other.primary().equals(report.primary()))
-					.count() > sentinels / 2;
+					.allMatch((other) -> other.primary().equals(report.primary()) || isOutvoted(other));
+	}
+
+	/** Without epochs, the majority may be outdated directly after a switch. */
+	private boolean isElected(SentinelReport report, long now) {
+		return report.epoch() == this.epoch && !isOutvoted(report)
+				&& (this.epoch != SentinelReport.NO_EPOCH || isSettled(now));
+	}
+
+	private boolean isSettled(long now) {
+		return this.switchedAt == null || now - this.switchedAt >= LONGEST_DISAGREEMENT.toNanos();
+	}
+
+	// The highest epoch wins, then the most votes, then the lowest address. A Sentinel
+	// that stops responding keeps its vote, so that a timeout does not move the locks.
+	private boolean isOutvoted(SentinelReport report) {
+		Comparator<SentinelReport> rank = Comparator
+			.comparingLong((SentinelReport vote) -> this.history.values().stream().filter(vote::disputes).count())
+			.thenComparing((vote) -> vote.primary().asString());
+		Predicate<SentinelReport> better = (other) -> rank.compare(other, report) < 0;
+		return this.reports.values().stream().anyMatch((other) -> other.epoch() > report.epoch())
+				|| this.history.values().stream().filter(report::disputes).anyMatch(better);
 	}
 
 	private void confirm(String sentinel, SentinelReport report, long now) {
 		this.epoch = Math.max(this.epoch, report.epoch());
-		this.confirmedAt = now;
+		if (!isOutvoted(report)) {
+			this.confirmedAt = now;
+			this.disagreement = this.reports.entrySet()
+				.stream()
+				.filter((other) -> isSettled(now) && report.disputes(other.getValue()))
+				.map((other) -> ("The Sentinel at %s names %s as the primary, but locks use %s, which others name. Instances"
+						+ " that reach different Sentinels can hold the same lock. On that Sentinel, run SENTINEL REMOVE and"
+						+ " SENTINEL MONITOR with the latter address. If these are two servers, attach the first with REPLICAOF.")
+					.formatted(other.getKey(), other.getValue().primary(), report.primary()))
+				.findFirst()
+				.orElse(null);
+		}
 		if (report.promoting()) {
 			this.promotions.putIfAbsent(sentinel, now);
 		}

@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.data.redis.connection.RedisNode;
+
 /**
  * Monitors all configured Sentinels and passes their reports to the
  * {@link PrimaryTracker}.
@@ -30,6 +33,9 @@ public final class SentinelPrimarySource implements PrimarySource {
 	private static final Logger logger = LoggerFactory.getLogger(SentinelPrimarySource.class);
 
 	private static final int COMMANDS_PER_QUERY = 2;
+
+	/** Long enough for a distant Sentinel, whose first report takes four round trips. */
+	private static final Duration FIRST_VOTE = Duration.ofSeconds(3);
 
 	private final Sentinel.Group group;
 
@@ -41,8 +47,8 @@ public final class SentinelPrimarySource implements PrimarySource {
 
 	private final List<SentinelMonitor> monitors;
 
-	/** The Sentinels that have reported at least once. */
-	private final Set<Sentinel> reported = ConcurrentHashMap.newKeySet();
+	/** The server that each Sentinel has named last. */
+	private final Map<Sentinel, RedisNode> reported = new ConcurrentHashMap<>();
 
 	/** The Sentinels whose last query failed. */
 	private final Map<Sentinel, RuntimeException> failures = new ConcurrentHashMap<>();
@@ -50,10 +56,12 @@ public final class SentinelPrimarySource implements PrimarySource {
 	/** Opens with the first report, or when all Sentinels have failed. */
 	private final CountDownLatch firstOutcome = new CountDownLatch(1);
 
-	/** Opens when a majority has reported, or all Sentinels have been queried. */
+	/** Opens when a majority names the primary, or all Sentinels have been queried. */
 	private final CountDownLatch enoughOutcomes = new CountDownLatch(1);
 
 	private final AtomicBoolean warned = new AtomicBoolean();
+
+	private final Set<String> disagreements = ConcurrentHashMap.newKeySet();
 
 	private volatile @Nullable Runnable listener;
 
@@ -84,18 +92,19 @@ public final class SentinelPrimarySource implements PrimarySource {
 
 	/**
 	 * One report is sufficient, but it may be outdated. Further reports are therefore
-	 * awaited for a part of the command timeout.
+	 * awaited for a part of the command timeout, and longer if no primary is known yet.
 	 */
 	@Override
 	public void start(Runnable listener) {
 		this.listener = listener;
 		this.tracker.discardReports();
+		long vote = Math.max(this.timeout.toNanos() / 2, (current().primary() != null) ? 0 : FIRST_VOTE.toNanos());
 		for (SentinelMonitor monitor : this.monitors) {
 			DaemonThreads.create(monitor, "distributed-lock-redis-sentinel").start();
 		}
 		try {
 			if (this.firstOutcome.await(this.firstQueryTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
-				this.enoughOutcomes.await(this.timeout.toNanos() / 2, TimeUnit.NANOSECONDS);
+				this.enoughOutcomes.await(vote, TimeUnit.NANOSECONDS);
 			}
 		}
 		catch (InterruptedException ex) {
@@ -140,16 +149,20 @@ public final class SentinelPrimarySource implements PrimarySource {
 			log(sentinel, change.ended(), change.next());
 		}
 		if (report != null) {
-			this.reported.add(sentinel);
+			this.reported.put(sentinel, report.primary());
 		}
 		boolean allQueried = this.group.members()
 			.stream()
-			.allMatch((member) -> this.reported.contains(member) || this.failures.containsKey(member));
-		if (allQueried || this.reported.size() > sentinels / 2) {
+			.allMatch((member) -> this.reported.containsKey(member) || this.failures.containsKey(member));
+		if (allQueried || Collections.frequency(this.reported.values(), current().primary()) > sentinels / 2) {
 			this.enoughOutcomes.countDown();
 		}
 		if (allQueried || report != null) {
 			this.firstOutcome.countDown();
+		}
+		String disagreement = this.tracker.disagreement();
+		if (disagreement != null && this.enoughOutcomes.getCount() == 0 && this.disagreements.add(disagreement)) {
+			logger.warn("The Sentinels of '{}' disagree. {}", this.group.primaryName(), disagreement);
 		}
 	}
 

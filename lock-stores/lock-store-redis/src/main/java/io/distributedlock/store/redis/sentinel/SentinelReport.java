@@ -38,4 +38,8 @@ record SentinelReport(RedisNode primary, long epoch, boolean promoting) {
 				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH, promoting);
 	}
 
+	boolean disputes(SentinelReport other) {
+		return this.epoch == other.epoch && !this.primary.equals(other.primary);
+	}
+
 }

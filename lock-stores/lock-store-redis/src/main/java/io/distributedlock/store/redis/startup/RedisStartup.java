@@ -20,6 +20,7 @@ import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,13 +31,15 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * {@link Connector} can repeat these steps on its own thread.
  *
  * @param application the connection factory whose settings are used
+ * @param database the database that the factory selected when the store was built
+ * @param primary selects the primary if there are Sentinels
  * @param prefix the prefix of all keys and channels
  * @param options the instance id and the timeouts
  * @param replicas how many replicas must acknowledge a write
  * @param signals receives the notifications of the store
  */
-public record RedisStartup(RedisConnectionFactory application, String prefix, StoreOptions options,
-		ReplicaRule replicas, Signals signals) {
+public record RedisStartup(RedisConnectionFactory application, int database, PrimaryTracker primary, String prefix,
+		StoreOptions options, ReplicaRule replicas, Signals signals) {
 
 	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.RedisLockStore");
 
@@ -102,7 +105,8 @@ public record RedisStartup(RedisConnectionFactory application, String prefix, St
 		new KeyLayout(this.prefix, false);
 		try {
 			// Lettuce sometimes reports a rejected password as a lost connection.
-			return Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, timeout(), this.replicas));
+			return Transports.CONNECT_RETRY
+				.run(() -> Transports.open(this.application, this.database, this.primary, timeout(), this.replicas));
 		}
 		catch (StoreException ex) {
 			throw RedisErrors.atStartup(ex, Transports.address(this.application));

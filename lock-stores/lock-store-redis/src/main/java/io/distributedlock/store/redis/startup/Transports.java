@@ -17,6 +17,7 @@ import io.distributedlock.store.redis.client.LettuceTransport;
 import io.distributedlock.store.redis.client.PrimarySource;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Sentinel;
+import io.distributedlock.store.redis.client.ServerNames;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.JedisReplicaCalls;
@@ -27,6 +28,7 @@ import io.distributedlock.store.redis.sentinel.SentinelPrimarySource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -66,13 +68,19 @@ public final class Transports {
 	 * Names the server of a connection factory without connecting to it.
 	 */
 	public static String address(RedisConnectionFactory application) {
+		RedisConfiguration servers = servers(application);
+		return (servers != null) ? ServerNames.address(servers) : application.toString();
+	}
+
+	public static int database(RedisConnectionFactory application) {
+		return RedisConfiguration.getDatabaseOrElse(servers(application), () -> 0);
+	}
+
+	private static @Nullable RedisConfiguration servers(RedisConnectionFactory application) {
 		if (LETTUCE && Lettuce.handles(application)) {
-			return Lettuce.address(application);
+			return Lettuce.servers(application);
 		}
-		if (JEDIS && JedisClient.handles(application)) {
-			return JedisClient.address(application);
-		}
-		return application.toString();
+		return (JEDIS && JedisClient.handles(application)) ? JedisClient.servers(application) : null;
 	}
 
 	/**
@@ -103,14 +111,15 @@ public final class Transports {
 				&& (cause == null || !RedisErrors.of(cause).isAnswer());
 	}
 
-	public static TransportSupervisor open(RedisConnectionFactory application, Duration timeout, ReplicaRule replicas) {
+	public static TransportSupervisor open(RedisConnectionFactory application, int database, PrimaryTracker tracker,
+			Duration timeout, ReplicaRule replicas) {
 		if (LETTUCE && Lettuce.handles(application)) {
-			return follow(application, () -> Lettuce.sentinels(application, timeout), timeout,
-					(primary) -> Lettuce.open(application, primary, timeout, replicas));
+			return follow(application, tracker, () -> Lettuce.sentinels(application, timeout), timeout,
+					(primary) -> Lettuce.open(application, primary, database, timeout, replicas));
 		}
 		if (JEDIS && JedisClient.handles(application)) {
-			return follow(application, () -> Jedis.sentinels(application, timeout), timeout,
-					(primary) -> Jedis.open(application, primary, timeout, replicas));
+			return follow(application, tracker, () -> Jedis.sentinels(application, timeout), timeout,
+					(primary) -> Jedis.open(application, primary, database, timeout, replicas));
 		}
 		if (replicas.isOn()) {
 			throw RedisErrors.unusable(StoreFailures
@@ -125,10 +134,9 @@ public final class Transports {
 	/**
 	 * Opens a transport that follows the primary. In a Cluster, the client does that.
 	 */
-	private static TransportSupervisor follow(RedisConnectionFactory application,
+	private static TransportSupervisor follow(RedisConnectionFactory application, PrimaryTracker tracker,
 			Supplier<Sentinel.@Nullable Group> sentinels, Duration timeout,
 			Function<@Nullable RedisNode, RedisTransport> opener) {
-		PrimaryTracker tracker = new PrimaryTracker();
 		Supplier<PrimarySource> sources = () -> {
 			Sentinel.Group group = sentinels.get();
 			return (group != null)
@@ -150,12 +158,12 @@ public final class Transports {
 			return JedisSentinel.isUsedBy(application) ? JedisSentinel.group(application, timeout) : null;
 		}
 
-		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
-				ReplicaRule replicas) {
+		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, int database,
+				Duration timeout, ReplicaRule replicas) {
 			RedisStandaloneConfiguration server = JedisClient.server(application, primary);
 			long start = System.nanoTime();
 			try {
-				return connect(application, server, timeout, replicas);
+				return connect(application, server, database, timeout, replicas);
 			}
 			catch (StoreException ex) {
 				Duration connectTimeout = JedisClient.connectTimeout(application, timeout);
@@ -164,7 +172,7 @@ public final class Transports {
 				if (server != null || !timedOut || connectTimeout.equals(timeout)) {
 					throw ex;
 				}
-				RedisTransport transport = connect(application, null, connectTimeout, replicas);
+				RedisTransport transport = connect(application, null, database, connectTimeout, replicas);
 				LoggerFactory.getLogger(Transports.class)
 					.warn("Connecting to the Redis Cluster at {} took longer than the command timeout. Jedis has one"
 							+ " timeout for handshakes and replies there, so it now detects an unresponsive node only"
@@ -175,13 +183,12 @@ public final class Transports {
 		}
 
 		private static RedisTransport connect(RedisConnectionFactory application,
-				@Nullable RedisStandaloneConfiguration server, Duration timeout, ReplicaRule replicas) {
-			JedisClient client = new JedisClient(application, server, timeout);
+				@Nullable RedisStandaloneConfiguration server, int database, Duration timeout, ReplicaRule replicas) {
+			JedisClient client = new JedisClient(application, server, database, timeout);
 			JedisReplicaCalls replicaCalls;
 			try {
-				replicaCalls = replicas.isOn()
-						? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, timeout), replicas)
-						: null;
+				replicaCalls = replicas.isOn() ? new JedisReplicaCalls(
+						JedisClient.ofSingleConnections(application, server, database, timeout), replicas) : null;
 			}
 			catch (RuntimeException ex) {
 				client.close();
@@ -212,8 +219,8 @@ public final class Transports {
 			return LettuceClient.connectTimeout((LettuceConnectionFactory) application, timeout);
 		}
 
-		static String address(RedisConnectionFactory application) {
-			return LettuceClient.address((LettuceConnectionFactory) application);
+		static RedisConfiguration servers(RedisConnectionFactory application) {
+			return LettuceClient.servers((LettuceConnectionFactory) application);
 		}
 
 		static Sentinel.@Nullable Group sentinels(RedisConnectionFactory application, Duration timeout) {
@@ -221,12 +228,12 @@ public final class Transports {
 			return (factory.getSentinelConfiguration() != null) ? LettuceSentinel.group(factory, timeout) : null;
 		}
 
-		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, Duration timeout,
-				ReplicaRule replicas) {
+		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, int database,
+				Duration timeout, ReplicaRule replicas) {
 			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
-			LettuceClient client = new LettuceClient(factory, primary, timeout);
+			LettuceClient client = new LettuceClient(factory, primary, database, timeout);
 			LettuceReplicaCalls replicaCalls = replicas.isOn() ? new LettuceReplicaCalls(client,
-					LettuceClient.withoutReconnect(factory, primary, timeout), replicas) : null;
+					LettuceClient.withoutReconnect(factory, primary, database, timeout), replicas) : null;
 			return new LettuceTransport(client, timeout, replicaCalls);
 		}
 

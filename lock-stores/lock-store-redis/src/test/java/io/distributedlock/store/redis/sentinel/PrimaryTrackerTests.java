@@ -1,6 +1,8 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -117,6 +119,114 @@ class PrimaryTrackerTests {
 		assertThat(report(2, B, 0).primary()).isEqualTo(A);
 		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
 		assertThat(report(2, B, 0).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void majorityAndThenTheLowestAddressWinWithinAnEpoch() {
+		report(0, B, 0);
+		assertThat(report(1, A, 0).primary()).isEqualTo(A);
+		assertThat(report(0, B, 0).primary()).isEqualTo(A);
+		assertThat(report(2, B, 0).primary()).isEqualTo(B);
+		assertThat(report(1, A, 0).primary()).isEqualTo(B);
+	}
+
+	@Test
+	void sentinelThatRestartsWithItsOwnServerDoesNotMoveTheLocks() {
+		report(0, B, 0);
+		report(1, B, 0);
+		Term term = report(2, B, 0);
+		update(2, null);
+		assertThat(report(2, A, 0)).isSameAs(term);
+	}
+
+	@Test
+	void majorityThatStopsRespondingKeepsItsVotes() {
+		report(0, B, 0);
+		report(1, B, 0);
+		Term term = report(2, A, 0);
+		for (int sentinel = 0; sentinel < 2; sentinel++) {
+			update(sentinel, null);
+			elapse(Duration.ofMinutes(1));
+			assertThat(report(2, A, 0)).isSameAs(term);
+		}
+	}
+
+	@Test
+	void majorityIsFollowedAfterAllSentinelsHaveLostTheirEpochs() {
+		for (int sentinel = 0; sentinel < 3; sentinel++) {
+			report(sentinel, A, 7);
+		}
+		report(0, A, 0);
+		report(1, B, 0);
+		report(2, B, 0);
+		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		report(0, A, 0);
+		assertThat(report(1, B, 0).primary()).isEqualTo(B);
+		assertThat(report(0, A, 0).primary()).isEqualTo(B);
+	}
+
+	/** The address is read after the epoch, so a report can have the former epoch. */
+	@Test
+	void failoverNeitherSwitchesBackNorCountsAsADisagreement() {
+		report(1, A, 1);
+		report(2, A, 1);
+		promoting(0, A, 1);
+		assertThat(report(0, B, 1)).isEqualTo(new Term(A, true));
+		report(1, A, 1);
+		assertThat(this.tracker.disagreement()).isNull();
+		Term term = report(0, B, 2);
+		elapse(Duration.ofMinutes(1));
+		report(1, A, 1);
+		assertThat(report(2, A, 1)).isSameAs(term).isEqualTo(new Term(B, false));
+		assertThat(this.tracker.disagreement()).isNull();
+	}
+
+	@Test
+	void disagreementIsReportedUntilItEnds() {
+		report(0, A, 0);
+		report(1, B, 0);
+		report(0, A, 0);
+		assertThat(this.tracker.disagreement()).contains("sentinel-1 names b:1", "locks use a:1");
+		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		report(1, A, 0);
+		assertThat(this.tracker.disagreement()).isNull();
+		report(1, B, 0);
+		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		report(0, A, 0);
+		assertThat(this.tracker.disagreement()).isNotNull();
+	}
+
+	/**
+	 * Sentinels restart with any server and epoch. Once they are stable, an instance that
+	 * has seen all of that uses the same server as one that has just started.
+	 */
+	@Test
+	void oldAndNewInstancesAgreeRegardlessOfTheOrderOfReports() {
+		long first = Seeds.fixed(0);
+		for (long seed = first; seed < first + 2000; seed++) {
+			Random random = new Random(seed);
+			SentinelReport[] named = new SentinelReport[3];
+			this.tracker = new PrimaryTracker();
+			for (int step = 0; step < 12; step++) {
+				int sentinel = (step < 3) ? step : random.nextInt(3);
+				named[sentinel] = new SentinelReport(new RedisNode("server", 1 + random.nextInt(3)), random.nextInt(3),
+						false);
+				update(sentinel, random.nextBoolean() ? named[sentinel] : null);
+			}
+			RedisNode old = settle(named, random, 20);
+			this.tracker = new PrimaryTracker();
+			assertThat(settle(named, random, 1)).as("seed %d", seed).isEqualTo(old);
+		}
+	}
+
+	private RedisNode settle(SentinelReport[] named, Random random, int seconds) {
+		List<Integer> order = new ArrayList<>(List.of(0, 1, 2));
+		for (int second = 0; second < seconds; second++) {
+			Collections.shuffle(order, random);
+			order.forEach((sentinel) -> update(sentinel, named[sentinel]));
+			elapse(Duration.ofSeconds(1));
+		}
+		return this.tracker.current().primary();
 	}
 
 	@Test

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
+import io.distributedlock.testsupport.TcpProxy;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -187,6 +188,44 @@ class SentinelConnectionTests {
 			await().until(() -> !this.current.command("PUBSUB", "CHANNELS", "lock:*").isEmpty());
 			await().until(() -> store.resumed().get() > 0);
 			await().untilAsserted(() -> assertThat(this.former.command("CLIENT", "LIST").lines()).hasSize(1));
+		}
+	}
+
+	@Test
+	void firstLockWaitsForASlowMajorityAndTheDisagreementIsReported() throws IOException {
+		RedisServerProcess lone = sentinel(this.former, 0);
+		try (TcpProxy first = slowSentinel(); TcpProxy second = slowSentinel(); StoreFixture store = connect()) {
+			assertThat(List.of(first, second)).allMatch(TcpProxy::hasOpenConnections);
+			assertThat(locksOn(store, this.current)).isTrue();
+			assertThat(this.former.command("INFO", "commandstats")).doesNotContain("cmdstat_eval");
+			String named = lone.port() + " names 127.0.0.1:" + this.former.port();
+			await().untilAsserted(() -> assertThat(store.store().disagreement()).contains(named));
+			await().untilAsserted(
+					() -> assertThat(warnings()).singleElement().asString().contains(named, "SENTINEL MONITOR"));
+			reconfigure(lone, this.current);
+			await().until(() -> store.store().disagreement() == null);
+		}
+	}
+
+	private TcpProxy slowSentinel() throws IOException {
+		TcpProxy proxy = new TcpProxy(start(this.current.port(), 0).port());
+		proxy.delayRequests(() -> Duration.ofMillis(100));
+		this.configuration.sentinel("127.0.0.1", proxy.port());
+		return proxy;
+	}
+
+	/**
+	 * The command timeout of this store exceeds the time for which it awaits the vote.
+	 */
+	@Test
+	@Tag("long")
+	void tieIsDecidedWithoutAHungSentinel() throws IOException {
+		sentinel(this.former, 0);
+		sentinel(this.current, 0);
+		sentinel(this.current, 0).freeze();
+		try (StoreFixture store = connect()) {
+			assertThat(locksOn(store, (this.former.port() < this.current.port()) ? this.former : this.current))
+				.isTrue();
 		}
 	}
 

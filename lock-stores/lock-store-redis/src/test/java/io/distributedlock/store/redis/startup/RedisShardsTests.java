@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -132,8 +133,8 @@ class RedisShardsTests {
 		try (RedisServerProcess first = RedisServerProcess.start();
 				RedisServerProcess second = RedisServerProcess.start();
 				ServiceProxy proxy = new ServiceProxy(List.of(first, second), UnaryOperator.identity()).careless()) {
-			RedisTransport transport = Transports.open(client("lettuce", proxy.port()), StoreFixture.TIMEOUT,
-					ReplicaRule.NONE);
+			RedisTransport transport = Transports.open(client("lettuce", proxy.port()), 0, new PrimaryTracker(),
+					StoreFixture.TIMEOUT, ReplicaRule.NONE);
 			// Its mark is on the second server, which has two thirds of all keys.
 			KeyLayout layout = new KeyLayout("lock:", false);
 			for (int i = 0; i < 150; i++) {
