@@ -10,7 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import org.springframework.boot.actuate.autoconfigure.management.ThreadDumpEndpointAutoConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.actuate.endpoint.AvailabilityProbesAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.actuate.endpoint.HealthEndpointAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.registry.HealthContributorRegistryAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.export.prometheus.PrometheusMetricsExportAutoConfiguration;
 import org.springframework.boot.security.autoconfigure.SecurityAutoConfiguration;
 import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 import org.springframework.boot.security.autoconfigure.web.servlet.SecurityFilterAutoConfiguration;
@@ -105,11 +112,34 @@ class LocksEndpointAccessTests {
 	}
 
 	@Test
+	void probesAndScrapesNeedNoLogin() throws Exception {
+		try (EndpointApplication application = EndpointApplication.start(
+				List.of(EndpointApplication.Application.class, Secured.class, Monitored.class),
+				EndpointApplication.EXPOSED + ",health,prometheus,threaddump",
+				"management.endpoint.health.probes.enabled=true")) {
+			assertThat(application.get("/actuator/health/readiness").statusCode()).isEqualTo(200);
+			assertThat(application.get("/actuator/prometheus").statusCode()).isEqualTo(200);
+			assertThat(application.get("/actuator/locks").statusCode()).isEqualTo(401);
+			assertThat(application.send("GET", "/actuator/threaddump", "viewer").statusCode()).isEqualTo(403);
+			assertThat(application.send("GET", "/actuator/threaddump", "operator").statusCode()).isEqualTo(200);
+		}
+	}
+
+	@Test
 	void filterChainIsThatOfTheManual() throws Exception {
 		String page = Files.readString(Path.of("../docs/reference/operations.md"));
 		int start = page.indexOf("SecurityFilterChain security(");
 		assertThat(Path.of("src/test/java", getClass().getName().replace('.', '/') + ".java")).content()
 			.containsIgnoringWhitespaces(page.substring(start, page.indexOf("```", start)).replaceAll("//.*", ""));
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ImportAutoConfiguration({ ApplicationAvailabilityAutoConfiguration.class,
+			AvailabilityProbesAutoConfiguration.class, HealthContributorRegistryAutoConfiguration.class,
+			HealthEndpointAutoConfiguration.class, MetricsAutoConfiguration.class,
+			PrometheusMetricsExportAutoConfiguration.class, ThreadDumpEndpointAutoConfiguration.class })
+	static class Monitored {
+
 	}
 
 	@Configuration(proxyBeanMethods = false)
@@ -120,7 +150,9 @@ class LocksEndpointAccessTests {
 		@Bean
 		SecurityFilterChain security(HttpSecurity http) throws Exception {
 			return http
-				.authorizeHttpRequests((requests) -> requests.requestMatchers(EndpointRequest.to("locks"))
+				.authorizeHttpRequests((requests) -> requests.requestMatchers(EndpointRequest.to("health", "prometheus"))
+					.permitAll()
+					.requestMatchers(EndpointRequest.to("locks", "threaddump"))
 					.hasRole("OPERATOR")
 					.anyRequest()
 					.authenticated())

@@ -63,6 +63,7 @@ class DocumentedRedisUserTests {
 		List<String> lines = Files.readAllLines(Path.of("../docs/reference/stores/redis.md"))
 			.stream()
 			.filter((line) -> line.startsWith("ACL SETUSER locks " + firstRule))
+			.map((line) -> line.replace("<prefix>", "lock:"))
 			.toList();
 		assertThat(lines).hasSize(1);
 		servers.nodes().forEach((node) -> assertThat(node.command(lines.get(0).split(" "))).isEqualTo("+OK"));

@@ -86,7 +86,7 @@ class RedisAclTests {
 					Matcher line = Pattern.compile("(?m)^ACL SETUSER locks (" + first + ".*)$")
 						.matcher(Files.readString(page));
 					assertThat(line.find()).isTrue();
-					return Arrays.asList(line.group(1).split(" "));
+					return Arrays.asList(line.group(1).replace("<prefix>", "lock:").split(" "));
 				}
 				catch (IOException ex) {
 					throw new IllegalStateException(ex);
