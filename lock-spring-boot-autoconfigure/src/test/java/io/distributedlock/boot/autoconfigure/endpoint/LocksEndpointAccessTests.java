@@ -150,12 +150,13 @@ class LocksEndpointAccessTests {
 		@Bean
 		SecurityFilterChain security(HttpSecurity http) throws Exception {
 			return http
-				.authorizeHttpRequests((requests) -> requests.requestMatchers(EndpointRequest.to("health", "prometheus"))
-					.permitAll()
-					.requestMatchers(EndpointRequest.to("locks", "threaddump"))
-					.hasRole("OPERATOR")
-					.anyRequest()
-					.authenticated())
+				.authorizeHttpRequests(
+						(requests) -> requests.requestMatchers(EndpointRequest.to("health", "prometheus"))
+							.permitAll()
+							.requestMatchers(EndpointRequest.to("locks", "threaddump"))
+							.hasRole("OPERATOR")
+							.anyRequest()
+							.authenticated())
 				.csrf((csrf) -> csrf.ignoringRequestMatchers(EndpointRequest.to("locks")))
 				.httpBasic(Customizer.withDefaults())
 				.build();
