@@ -572,11 +572,11 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		 * one; the number is kept in Redis. When one of them goes away, no lock can be
 		 * taken until it or another one is there. After a failover the new primary is
 		 * expected to have one less. If a replica is gone for good, the operator says so:
-		 * {@code SET lock:replicas 0} on the primary.
+		 * {@code SET <prefix>replicas 0} on the primary.
 		 * <p>
 		 * Two holders remain possible if the promoted replica joined immediately before
 		 * the failover, or was offline when the first lock of the server (in a Cluster,
-		 * of the bucket) was acquired. The same applies if {@code lock:replicas} was lost
+		 * of the bucket) was acquired. The same applies if that key was lost
 		 * with the data, or if the clock was set back between a shutdown and the restart.
 		 * @return this
 		 * @see #waitReplicas(int)
