@@ -13,6 +13,8 @@
 	<logger name="io.distributedlock.store.redis.replica.RedisFailoverTests" level="INFO" />
 	<logger name="io.distributedlock.store.redis.failover.SentinelFailoverDrill" level="INFO" />
 	<logger name="io.distributedlock.store.redis.failover.ClusterFailoverDrill" level="INFO" />
+	<logger name="io.distributedlock.store.redis.failover.GroupRestartFailoverDrill" level="INFO" />
+	<logger name="io.distributedlock.store.redis.redlock.SplitVoteDrill" level="INFO" />
 	<logger name="io.distributedlock.test.DeadlockContractTests" level="INFO"/>
 	<root level="WARN">
 		<appender-ref ref="out"/>

@@ -169,6 +169,20 @@ class GuideTests {
 
 	@Test
 	@Example(page = GUIDE, classes = {})
+	void shipmentAndRestockOfOneLineExcludeEachOther(ExampleProject project) throws IOException {
+		project.add("Guide", "import java.util.List;" + SERVICE.replace("Line(String sku, int quantity)", "Line(String warehouse, String sku)")
+			.formatted(methods("void ship(", "", "") + "public List<Line> lines() { return List.of(new Line(\"north\", \"A\")); }"));
+		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.wait-time=0s", TIMEOUT);
+		Runnable ship = () -> instance.call("Guide", "ship", instance.call("Guide", "lines"));
+		Runnable restock = () -> instance.call("Guide", "restock", "north", "A");
+		for (Runnable call : List.of(ship, restock)) {
+			call.run();
+			instance.whileHeld(LockRequest.of("stock", List.of("north", "A")), () -> assertNotAcquired(call));
+		}
+	}
+
+	@Test
+	@Example(page = GUIDE, classes = {})
 	void lockAllOnTheCallerCoversALoopOfLocksAtRepeatableRead(ExampleProject project) throws IOException {
 		project.database().execute("CREATE TABLE product AS SELECT unnest(ARRAY['A', 'B']) AS sku, 100 AS stock");
 		project.add("Guide", SERVICE
