@@ -23,7 +23,6 @@ import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -77,18 +76,6 @@ class ManyInstancesTests extends VirtualTimeFixture {
 	@Test
 	void twoInstancesKeepTheFullSlice() throws Exception {
 		assertThat(switches(run(2, 8, 501))).isEqualTo(500 / 50);
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "0, 0, 50", "130, 0, 20", "400, 0, 6", "400, 4, 50", "580, 4, 20", "900, 4, 16", "1000, 10, 40",
-			"1500, 100, 50", "1501, 100, 6" })
-	void slowStoreHasLongerSlicesUntilARoundTakesHalfOfTheWaitTime(long roundMillis, long latencyMillis,
-			long sliceMillis) {
-		long millisecond = TimeUnit.MILLISECONDS.toNanos(1);
-		HandoffRules rules = new HandoffRules(64, 50 * millisecond);
-		assertThat(
-				rules.slice(roundMillis * millisecond, latencyMillis * millisecond, 3000 * millisecond) / millisecond)
-			.isEqualTo(sliceMillis);
 	}
 
 	@Test

@@ -164,6 +164,26 @@ class OvertakingRulesTests extends EngineFixture {
 	}
 
 	@Test
+	void overtakingEndsAfterHalfOfTheTimeSlice() throws Exception {
+		this.ticker.advance(Duration.ofSeconds(1));
+		Waiter sleeper = sleeperWithTheLock();
+		this.ticker.advance(Duration.ofMillis(24));
+		acquire().close();
+		this.ticker.advance(Duration.ofMillis(1));
+		assertNotOvertaken(sleeper);
+	}
+
+	@Test
+	void overtakingEndsWhenLessThanATimeSliceOfTheWaitTimeRemains() throws Exception {
+		Lease before = acquire();
+		Waiter sleeper = sleeper(profile(Duration.ofSeconds(30), true, Duration.ofMillis(50)));
+		before.close();
+		acquire().close();
+		this.ticker.advance(Duration.ofMillis(1));
+		assertNotOvertaken(sleeper);
+	}
+
+	@Test
 	void theLastTokenIsForWhoIsInLine() throws Exception {
 		this.jvm = jvm(2);
 		Waiter sleeper = sleeperWithTheLock();
