@@ -109,6 +109,8 @@
 		<maven-source-plugin.version>3.4.0</maven-source-plugin.version>
 		<maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
 		<nullaway.version>0.14.4</nullaway.version>
+		<pitest.version>1.30.2</pitest.version>
+		<pitest-junit5-plugin.version>1.2.3</pitest-junit5-plugin.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
 		<versions-maven-plugin.version>2.23.0</versions-maven-plugin.version>
 
@@ -904,6 +906,13 @@
 			<id>interleavings</id>
 			<modules>
 				<module>verification/lock-interleavings</module>
+			</modules>
+		</profile>
+		<!-- Mutation tests: .ci/run mutations -->
+		<profile>
+			<id>mutations</id>
+			<modules>
+				<module>verification/lock-mutations</module>
 			</modules>
 		</profile>
 		<!-- Test coverage: mvn -B verify -Pcoverage -pl verification/lock-coverage -am -->

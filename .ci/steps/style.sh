@@ -6,8 +6,8 @@ list_new_files
 # Each check uses little more than one processor.
 "${MVN[@]}" -q -N checkstyle:check "-Dcheckstyle.includes=$(paste -sd , "$work/new-files")" >"$work/checkstyle.log" 2>&1 &
 checkstyle=$!
-"${MVN[@]}" -q -Pall,docker,interleavings -pl '!lock-bom' spring-javaformat:validate
+"${MVN[@]}" -q -Pall,docker,interleavings,mutations -pl '!lock-bom' spring-javaformat:validate
 format=$?
 wait "$checkstyle" || { cat "$work/checkstyle.log"; fail "Checkstyle"; }
-((format == 0)) || fail "the format; run mvn -q spring-javaformat:apply -Pall,docker,interleavings -pl '!lock-bom'"
+((format == 0)) || fail "the format; run mvn -q spring-javaformat:apply -Pall,docker,interleavings,mutations -pl '!lock-bom'"
 report "Checkstyle checked $(wc -l <"$work/new-files") files"

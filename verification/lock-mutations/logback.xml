@@ -1,0 +1,4 @@
+<configuration>
+	<!-- The mutations cause thousands of expected warnings. -->
+	<root level="OFF"/>
+</configuration>
