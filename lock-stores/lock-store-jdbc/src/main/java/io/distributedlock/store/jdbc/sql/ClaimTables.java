@@ -137,7 +137,7 @@ final class ClaimTables {
 	 * Writes what changed.
 	 * @param joined if present, replaces the executions that would each take a round trip
 	 */
-	void write(List<LockRow> rows, Writer writer, @Nullable JoinedWrites joined) throws SQLException {
+	void write(List<LockRow> rows, Writer writer, @Nullable MultiRowWrites joined) throws SQLException {
 		Batch waiters = new Batch();
 		Batch claims = new Batch();
 		Set<String> stale = new LinkedHashSet<>();

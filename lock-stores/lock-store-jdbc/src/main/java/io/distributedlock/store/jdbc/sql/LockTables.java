@@ -208,8 +208,8 @@ public final class LockTables {
 			write(connection, this.insertRow, added, true);
 		}
 		List<LockRow> updated = rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList();
-		JoinedWrites joined = this.dialect.sql().sendsBatchesRowByRow()
-				? new JoinedWrites(connection, this.dialect.sql(), timeoutSeconds) : null;
+		MultiRowWrites joined = this.dialect.sql().sendsBatchesRowByRow()
+				? new MultiRowWrites(connection, this.dialect.sql(), timeoutSeconds) : null;
 		if (joined != null && updated.size() > 1) {
 			joined.update(this.names.locks(), UPDATED, updated.stream().map(LockTables::updateValues).toList());
 		}

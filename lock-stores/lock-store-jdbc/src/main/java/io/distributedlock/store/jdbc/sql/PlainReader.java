@@ -68,7 +68,7 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 			.toList();
 		if (this.joinsQueries.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
 			try {
-				return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
+				return new UnionRead(this.tables).read(connection, rows, missing, waited, claimed);
 			}
 			catch (SQLException ex) {
 				// A firewall can reject the union, as can tables with different

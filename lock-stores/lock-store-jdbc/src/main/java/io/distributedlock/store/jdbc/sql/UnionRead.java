@@ -23,7 +23,7 @@ import io.distributedlock.store.jdbc.sql.LockReader.Reading;
  *
  * @param tables the lock tables
  */
-record JoinedReads(LockTables tables) {
+record UnionRead(LockTables tables) {
 
 	/**
 	 * Completes the locked rows.

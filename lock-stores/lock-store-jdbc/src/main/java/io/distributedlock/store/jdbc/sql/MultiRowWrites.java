@@ -21,7 +21,7 @@ import io.distributedlock.store.jdbc.database.TableNames;
  * @param dialect the dialect of the database
  * @param timeoutSeconds the limit for each statement
  */
-record JoinedWrites(Connection connection, SqlDialect dialect, int timeoutSeconds) {
+record MultiRowWrites(Connection connection, SqlDialect dialect, int timeoutSeconds) {
 
 	/** With the longest keys, a statement for this many entries has less than 1 MB. */
 	private static final int MOST_ENTRIES = 512;
