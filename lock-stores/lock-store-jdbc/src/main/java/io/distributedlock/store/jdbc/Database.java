@@ -39,7 +39,7 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 	/** MariaDB's driver also reports options that were set as properties in its URL. */
 	private static final Pattern REPLAYING_URL = Pattern.compile("^jdbc:mariadb:[\\w-]+://.*transactionReplay=true");
 
-	boolean joinsQueries() {
+	boolean usesUnion() {
 		return (this.fastPath == FastPath.MYSQL || this.fastPath == FastPath.MARIADB) && !this.routed;
 	}
 

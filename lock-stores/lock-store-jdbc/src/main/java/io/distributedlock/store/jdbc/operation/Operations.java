@@ -230,7 +230,7 @@ public final class Operations {
 
 		@Override
 		void answered(List<AcquireReply> answers) {
-			this.signals.waitsInOrder();
+			this.signals.recordFairWaiter();
 			for (int i = 0; i < answers.size(); i++) {
 				this.signals.answered(key(), this.commands.get(i).attempt(), answers.get(i));
 			}

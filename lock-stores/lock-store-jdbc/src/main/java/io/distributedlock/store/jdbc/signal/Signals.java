@@ -147,7 +147,7 @@ public final class Signals {
 	}
 
 	/** Records that a caller may join the queue of a fair lock. */
-	public void waitsInOrder() {
+	public void recordFairWaiter() {
 		this.fairUntil = System.nanoTime() + this.waitNanos;
 	}
 

@@ -135,9 +135,9 @@ final class ClaimTables {
 
 	/**
 	 * Writes what changed.
-	 * @param joined if present, replaces the executions that would each take a round trip
+	 * @param multiRow if present, replaces the executions that would each take a round trip
 	 */
-	void write(List<LockRow> rows, Writer writer, @Nullable MultiRowWrites joined) throws SQLException {
+	void write(List<LockRow> rows, Writer writer, @Nullable MultiRowWrites multiRow) throws SQLException {
 		Batch waiters = new Batch();
 		Batch claims = new Batch();
 		Set<String> stale = new LinkedHashSet<>();
@@ -148,7 +148,7 @@ final class ClaimTables {
 			}
 			for (Claim claim : changes.added()) {
 				Batch batch = of(claim, waiters, claims);
-				if (batch == waiters && !row.read().wasWaited() && joined == null) {
+				if (batch == waiters && !row.read().wasWaited() && multiRow == null) {
 					// The queue was not read. Something may be left of it if somebody
 					// deleted the lock's row. An upsert overwrites that entry.
 					batch.deletes.add(name(row, claim));
@@ -165,19 +165,19 @@ final class ClaimTables {
 		}
 		List<Object[]> staleKeys = stale.stream().map((key) -> new Object[] { key }).toList();
 		List<Object[]> claimDeletes = concat(staleKeys, claims.deletes);
-		if (joined != null && Math.max(waiters.deletes.size(), claimDeletes.size()) > 1
-				&& !joined.dialect().deletesSingleRows(joined.connection())) {
-			joined.delete(this.names.waiters(), "instance", waiters.deletes);
-			joined.delete(this.names.claims(), "attempt", claimDeletes);
+		if (multiRow != null && Math.max(waiters.deletes.size(), claimDeletes.size()) > 1
+				&& !multiRow.dialect().deletesSingleRows(multiRow.connection())) {
+			multiRow.delete(this.names.waiters(), "instance", waiters.deletes);
+			multiRow.delete(this.names.claims(), "attempt", claimDeletes);
 		}
 		else {
 			writer.write(this.deleteWaiter, waiters.deletes);
 			writer.write(this.deleteClaims, staleKeys);
 			writer.write(this.deleteClaim, claims.deletes);
 		}
-		if (joined != null) {
-			joined.upsert(this.insertWaiter, WAITER_VALUES, concat(waiters.inserts, waiters.updates));
-			joined.upsert(this.insertClaim, CLAIM_VALUES, concat(claims.inserts, claims.updates));
+		if (multiRow != null) {
+			multiRow.upsert(this.insertWaiter, WAITER_VALUES, concat(waiters.inserts, waiters.updates));
+			multiRow.upsert(this.insertClaim, CLAIM_VALUES, concat(claims.inserts, claims.updates));
 		}
 		else {
 			writer.write(this.insertWaiter, waiters.inserts);

@@ -19,12 +19,12 @@ public interface LockReader {
 	 * Returns what reads the tables of a database.
 	 * @param severalStatements whether one call may contain several of PostgreSQL's
 	 * statements
-	 * @param joinsQueries whether the server accepts the snapshots of MySQL and MariaDB
+	 * @param usesUnion whether the server accepts the snapshots of MySQL and MariaDB
 	 */
-	static LockReader of(LockTables tables, boolean severalStatements, boolean joinsQueries,
+	static LockReader of(LockTables tables, boolean severalStatements, boolean usesUnion,
 			SkipLockedCheck skipLocked) {
 		return severalStatements ? new PostgresReader(tables)
-				: new PlainReader(tables, skipLocked, new AtomicBoolean(joinsQueries));
+				: new PlainReader(tables, skipLocked, new AtomicBoolean(usesUnion));
 	}
 
 	/**

@@ -208,15 +208,15 @@ public final class LockTables {
 			write(connection, this.insertRow, added, true);
 		}
 		List<LockRow> updated = rows.stream().filter((row) -> row.isChanged() && row.read().stored()).toList();
-		MultiRowWrites joined = this.dialect.sql().sendsBatchesRowByRow()
+		MultiRowWrites multiRow = this.dialect.sql().sendsBatchesRowByRow()
 				? new MultiRowWrites(connection, this.dialect.sql(), timeoutSeconds) : null;
-		if (joined != null && updated.size() > 1) {
-			joined.update(this.names.locks(), UPDATED, updated.stream().map(LockTables::updateValues).toList());
+		if (multiRow != null && updated.size() > 1) {
+			multiRow.update(this.names.locks(), UPDATED, updated.stream().map(LockTables::updateValues).toList());
 		}
 		else {
 			write(connection, this.updateRow, updated, false);
 		}
-		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds), joined);
+		this.claims.write(rows, (sql, executions) -> batch(connection, sql, executions, timeoutSeconds), multiRow);
 		return omitted;
 	}
 
@@ -393,8 +393,8 @@ public final class LockTables {
 		// ShardingSphere rejects a derived table in a union for MySQL.
 		boolean fairPositions = fair && !this.routed;
 		if (fairPositions) {
-			// A caller can leave a fair queue sooner than an instance, so a limit
-			// applies.
+			// The poller pauses longer for each entry ahead. Callers leave a fair queue
+			// quickly, so at most three are counted.
 			sql += " UNION ALL SELECT lock_key, NULL, (SELECT CASE WHEN COUNT(*) < 3 THEN COUNT(*) ELSE 3 END FROM "
 					+ this.names.claims() + " a" + hint + " WHERE a.lock_key = f.lock_key AND a.since < f.since)"
 					+ " FROM (SELECT lock_key, MIN(since) AS since FROM " + this.names.claims() + own

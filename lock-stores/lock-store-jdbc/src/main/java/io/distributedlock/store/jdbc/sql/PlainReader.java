@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  *
  * @param tables the lock tables
  * @param skipLocked whether {@code SKIP LOCKED} is known to work
- * @param joinsQueries whether one query of MySQL or MariaDB reads the other data
+ * @param usesUnion whether one query of MySQL or MariaDB reads the other data
  */
-record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean joinsQueries) implements LockReader {
+record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean usesUnion) implements LockReader {
 
 	@Override
 	public List<String> check() {
@@ -66,7 +66,7 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 			.filter((row) -> row.read().mayHaveClaims())
 			.map(LockRow::key)
 			.toList();
-		if (this.joinsQueries.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
+		if (this.usesUnion.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
 			try {
 				return new UnionRead(this.tables).read(connection, rows, missing, waited, claimed);
 			}
@@ -77,7 +77,7 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 				if (error != JdbcErrors.REJECTED && error != JdbcErrors.OTHER) {
 					throw ex;
 				}
-				this.joinsQueries.set(false);
+				this.usesUnion.set(false);
 				LoggerFactory.getLogger(PlainReader.class).debug("The lock tables are read with separate queries", ex);
 			}
 		}
