@@ -194,17 +194,18 @@ public final class Dispatcher implements AutoCloseable {
 	 * @return the operations that need another batch
 	 */
 	private List<Operation<?>> run(Batch batch) throws InterruptedException, ReplacedException {
+		List<Operation<?>> operations = batch.operations();
 		Iterator<Route> remaining = this.routes.iterator();
 		Route route = null;
 		int tries = 0;
 		while (true) {
-			List<Operation<?>> operations = new ArrayList<>(pending(batch));
+			operations = operations.stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
 			if (operations.isEmpty()) {
 				return List.of();
 			}
 			while (route == null) {
 				Route next = remaining.next();
-				route = (batch.grows() ? !remaining.hasNext() : next.accepts(batch.lane(), operations)) ? next : null;
+				route = next.accepts(batch.lane(), operations) ? next : null;
 			}
 			List<Runnable> answers = new ArrayList<>();
 			Failure failure = attempt(route, batch, operations, answers);
@@ -224,7 +225,7 @@ public final class Dispatcher implements AutoCloseable {
 			}
 			else if (failure.polls() && hasOneKey(operations)) {
 				pause(LONGEST_PAUSE_DOUBLINGS);
-				operations.forEach(Operation::forgetSkips);
+				operations.forEach((operation) -> operation.setSkipped(false));
 				return operations;
 			}
 			else if (!alone && failure.kind().isAnswer() && failure.kind() != JdbcErrors.READ_ONLY) {
@@ -239,42 +240,22 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private static List<Operation<?>> pending(Batch batch) {
-		return batch.operations().stream().filter((operation) -> !operation.isDone() && !operation.isLate()).toList();
-	}
-
 	private static boolean hasOneKey(List<Operation<?>> operations) {
 		return operations.stream().allMatch((each) -> each.id().equals(operations.get(0).id()));
 	}
 
-	private static long latestDeadline(List<Operation<?>> operations) {
-		return operations.stream().mapToLong(Operation::deadline).reduce((a, b) -> (a - b > 0) ? a : b).orElse(0);
-	}
-
-	/**
-	 * Runs the operations on one route.
-	 * @param operations also receives the operations by which the batch grows
-	 */
 	private @Nullable Failure attempt(Route route, Batch batch, List<Operation<?>> operations, List<Runnable> answers)
 			throws ReplacedException {
-		long deadline = latestDeadline(operations);
+		long deadline = operations.stream()
+			.mapToLong(Operation::deadline)
+			.reduce((a, b) -> (a - b > 0) ? a : b)
+			.orElse(0);
 		boolean autoCommit = route.usesAutoCommit();
 		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
 			session = open(route, batch, operations, deadline);
 			this.open.add(session);
-			boolean wait = batch.lane() == Lane.LOOK;
-			if (batch.grows() && route instanceof LockTransaction transaction && hasOneKey(operations)
-					&& !session.isReserve()) {
-				transaction.awaitRow(session, operations.get(0).id(), deadline);
-				this.waiting.grow(batch);
-				operations.clear();
-				operations.addAll(pending(batch));
-				deadline = latestDeadline(operations);
-				// A second wait could deadlock, and would keep the first row locked.
-				wait = false;
-			}
 			List<Operation<?>> awaited = operations.stream()
 				.filter((operation) -> !operation.isLate() && operation.markSent())
 				.toList();
@@ -284,7 +265,7 @@ public final class Dispatcher implements AutoCloseable {
 				}
 			}
 			else {
-				answers.addAll(route.run(session, awaited, wait && hasOneKey(awaited), deadline));
+				answers.addAll(route.run(session, awaited, batch.lane() == Lane.LOOK && hasOneKey(awaited), deadline));
 				if (session.phase() == Phase.COMMITTING) {
 					awaited.forEach(Operation::markPossiblyExecuted);
 				}

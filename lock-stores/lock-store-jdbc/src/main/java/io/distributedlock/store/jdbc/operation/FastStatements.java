@@ -32,7 +32,7 @@ public record FastStatements(LockStatements statements) implements Route {
 		Set<String> keys = new HashSet<>();
 		return kind != null && this.statements.supports(kind)
 				&& operations.stream()
-					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && each.skips() == 0
+					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.wasSkipped()
 							&& keys.add(each.id()));
 	}
 

@@ -97,11 +97,6 @@ public final class LockTransaction implements Route {
 		return false;
 	}
 
-	/** Waits for one row, before {@link #run} locks the others without waiting. */
-	void awaitRow(Session session, String key, long deadline) throws SQLException {
-		this.reader.awaitRow(session, key, Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
-	}
-
 	@Override
 	public List<Runnable> run(Session session, List<Operation<?>> operations, boolean wait, long deadline)
 			throws SQLException {
@@ -123,7 +118,7 @@ public final class LockTransaction implements Route {
 				continue;
 			}
 			if (reading.locked().contains(operation.id())) {
-				operation.markSkipped();
+				operation.setSkipped(true);
 				decideOnSnapshot(operation, reading, rules, answers);
 				continue;
 			}

@@ -21,8 +21,7 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/** Whether it shares a transaction with nobody. */
 	private volatile boolean alone;
 
-	/** Only the thread that runs the operation's batch writes this field. */
-	private volatile int skips;
+	private volatile boolean skipped;
 
 	Operation(LockKey key, long deadline, Lane lane) {
 		super(deadline);
@@ -55,17 +54,13 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		return this.alone;
 	}
 
-	/** Records that a batch has omitted this operation because its row was locked. */
-	final void markSkipped() {
-		this.skips++;
+	/** Records whether a batch has omitted this operation because its row was locked. */
+	final void setSkipped(boolean skipped) {
+		this.skipped = skipped;
 	}
 
-	final void forgetSkips() {
-		this.skips = 0;
-	}
-
-	final int skips() {
-		return this.skips;
+	final boolean wasSkipped() {
+		return this.skipped;
 	}
 
 	/**

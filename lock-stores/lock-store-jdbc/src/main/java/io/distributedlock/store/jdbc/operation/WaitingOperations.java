@@ -37,19 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitingOperations {
 
-	private static final Batch NOTHING = new Batch(Lane.LOOK, List.of(), false);
-
-	/** Limits how long a batch that waits for a row delays other locks (rule D9). */
-	static final long GATHERING_WHILE_WAITING = Duration.ofMillis(100).toNanos();
-
-	/** The limit once the batch has its row. A busy database can need that long. */
-	static final long GATHERING_WHILE_RUNNING = Duration.ofMillis(250).toNanos();
-
-	/** With fewer locks in use, concurrent transactions are faster than gathering. */
-	private static final int BACKLOG = 16;
-
-	/** After this many skips, an operation no longer waits for the next shared batch. */
-	private static final int MOST_SKIPS = 2;
+	private static final Batch NOTHING = new Batch(Lane.LOOK, List.of());
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
@@ -70,11 +58,6 @@ final class WaitingOperations {
 	private int next;
 
 	private boolean closed;
-
-	/** The transaction during which the next batch of {@link Lane#LOOK} gathers. */
-	private @Nullable Batch leading;
-
-	private long gatherUntil;
 
 	/**
 	 * Makes the lanes.
@@ -111,27 +94,6 @@ final class WaitingOperations {
 				&& this.busy.size() + track.waiting.size() <= this.parallelism);
 	}
 
-	private boolean hasBacklog() {
-		return this.busy.size() + this.tracks.get(Lane.LOOK).waiting.size() > BACKLOG;
-	}
-
-	/**
-	 * Delays the next batch of {@link Lane#LOOK} while this one runs. Concurrent
-	 * transactions would be smaller, and skip more rows of other instances.
-	 */
-	private void gatherDuring(Batch batch, long limit) {
-		this.leading = batch;
-		this.gatherUntil = System.nanoTime() + limit;
-	}
-
-	/**
-	 * Returns the nanoseconds for which the next batch still gathers. Gathering does not
-	 * affect {@link #hasRoom}, so an idle thread is woken and waits for this time.
-	 */
-	private long gathering() {
-		return (this.leading != null && hasBacklog()) ? this.gatherUntil - System.nanoTime() : 0;
-	}
-
 	/**
 	 * Adds operations, unless it is closed.
 	 */
@@ -163,11 +125,10 @@ final class WaitingOperations {
 		this.mutex.lockInterruptibly();
 		try {
 			while (!this.closed) {
-				long gathering = gathering();
 				for (int i = 0; i < this.order.length; i++) {
 					Lane lane = this.order[this.next];
 					this.next = (this.next + 1) % this.order.length;
-					Batch batch = poll(lane, lane == Lane.LOOK && gathering > 0);
+					Batch batch = poll(lane);
 					if (batch != null) {
 						wakeAnother();
 						return batch;
@@ -176,8 +137,7 @@ final class WaitingOperations {
 				if (left <= 0) {
 					return NOTHING;
 				}
-				long pause = (gathering > 0) ? Math.min(left, gathering) : left;
-				left -= pause - awaitWork(pause);
+				left = awaitWork(left);
 			}
 			return null;
 		}
@@ -218,70 +178,28 @@ final class WaitingOperations {
 		}
 	}
 
-	private @Nullable Batch poll(Lane lane, boolean gathers) {
+	private @Nullable Batch poll(Lane lane) {
 		Track track = this.tracks.get(lane);
 		if (track.waiting.isEmpty() || !hasRoom(track)) {
 			return null;
 		}
 		// A skipped operation waits for its row, but does not overtake older operations.
 		String awaited = track.waiting.stream()
-			.filter((each) -> (!gathers || each.skips() >= MOST_SKIPS) && !each.isDone()
-					&& !this.busy.contains(each.id()))
+			.filter((each) -> !each.isDone() && !this.busy.contains(each.id()))
 			.reduce((a, b) -> (a.deadline() - b.deadline() <= 0) ? a : b)
-			.filter((each) -> each.skips() > 0)
+			.filter(Operation::wasSkipped)
 			.map(Operation::id)
 			.orElse(null);
-		if (gathers && awaited == null) {
-			return null;
-		}
-		boolean grows = awaited != null && !gathers && this.savesTransactions && hasBacklog();
+		Queue<Operation<?>> queue = track.waiting;
 		List<Operation<?>> batch = new ArrayList<>();
-		Lane used = fill(batch, lane, awaited);
-		if (batch.isEmpty()) {
-			return null;
-		}
-		this.tracks.get(used).underWay++;
-		Batch next = new Batch(used, batch, grows && !batch.get(0).isAlone());
-		// Several rows that stay locked must not add up their delays.
-		if (next.grows() && this.leading == null) {
-			gatherDuring(next, GATHERING_WHILE_WAITING);
-		}
-		return next;
-	}
-
-	/**
-	 * Adds the operations that have gathered to a batch that has locked its row. Skipped
-	 * operations would otherwise need one transaction for each lock.
-	 */
-	void grow(Batch batch) {
-		this.mutex.lock();
-		try {
-			fill(batch.operations(), Lane.LOOK, null);
-			gatherDuring(batch, GATHERING_WHILE_RUNNING);
-		}
-		finally {
-			this.mutex.unlock();
-		}
-	}
-
-	/**
-	 * Moves operations from a lane into a batch.
-	 * @param only the key to which the batch is limited
-	 * @return the lane in which the batch runs
-	 */
-	private Lane fill(List<Operation<?>> batch, Lane lane, @Nullable String only) {
-		Queue<Operation<?>> queue = this.tracks.get(lane).waiting;
 		List<Operation<?>> later = new ArrayList<>();
 		Set<String> keys = new HashSet<>();
-		batch.forEach((operation) -> keys.add(operation.id()));
-		// A growing batch is the only one of its instance, so it must absorb a backlog.
-		int most = batch.isEmpty() ? lane.most() : 2 * lane.most();
-		while (batch.size() < most && !queue.isEmpty() && (batch.isEmpty() || !batch.get(0).isAlone())) {
+		while (batch.size() < lane.most() && !queue.isEmpty() && (batch.isEmpty() || !batch.get(0).isAlone())) {
 			Operation<?> operation = queue.remove();
 			if (operation.isDone()) {
 				continue;
 			}
-			boolean fits = (batch.isEmpty() || !operation.isAlone()) && (only == null || only.equals(operation.id()));
+			boolean fits = (batch.isEmpty() || !operation.isAlone()) && (awaited == null || awaited.equals(operation.id()));
 			boolean joins = !lane.isQuick() && keys.contains(operation.id());
 			if (fits && (joins || this.busy.add(operation.id()))) {
 				keys.add(operation.id());
@@ -296,10 +214,13 @@ final class WaitingOperations {
 			queue.clear();
 			queue.addAll(later);
 		}
-		Lane used = (this.savesTransactions && !batch.isEmpty() && !batch.get(0).isAlone())
-				? joinShares(lane, batch, keys) : lane;
+		if (batch.isEmpty()) {
+			return null;
+		}
+		Lane used = (this.savesTransactions && !batch.get(0).isAlone()) ? joinShares(lane, batch, keys) : lane;
 		batch.sort(Comparator.comparing(Operation::id));
-		return used;
+		this.tracks.get(used).underWay++;
+		return new Batch(used, batch);
 	}
 
 	/**
@@ -331,7 +252,6 @@ final class WaitingOperations {
 		this.mutex.lock();
 		try {
 			this.tracks.get(batch.lane()).underWay--;
-			this.leading = (this.leading != batch) ? this.leading : null;
 			// This loop allocates nothing, so a full heap leaves no key busy.
 			for (int i = 0; i < batch.operations().size(); i++) {
 				this.busy.remove(batch.operations().get(i).id());
@@ -379,9 +299,8 @@ final class WaitingOperations {
 	 *
 	 * @param lane what they have in common
 	 * @param operations sorted by key; of different locks if the lane is a quick one
-	 * @param grows whether it waits for one row, and then takes further operations
 	 */
-	record Batch(Lane lane, List<Operation<?>> operations, boolean grows) {
+	record Batch(Lane lane, List<Operation<?>> operations) {
 	}
 
 }

@@ -51,13 +51,6 @@ public interface LockReader {
 	}
 
 	/**
-	 * Waits for the row of one lock, and locks it.
-	 */
-	default void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
-		read(session, List.of(key), true, timeoutMillis);
-	}
-
-	/**
 	 * What was read.
 	 *
 	 * @param rows by key; only those that exist, and perhaps snapshots of the locked ones

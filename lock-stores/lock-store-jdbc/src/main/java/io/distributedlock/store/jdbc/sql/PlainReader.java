@@ -29,15 +29,12 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 	}
 
 	@Override
-	public void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
-		this.tables.rows(session.connection(), List.of(key), false, limit(session.connection(), 1, timeoutMillis));
-	}
-
-	@Override
 	public Reading read(Session session, List<String> keys, boolean mayWait, long timeoutMillis) throws SQLException {
 		Connection connection = session.connection();
 		boolean wait = mayWait && !session.isReserve();
-		int seconds = limit(connection, keys.size(), timeoutMillis);
+		SqlDialect dialect = this.tables.dialect().sql();
+		dialect.limitTransaction(connection, keys.size(), timeoutMillis);
+		int seconds = dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
 		Map<String, LockRow> rows = this.tables.rows(connection, keys, !wait, seconds);
 		if (!wait && !rows.isEmpty() && !this.skipLocked.hasPassed()) {
 			// This query waits only if the previous one has not locked the rows.
@@ -48,13 +45,6 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 			throw new SQLException("The row of " + keys.get(0) + " is locked", "55P03");
 		}
 		return reading;
-	}
-
-	/** Returns the timeout in seconds for a query that locks rows, or 0 for none. */
-	private int limit(Connection connection, int rows, long timeoutMillis) throws SQLException {
-		SqlDialect dialect = this.tables.dialect().sql();
-		dialect.limitTransaction(connection, rows, timeoutMillis);
-		return dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
 	}
 
 	private Reading readRest(Connection connection, Map<String, LockRow> rows, List<String> skippable)

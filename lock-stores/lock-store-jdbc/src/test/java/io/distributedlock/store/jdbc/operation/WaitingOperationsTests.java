@@ -81,7 +81,7 @@ class WaitingOperationsTests {
 		}
 		this.waiting.add(Lane.ACQUIRE, many(10).subList(2, 10));
 		assertThat(this.waiting.take(Duration.ZERO).operations()).isEmpty();
-		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1), false));
+		this.waiting.ended(new Batch(Lane.ACQUIRE, many(1)));
 		assertThat(take().operations()).hasSize(8);
 	}
 
@@ -118,53 +118,28 @@ class WaitingOperationsTests {
 	}
 
 	@Test
-	void skippedOperationWaitsOnlyWithItsOwnLockWithoutABacklog() throws Exception {
-		Operation<?> skipped = skipped("a", 1);
+	void skippedOperationWaitsOnlyWithItsOwnLock() throws Exception {
+		Operation<?> skipped = skipped("a");
 		this.waiting.add(Lane.LOOK, List.of(operation("b"), skipped, operation("a")));
 		Batch batch = take();
 		assertThat(batch.operations()).extracting(Operation::id).containsExactly("a", "a");
-		assertThat(batch.grows()).isFalse();
 		assertThat(this.waiting.take(Duration.ZERO).operations()).extracting(Operation::id).containsExactly("b");
 	}
 
 	@Test
 	void skippedOperationDoesNotOvertakeOlderOnes() throws Exception {
 		this.waiting.add(Lane.LOOK, many(10));
-		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a")));
 		assertThat(take().operations()).hasSize(11);
 	}
 
 	@Test
-	void mostUrgentSkippedOperationTakesTheOthersOnceItHasItsRow() throws Exception {
-		Operation<?> urgent = skipped("z", 1);
-		this.waiting.add(Lane.LOOK, many(20));
-		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1), urgent));
-		Batch batch = take();
-		assertThat(batch).isEqualTo(new Batch(Lane.LOOK, List.of(urgent), true));
-		this.waiting.grow(batch);
-		assertThat(batch.operations()).extracting(Operation::id).hasSize(22).isSorted();
-		this.waiting.ended(batch);
-		this.waiting.add(Lane.LOOK, many(20));
-		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(20);
-	}
-
-	@Test
-	void batchGrowsOnlyToItsLimitWithTenTimesTheOperations() throws Exception {
-		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
-		this.waiting.add(Lane.LOOK, many(1280));
-		Batch batch = take();
-		this.waiting.grow(batch);
-		assertThat(batch.operations()).hasSize(128);
-	}
-
-	@Test
-	void operationThatWasSkippedTwiceDoesNotWaitForTheNextSharedBatch() throws Exception {
-		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
-		this.waiting.add(Lane.LOOK, many(20));
-		take();
-		Operation<?> twice = skipped("b", 2);
-		this.waiting.add(Lane.LOOK, List.of(twice));
-		assertThat(this.waiting.take(Duration.ZERO).operations()).containsExactly(twice);
+	void mostUrgentSkippedOperationWaitsAloneAndDelaysNoBacklog() throws Exception {
+		Operation<?> urgent = skipped("z");
+		this.waiting.add(Lane.LOOK, many(640));
+		this.waiting.add(Lane.LOOK, List.of(skipped("a"), urgent));
+		assertThat(take().operations()).containsExactly(urgent);
+		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(64);
 	}
 
 	@Test
@@ -173,7 +148,7 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(request));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request), false));
+		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request));
 		this.waiting.add(Lane.SHARES, many(10));
 		assertThat(take().operations()).hasSize(10);
 	}
@@ -198,33 +173,13 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(operation("a")));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release), false));
+		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release));
 	}
 
 	@Test
-	void batchThatWaitsForItsRowDelaysTheNextOneOnlyForALimitedTime() throws Exception {
-		long start = System.nanoTime();
-		this.waiting.add(Lane.LOOK, List.of(skipped("a", 1)));
-		this.waiting.add(Lane.LOOK, many(20));
-		assertThat(take().grows()).isTrue();
-		assertThat(take().operations()).hasSize(20);
-		assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(WaitingOperations.GATHERING_WHILE_WAITING);
-	}
-
-	@Test
-	void batchesWithoutSkippedOperationsDelayNoOtherBatch() throws Exception {
-		this.waiting.add(Lane.LOOK, many(20));
-		take();
-		this.waiting.add(Lane.LOOK, List.of(operation("a")));
-		assertThat(this.waiting.take(Duration.ZERO).operations()).hasSize(1);
-	}
-
-	@Test
-	void cheapTransactionsAreNeitherDelayedNorJoined() throws Exception {
+	void cheapTransactionsAreNotJoined() throws Exception {
 		WaitingOperations cheap = new WaitingOperations(4, 1, false);
-		cheap.add(Lane.LOOK, List.of(skipped("c", 1)));
 		cheap.add(Lane.LOOK, many(20));
-		assertThat(cheap.take(Duration.ZERO).grows()).isFalse();
 		cheap.add(Lane.SHARES, List.of(operation("k0")));
 		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(1);
 		assertThat(cheap.take(Duration.ZERO).operations()).hasSize(19);
@@ -306,11 +261,9 @@ class WaitingOperationsTests {
 		return many;
 	}
 
-	private static Operation<?> skipped(String name, int times) {
+	private static Operation<?> skipped(String name) {
 		Operation<?> operation = operation(name);
-		for (int i = 0; i < times; i++) {
-			operation.markSkipped();
-		}
+		operation.setSkipped(true);
 		return operation;
 	}
 
