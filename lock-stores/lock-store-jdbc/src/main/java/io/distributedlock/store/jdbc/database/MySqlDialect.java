@@ -191,6 +191,8 @@ class MySqlDialect implements SqlDialect {
 			case 1205 -> (state.equals("40001")) ? JdbcErrors.OTHER : JdbcErrors.BUSY;
 			case 1317, 3024 -> JdbcErrors.BUSY;
 			case 1062, 1213 -> JdbcErrors.CONFLICT;
+			// MariaDB reports a deadlock on an AUTO_INCREMENT column with this code.
+			case 1467 -> (state.equals("HY000")) ? JdbcErrors.CONFLICT : JdbcErrors.OTHER;
 			case 1290, 1792, 1836, 1874 -> JdbcErrors.READ_ONLY;
 			case 1598, 1665 -> JdbcErrors.BINARY_LOG;
 			case 1044, 1142 -> JdbcErrors.DENIED;
