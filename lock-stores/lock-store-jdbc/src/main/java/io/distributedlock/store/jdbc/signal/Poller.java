@@ -52,6 +52,9 @@ public final class Poller implements AutoCloseable {
 	/** Keys in one query. */
 	private static final int MOST_KEYS = 256;
 
+	/** Fewer failures in a row can be the result of one broken connection. */
+	private static final int FAILURES_BEFORE_WARNING = 5;
+
 	private final PollingSessions sessions;
 
 	private final LockTables tables;
@@ -79,6 +82,10 @@ public final class Poller implements AutoCloseable {
 
 	/** The keys of the last query, if it found a position for every waiting attempt. */
 	private List<String> queued = List.of();
+
+	private long failedLookups;
+
+	private long failedReads;
 
 	private volatile boolean rested;
 
@@ -194,9 +201,10 @@ public final class Poller implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Could not poll for reservations. Waiting callers retry on their own schedule.", ex);
+			logFailure(++this.failedLookups, "reservations", "Waiting callers acquire their locks later.", ex);
 			return false;
 		}
+		this.failedLookups = 0;
 		this.ahead = positions.getMin();
 		this.queued = (positions.getCount() == keys.size()) ? keys : List.of();
 		Set<Reservation> before = this.told;
@@ -215,12 +223,20 @@ public final class Poller implements AutoCloseable {
 			attempts = this.tables.readWord(session.connection(), this.instance);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug(
-					"Could not poll for force-released locks. Their holders detect the loss at the next" + " renewal.",
-					ex);
+			logFailure(++this.failedReads, "force-released locks", "Holders detect the loss at their next renewal.", ex);
 			return;
 		}
+		this.failedReads = 0;
 		attempts.forEach(this.signals::revoked);
+	}
+
+	private void logFailure(long failures, String subject, String effect, Exception ex) {
+		if (failures == FAILURES_BEFORE_WARNING) {
+			logger.warn("The poll for {} in the lock table {} failed {} times in a row. {} Check that the database is"
+					+ " available, and that its permissions, proxy and SQL firewall allow the query. Cause: {}", subject,
+					this.tables.names().locks(), failures, effect, ex.toString());
+		}
+		logger.debug("Could not poll for {}. {}", subject, effect, ex);
 	}
 
 	@Override

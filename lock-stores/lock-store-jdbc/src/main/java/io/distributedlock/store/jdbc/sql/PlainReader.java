@@ -61,14 +61,17 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 				return new UnionRead(this.tables).read(connection, rows, missing, waited, claimed);
 			}
 			catch (SQLException ex) {
-				// A firewall can reject the union, as can tables with different
-				// collations.
 				JdbcErrors error = JdbcErrors.of(ex, Session.Phase.WORKING);
 				if (error != JdbcErrors.REJECTED && error != JdbcErrors.OTHER) {
 					throw ex;
 				}
-				this.usesUnion.set(false);
-				LoggerFactory.getLogger(PlainReader.class).debug("The lock tables are read with separate queries", ex);
+				if (this.usesUnion.getAndSet(false)) {
+					LoggerFactory.getLogger(PlainReader.class)
+						.warn("A UNION query of the lock table {} and its waiter and claim tables failed. Locks use"
+								+ " slower, separate queries until the application restarts. Give the three tables"
+								+ " the same collation, or allow the query in the SQL firewall or proxy. Cause: {}",
+								this.tables.names().locks(), ex.getMessage());
+				}
 			}
 		}
 		Set<String> locked = missing.isEmpty() ? Set.of() : this.tables.stored(connection, missing);
