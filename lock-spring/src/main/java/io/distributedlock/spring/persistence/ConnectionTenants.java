@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.jdbc.datasource.DataSourceUtils;
+
 /**
  * Detects that the application keeps its tenant on the connections of one pool. Such an
  * application does so in every request, so a sample is sufficient. A check is counted
@@ -175,7 +177,10 @@ final class ConnectionTenants {
 				return new State(url, System.identityHashCode(connection.unwrap(Connection.class)),
 						connection.getCatalog() + " " + connection.getSchema(), false);
 			}
-			try (Statement statement = connection.createStatement();
+			// Tests of applications assert the number of statements that the proxy counts.
+			Connection uncounted = behindProxy ? DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class)
+					: connection;
+			try (Statement statement = uncounted.createStatement();
 					ResultSet row = statement.executeQuery(product.equals("PostgreSQL") ? POSTGRESQL
 							: (connection.getMetaData().getDatabaseMajorVersion() < 8)
 									? "SELECT CONNECTION_ID(), DATABASE(), '', 0"

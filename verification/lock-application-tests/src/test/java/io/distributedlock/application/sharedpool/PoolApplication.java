@@ -22,7 +22,9 @@ import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
+import org.aopalliance.intercept.MethodInterceptor;
 
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
@@ -242,18 +244,33 @@ final class PoolApplication implements AutoCloseable {
 		@Bean
 		@Profile("logged")
 		static BeanPostProcessor queryLog() {
-			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).build());
+			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).countQuery().build());
 		}
 
 		@Bean
+		@Profile("logged-lazy")
+		static BeanPostProcessor queryLogBehindALazyProxy() {
+			return wrapping(
+					(pool) -> new LazyConnectionDataSourceProxy(ProxyDataSourceBuilder.create(pool).countQuery().build()));
+		}
+
+		/** The firewall is part of the pool, as Druid's is. */
+		@Bean
 		@Profile("firewall")
 		static BeanPostProcessor firewall() {
-			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).beforeQuery((execution, queries) -> {
-				if (queries.get(0).getQuery().matches("(?s).*(pg_policy|CONNECTION_ID).*")) {
-					REJECTED.incrementAndGet();
-					throw new IllegalStateException("The firewall rejects this query");
-				}
-			}).build());
+			return wrapping((pool) -> {
+				DataSource firewall = ProxyDataSourceBuilder.create(pool).beforeQuery((execution, queries) -> {
+					if (queries.get(0).getQuery().matches("(?s).*(pg_policy|CONNECTION_ID).*")) {
+						REJECTED.incrementAndGet();
+						throw new IllegalStateException("The firewall rejects this query");
+					}
+				}).build();
+				ProxyFactory guarded = new ProxyFactory(pool);
+				guarded.setProxyTargetClass(true);
+				guarded.addAdvice((MethodInterceptor) (call) -> call.getMethod().getName().equals("getConnection")
+						? firewall.getConnection() : call.proceed());
+				return (DataSource) guarded.getProxy();
+			});
 		}
 
 		private static BeanPostProcessor wrapping(UnaryOperator<DataSource> wrapper) {

@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.application.transactions.TransactionDatabase;
+import net.ttddyy.dsproxy.QueryCountHolder;
 import org.hibernate.Session;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -82,6 +83,20 @@ class TenantConnectionTests {
 		try (PoolApplication application = new PoolApplication(REDIS, "spring.profiles.active=" + proxy)) {
 			assertThat(keepsConnection(application, "SELECT 1")).isFalse();
 			assertThat(keepsConnection(application, SELECT_TENANT)).isTrue();
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "logged", "logged-lazy" })
+	void proxyCountsOnlyTheQueriesOfTheApplication(String proxy) {
+		try (PoolApplication application = new PoolApplication(REDIS, "spring.profiles.active=" + proxy)) {
+			QueryCountHolder.clear();
+			assertThat(keepsConnection(application, "SELECT 1")).isFalse();
+			assertThat(QueryCountHolder.getGrandTotal().getTotal()).isEqualTo(2);
+			assertThat(keepsConnection(application, SELECT_TENANT)).isTrue();
+		}
+		finally {
+			QueryCountHolder.clear();
 		}
 	}
 
