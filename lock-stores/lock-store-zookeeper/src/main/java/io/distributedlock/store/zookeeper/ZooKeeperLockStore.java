@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-import org.apache.zookeeper.ZooDefs.Perms;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.LockInspector.StoredLock;
@@ -52,6 +51,7 @@ import io.distributedlock.store.zookeeper.command.ShareTask;
 import io.distributedlock.store.zookeeper.key.KeyTask;
 import io.distributedlock.store.zookeeper.key.StoreContext;
 import io.distributedlock.store.zookeeper.node.Layout;
+import io.distributedlock.store.zookeeper.session.Preparation;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.store.zookeeper.session.SessionContext;
 import io.distributedlock.store.zookeeper.session.SessionKeeper;
@@ -340,7 +340,7 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 					+ " ms. If that is too long, decrease minSessionTimeout on the servers.");
 		}
 		Session session = main.current();
-		String open = (session != null && this.settings.scheme() != null) ? findOpenNode(session) : null;
+		String open = (session != null && this.settings.scheme() != null) ? Preparation.findOpenNode(session, this.settings) : null;
 		if (open != null) {
 			advice.add("The ACL of " + open + " lets every client change it (world:anyone), so the credentials do not"
 					+ " protect the locks in this namespace. When all instances use the credentials, run `addauth "
@@ -348,24 +348,6 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 					+ " auth::cdrwa` in zkCli.");
 		}
 		return advice;
-	}
-
-	/** Skips nodes that do not exist, and those whose ACL this user cannot read. */
-	private @Nullable String findOpenNode(Session session) {
-		List<String> paths = this.settings.layout().permanentNodes();
-		CompletableFuture<@Nullable String> open = new CompletableFuture<>();
-		// A session receives its replies in the order of its requests.
-		paths.forEach((node) -> session.zk().getACL(node, null, (code, path, last, acl, stat) -> {
-			if (acl != null && acl.stream()
-				.anyMatch((entry) -> entry.getId().getScheme().equals("world")
-						&& (entry.getPerms() & ~Perms.READ) != 0)) {
-				open.complete(path);
-			}
-			else if (path.equals(last)) {
-				open.complete(null);
-			}
-		}, paths.get(paths.size() - 1)));
-		return open.completeOnTimeout(null, this.settings.connectionTimeout().toNanos(), TimeUnit.NANOSECONDS).join();
 	}
 
 	/** For tests: the session of a ttl. */

@@ -1,16 +1,20 @@
 package io.distributedlock.store.zookeeper.session;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooDefs.Perms;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares a new session: makes the nodes that all need, and its own two.
  */
-final class Preparation {
+public final class Preparation {
 
 	private final SessionContext context;
 
@@ -25,6 +29,24 @@ final class Preparation {
 		this.opened = opened;
 		this.prepared = prepared;
 		this.failed = failed;
+	}
+
+	/** Returns a permanent node whose readable ACL lets every client change it. */
+	public static @Nullable String findOpenNode(Session session, StoreSettings settings) {
+		List<String> paths = settings.layout().permanentNodes();
+		CompletableFuture<@Nullable String> open = new CompletableFuture<>();
+		// A session receives its replies in the order of its requests.
+		paths.forEach((node) -> session.zk().getACL(node, null, (code, path, last, acl, stat) -> {
+			if (acl != null && acl.stream()
+				.anyMatch((entry) -> entry.getId().getScheme().equals("world")
+						&& (entry.getPerms() & ~Perms.READ) != 0)) {
+				open.complete(path);
+			}
+			else if (path.equals(last)) {
+				open.complete(null);
+			}
+		}, paths.get(paths.size() - 1)));
+		return open.completeOnTimeout(null, settings.connectionTimeout().toNanos(), TimeUnit.NANOSECONDS).join();
 	}
 
 	void run() {
