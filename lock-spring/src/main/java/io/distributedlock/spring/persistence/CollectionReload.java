@@ -97,6 +97,7 @@ final class CollectionReload {
 			}
 			// The application has stored its own change through the elements.
 			if (modified && !replaced && role.isOneToMany()
+					&& (stored.size() >= loaded.size() || !CollectionRows.flushDeletes(this.session, known, role))
 					&& rows.isSame(CollectionRows.current(known, role), stored, false, UNCHANGED)) {
 				return false;
 			}

@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 import io.distributedlock.spring.persistence.ValueComparison.Match;
+import org.hibernate.Hibernate;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.collection.CollectionPersister;
@@ -41,6 +42,13 @@ final class CollectionRows {
 
 	static boolean isModified(PersistentCollection<?> collection, CollectionPersister role) {
 		return collection.isDirty() || collection.getStoredSnapshot() != null && !collection.equalsSnapshot(role);
+	}
+
+	/** Such a flush fails if the row of a removed element is already missing. */
+	static boolean flushDeletes(SessionImplementor session, PersistentCollection<?> list, CollectionPersister role) {
+		return role.hasOrphanDelete() || loaded(list, role).stream()
+			.map((row) -> session.getPersistenceContext().getEntry(Hibernate.unproxy(row.element())))
+			.anyMatch((entry) -> entry != null && entry.getStatus().isDeletedOrGone());
 	}
 
 	/** Returns the rows as they were last read or written. */

@@ -130,6 +130,7 @@ final class RowComparison {
 			Map<List<?>, List<?>> now = byElement(stored);
 			Map<List<?>, List<?>> own = byElement(rows(session, query, CollectionRows.current(collection, role)));
 			return now.keySet().stream().allMatch((id) -> before.containsKey(id) || own.containsKey(id))
+					&& (now.size() >= before.size() || !CollectionRows.flushDeletes(session, collection, role))
 					&& before.keySet()
 						.stream()
 						.allMatch((id) -> Objects.equals(now.get(id), before.get(id))

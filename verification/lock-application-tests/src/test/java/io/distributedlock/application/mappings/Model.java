@@ -474,6 +474,16 @@ final class Model {
 
 	}
 
+	@Entity(name = "m_playlist")
+	static class Playlist extends Generated {
+
+		@OneToMany(cascade = CascadeType.ALL, orphanRemoval = true)
+		@JoinColumn(name = "playlist_id")
+		@OrderColumn
+		List<Ticket> entries = new ArrayList<>();
+
+	}
+
 	@Entity(name = "m_evening")
 	static class Evening extends Generated {
 

@@ -39,6 +39,7 @@ import org.springframework.util.function.ThrowingConsumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.fail;
 
 /**
  * A request with open-in-view changes its entities before it acquires a lock. No test may
@@ -181,6 +182,18 @@ class OwnChangesTests {
 			}
 		});
 		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(this::saveUnderLock);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 2 })
+	void secondRemovalOfAnOrphanIsAConflictBeforeTheMethodRuns(int position) {
+		Model.Playlist first = new Model.Playlist();
+		Collections.addAll(first.entries, new Model.Ticket(), new Model.Ticket(), new Model.Ticket());
+		Model.Playlist playlist = loaded(first);
+		playlist.entries.remove(position);
+		elsewhere(playlist, (same) -> same.entries.remove(position));
+		assertThatExceptionOfType(OptimisticLockingFailureException.class)
+			.isThrownBy(() -> lock(() -> fail("The method must not run")));
 	}
 
 	private Flyer flyer() throws SQLException {
