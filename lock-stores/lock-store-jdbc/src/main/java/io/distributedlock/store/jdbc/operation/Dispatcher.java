@@ -251,7 +251,6 @@ public final class Dispatcher implements AutoCloseable {
 			.reduce((a, b) -> (a - b > 0) ? a : b)
 			.orElse(0);
 		boolean autoCommit = route.usesAutoCommit();
-		Phase phase = Phase.OPENING;
 		Session session = null;
 		try {
 			session = open(route, batch, operations, deadline);
@@ -273,7 +272,7 @@ public final class Dispatcher implements AutoCloseable {
 			return null;
 		}
 		catch (SQLException | RuntimeException ex) {
-			phase = (session != null) ? session.phase() : Phase.OPENING;
+			Phase phase = (session != null) ? session.phase() : Phase.OPENING;
 			JdbcErrors kind = JdbcErrors.of(ex, phase);
 			if (session != null) {
 				if (!autoCommit) {

@@ -97,6 +97,8 @@ public final class Messages implements AutoCloseable {
 	/** Null while there is nothing to do. */
 	private @Nullable Thread thread;
 
+	private long failures;
+
 	private volatile boolean closed;
 
 	/** Something has happened since the thread last looked. */
@@ -266,11 +268,10 @@ public final class Messages implements AutoCloseable {
 				this.table.delete(connection, this.written.element().rows());
 				this.written.remove();
 			}
+			this.failures = 0;
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug(
-					"Messages between instances could not be sent or read. Deadlock detection resends its messages.",
-					ex);
+			Poller.logFailure(this.tables, ++this.failures, "deadlocks between instances", ex);
 			rest();
 		}
 	}

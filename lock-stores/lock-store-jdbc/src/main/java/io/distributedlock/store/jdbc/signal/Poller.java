@@ -201,7 +201,7 @@ public final class Poller implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
-			logFailure(++this.failedLookups, "reservations", "Waiting callers acquire their locks later.", ex);
+			logFailure(this.tables, ++this.failedLookups, "locks that waiting callers can acquire", ex);
 			return false;
 		}
 		this.failedLookups = 0;
@@ -223,20 +223,20 @@ public final class Poller implements AutoCloseable {
 			attempts = this.tables.readWord(session.connection(), this.instance);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logFailure(++this.failedReads, "force-released locks", "Holders detect the loss at their next renewal.", ex);
+			logFailure(this.tables, ++this.failedReads, "force-released locks", ex);
 			return;
 		}
 		this.failedReads = 0;
 		attempts.forEach(this.signals::revoked);
 	}
 
-	private void logFailure(long failures, String subject, String effect, Exception ex) {
+	static void logFailure(LockTables tables, long failures, String subject, Exception ex) {
 		if (failures == FAILURES_BEFORE_WARNING) {
-			logger.warn("The poll for {} in the lock table {} failed {} times in a row. {} Check that the database is"
-					+ " available, and that its permissions, proxy and SQL firewall allow the query. Cause: {}", subject,
-					this.tables.names().locks(), failures, effect, ex.toString());
+			logger.warn("The poll of the lock table {} for {} failed {} times in a row, so these are noticed later. Check"
+					+ " that the database is available, and that its permissions, proxy and SQL firewall allow the"
+					+ " query. Cause: {}", tables.names().locks(), subject, failures, ex.toString());
 		}
-		logger.debug("Could not poll for {}. {}", subject, effect, ex);
+		logger.debug("Could not poll for {}", subject, ex);
 	}
 
 	@Override

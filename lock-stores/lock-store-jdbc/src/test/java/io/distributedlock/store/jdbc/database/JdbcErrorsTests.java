@@ -44,7 +44,7 @@ class JdbcErrorsTests {
 			"HY000, 1290, READ_ONLY", "HY000, 1836, READ_ONLY", "HY000, 1665, BINARY_LOG", "08S01, 0, CONNECTION",
 			"08S01, 1213, CONNECTION", "70100, 0, BUSY", "HY000, 1317, BUSY", "HY000, 1969, BUSY", "HY000, 3024, BUSY",
 			"HY000, 1062, CONFLICT", "HY000, 1213, CONFLICT", "42000, 1044, DENIED", "HY000, 1792, READ_ONLY",
-			"HY000, 1874, READ_ONLY", "HY000, 1598, BINARY_LOG" })
+			"HY000, 1874, READ_ONLY", "HY000, 1598, BINARY_LOG", "HY000, 1467, CONFLICT", "72000, 1467, OTHER" })
 	void ofMySqlAndMariaDb(String state, int code, JdbcErrors meaning) {
 		assertThat(of(state, code)).isEqualTo(meaning);
 	}

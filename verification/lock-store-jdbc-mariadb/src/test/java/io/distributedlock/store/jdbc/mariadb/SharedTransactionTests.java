@@ -143,7 +143,7 @@ class SharedTransactionTests {
 			List<CompletionStage<AcquireReply>> replies = commands.store
 				.acquireEach(keys.stream().map((key) -> acquire(key, this.holder)).toList());
 			assertThat(replies.subList(1, 20)).allMatch((reply) -> Commands.get(reply) instanceof Granted);
-			// The command waits for its row, and these commands gather behind it.
+			// The command waits for its row, and does not delay these commands.
 			expect(Granted.class, keys(20), (key) -> commands.store.acquire(acquire(key, this.holder)));
 			assertThat(replies.get(0)).isNotDone();
 			outside.commit();
