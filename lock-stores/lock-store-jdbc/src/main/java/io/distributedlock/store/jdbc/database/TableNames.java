@@ -2,6 +2,7 @@ package io.distributedlock.store.jdbc.database;
 
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Names of the tables. They become part of statements, so that nothing but plain names is
@@ -67,6 +68,11 @@ public record TableNames(String given, String locks, String key) {
 	 */
 	public static int padded(int count) {
 		return (count <= 1) ? 1 : Integer.highestOneBit(count - 1) << 1;
+	}
+
+	/** Repeats values up to that number, so that there are few different statements. */
+	public static <T> List<T> padded(List<T> values) {
+		return IntStream.range(0, padded(values.size())).mapToObj((i) -> values.get(i % values.size())).toList();
 	}
 
 	/**

@@ -36,7 +36,7 @@ record MultiRowWrites(Connection connection, SqlDialect dialect, int timeoutSeco
 	 */
 	void update(String table, List<String> columns, List<Object[]> rows) throws SQLException {
 		for (List<Object[]> part : split(rows, MOST_LOCKS)) {
-			List<Object[]> padded = padded(part);
+			List<Object[]> padded = TableNames.padded(part);
 			List<Object> values = new ArrayList<>();
 			IntStream.range(0, columns.size())
 				.forEach((i) -> padded.forEach((row) -> Collections.addAll(values, row[columns.size()], row[i])));
@@ -76,7 +76,7 @@ record MultiRowWrites(Connection connection, SqlDialect dialect, int timeoutSeco
 	 */
 	void delete(String table, String column, List<Object[]> rows) throws SQLException {
 		for (List<Object[]> part : split(rows, MOST_ENTRIES)) {
-			List<Object[]> padded = padded(part);
+			List<Object[]> padded = TableNames.padded(part);
 			// The expiry is never negative. If the condition had only key columns, the
 			// server could scan the table despite the hint, and wait for other locks.
 			execute(padded.stream()
@@ -94,13 +94,6 @@ record MultiRowWrites(Connection connection, SqlDialect dialect, int timeoutSeco
 	private static List<List<Object[]>> split(List<Object[]> rows, int size) {
 		return IntStream.iterate(0, (from) -> from < rows.size(), (from) -> from + size)
 			.mapToObj((from) -> rows.subList(from, Math.min(rows.size(), from + size)))
-			.toList();
-	}
-
-	/** Repeats the last row, so that there are few different statements. */
-	private static List<Object[]> padded(List<Object[]> rows) {
-		return IntStream.range(0, TableNames.padded(rows.size()))
-			.mapToObj((i) -> rows.get(Math.min(i, rows.size() - 1)))
 			.toList();
 	}
 

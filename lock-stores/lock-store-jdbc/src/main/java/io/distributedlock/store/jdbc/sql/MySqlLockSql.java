@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 import io.distributedlock.store.jdbc.database.TableNames;
 import io.distributedlock.store.jdbc.sql.LockStatements.Kind;
@@ -140,8 +139,8 @@ final class MySqlLockSql {
 			return (kind == Kind.RELEASE) ? Sql.of(one(kind), one.key(), one.attempt())
 					: Sql.of(one(kind), one.ttlMicros(), one.key(), one.attempt());
 		}
-		int rows = TableNames.padded(requests.size());
-		List<Request> padded = IntStream.range(0, rows).mapToObj((i) -> requests.get(i % requests.size())).toList();
+		List<Request> padded = TableNames.padded(requests);
+		int rows = padded.size();
 		List<Object> values = new ArrayList<>();
 		padded.forEach((request) -> Collections.addAll(values, request.key(), request.attempt()));
 		if (kind != Kind.RELEASE) {

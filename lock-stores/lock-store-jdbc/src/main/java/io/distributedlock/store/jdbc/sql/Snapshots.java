@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.Session;
@@ -47,9 +46,7 @@ public final class Snapshots {
 	 * @return {@code null} if none of the locks has a row, or the server may be a replica
 	 */
 	public @Nullable Reading read(Session session, List<String> keys, Scope scope, long deadline) throws SQLException {
-		Object[] padded = IntStream.range(0, TableNames.padded(keys.size()))
-			.mapToObj((i) -> keys.get(i % keys.size()))
-			.toArray();
+		Object[] padded = TableNames.padded(keys).toArray();
 		String select = this.dialect.sql().clock() + ", lock_key, attempt, instance, expires_at, ";
 		String where = " WHERE lock_key IN " + this.names.placeholders(keys);
 		Sql query = Sql.of(select + "'L' AS kind, lock_state AS entry_state, first_token AS token, last_token AS since,"

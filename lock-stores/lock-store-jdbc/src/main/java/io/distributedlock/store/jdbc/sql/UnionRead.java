@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.store.jdbc.database.TableNames;
@@ -67,9 +66,7 @@ record UnionRead(LockTables tables) {
 				: query.append(
 						" UNION ALL SELECT '', '', '', 0, 0, lock_key, attempt, instance, expires_at, " + columns
 								+ " FROM " + table + " WHERE lock_key IN " + this.tables.names().placeholders(keys),
-						IntStream.range(0, TableNames.padded(keys.size()))
-							.mapToObj((i) -> keys.get(i % keys.size()))
-							.toArray());
+						TableNames.padded(keys).toArray());
 	}
 
 }
