@@ -177,9 +177,9 @@ final class ConnectionTenants {
 				return new State(url, System.identityHashCode(connection.unwrap(Connection.class)),
 						connection.getCatalog() + " " + connection.getSchema(), false);
 			}
-			// Tests of applications assert the number of statements that the proxy counts.
-			Connection uncounted = behindProxy ? DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class)
-					: connection;
+			// Applications assert the number of statements that their proxy counts.
+			Connection uncounted = behindProxy
+					? DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class) : connection;
 			try (Statement statement = uncounted.createStatement();
 					ResultSet row = statement.executeQuery(product.equals("PostgreSQL") ? POSTGRESQL
 							: (connection.getMetaData().getDatabaseMajorVersion() < 8)

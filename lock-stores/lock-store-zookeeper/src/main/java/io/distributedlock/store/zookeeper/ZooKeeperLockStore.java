@@ -340,7 +340,8 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 					+ " ms. If that is too long, decrease minSessionTimeout on the servers.");
 		}
 		Session session = main.current();
-		String open = (session != null && this.settings.scheme() != null) ? Preparation.findOpenNode(session, this.settings) : null;
+		String open = (session != null && this.settings.scheme() != null)
+				? Preparation.findOpenNode(session, this.settings) : null;
 		if (open != null) {
 			advice.add("The ACL of " + open + " lets every client change it (world:anyone), so the credentials do not"
 					+ " protect the locks in this namespace. When all instances use the credentials, run `addauth "

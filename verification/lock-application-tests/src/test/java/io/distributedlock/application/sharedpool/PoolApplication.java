@@ -250,8 +250,8 @@ final class PoolApplication implements AutoCloseable {
 		@Bean
 		@Profile("logged-lazy")
 		static BeanPostProcessor queryLogBehindALazyProxy() {
-			return wrapping(
-					(pool) -> new LazyConnectionDataSourceProxy(ProxyDataSourceBuilder.create(pool).countQuery().build()));
+			return wrapping((pool) -> new LazyConnectionDataSourceProxy(
+					ProxyDataSourceBuilder.create(pool).countQuery().build()));
 		}
 
 		/** The firewall is part of the pool, as Druid's is. */

@@ -3,6 +3,7 @@ package io.distributedlock.store.jdbc.operation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -225,7 +226,7 @@ public final class Dispatcher implements AutoCloseable {
 			}
 			else if (failure.polls() && hasOneKey(operations)) {
 				pause(LONGEST_PAUSE_DOUBLINGS);
-				operations.forEach((operation) -> operation.setSkipped(false));
+				operations.forEach((operation) -> operation.skipped = false);
 				return operations;
 			}
 			else if (!alone && failure.kind().isAnswer() && failure.kind() != JdbcErrors.READ_ONLY) {
@@ -246,10 +247,7 @@ public final class Dispatcher implements AutoCloseable {
 
 	private @Nullable Failure attempt(Route route, Batch batch, List<Operation<?>> operations, List<Runnable> answers)
 			throws ReplacedException {
-		long deadline = operations.stream()
-			.mapToLong(Operation::deadline)
-			.reduce((a, b) -> (a - b > 0) ? a : b)
-			.orElse(0);
+		long deadline = Collections.max(operations, (a, b) -> Long.signum(a.deadline() - b.deadline())).deadline();
 		boolean autoCommit = route.usesAutoCommit();
 		Session session = null;
 		try {

@@ -32,7 +32,7 @@ public record FastStatements(LockStatements statements) implements Route {
 		Set<String> keys = new HashSet<>();
 		return kind != null && this.statements.supports(kind)
 				&& operations.stream()
-					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.wasSkipped()
+					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.skipped
 							&& keys.add(each.id()));
 	}
 

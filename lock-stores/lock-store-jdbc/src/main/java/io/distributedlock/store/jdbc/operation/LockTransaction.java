@@ -118,7 +118,7 @@ public final class LockTransaction implements Route {
 				continue;
 			}
 			if (reading.locked().contains(operation.id())) {
-				operation.setSkipped(true);
+				operation.skipped = true;
 				decideOnSnapshot(operation, reading, rules, answers);
 				continue;
 			}

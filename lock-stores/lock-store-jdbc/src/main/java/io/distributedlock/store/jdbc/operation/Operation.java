@@ -21,7 +21,8 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/** Whether it shares a transaction with nobody. */
 	private volatile boolean alone;
 
-	private volatile boolean skipped;
+	/** Whether a batch has omitted this operation because its row was locked. */
+	volatile boolean skipped;
 
 	Operation(LockKey key, long deadline, Lane lane) {
 		super(deadline);
@@ -52,15 +53,6 @@ public abstract class Operation<R> extends PendingCommand<R> {
 
 	final boolean isAlone() {
 		return this.alone;
-	}
-
-	/** Records whether a batch has omitted this operation because its row was locked. */
-	final void setSkipped(boolean skipped) {
-		this.skipped = skipped;
-	}
-
-	final boolean wasSkipped() {
-		return this.skipped;
 	}
 
 	/**

@@ -187,7 +187,7 @@ final class WaitingOperations {
 		String awaited = track.waiting.stream()
 			.filter((each) -> !each.isDone() && !this.busy.contains(each.id()))
 			.reduce((a, b) -> (a.deadline() - b.deadline() <= 0) ? a : b)
-			.filter(Operation::wasSkipped)
+			.filter((each) -> each.skipped)
 			.map(Operation::id)
 			.orElse(null);
 		Queue<Operation<?>> queue = track.waiting;
@@ -199,7 +199,8 @@ final class WaitingOperations {
 			if (operation.isDone()) {
 				continue;
 			}
-			boolean fits = (batch.isEmpty() || !operation.isAlone()) && (awaited == null || awaited.equals(operation.id()));
+			boolean fits = (batch.isEmpty() || !operation.isAlone())
+					&& (awaited == null || awaited.equals(operation.id()));
 			boolean joins = !lane.isQuick() && keys.contains(operation.id());
 			if (fits && (joins || this.busy.add(operation.id()))) {
 				keys.add(operation.id());

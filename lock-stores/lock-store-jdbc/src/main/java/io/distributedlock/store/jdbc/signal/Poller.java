@@ -232,9 +232,9 @@ public final class Poller implements AutoCloseable {
 
 	static void logFailure(LockTables tables, long failures, String subject, Exception ex) {
 		if (failures == FAILURES_BEFORE_WARNING) {
-			logger.warn("The poll of the lock table {} for {} failed {} times in a row, so these are noticed later. Check"
-					+ " that the database is available, and that its permissions, proxy and SQL firewall allow the"
-					+ " query. Cause: {}", tables.names().locks(), subject, failures, ex.toString());
+			logger.warn("The poll of the lock table {} for {} failed {} times in a row, so these are noticed"
+					+ " later. Check that the database is available, and that its permissions, proxy and SQL firewall"
+					+ " allow the query. Cause: {}", tables.names().locks(), subject, failures, ex.toString());
 		}
 		logger.debug("Could not poll for {}", subject, ex);
 	}

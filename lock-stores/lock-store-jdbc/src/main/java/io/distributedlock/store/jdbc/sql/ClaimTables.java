@@ -135,7 +135,8 @@ final class ClaimTables {
 
 	/**
 	 * Writes what changed.
-	 * @param multiRow if present, replaces the executions that would each take a round trip
+	 * @param multiRow if present, replaces the executions that would each take a round
+	 * trip
 	 */
 	void write(List<LockRow> rows, Writer writer, @Nullable MultiRowWrites multiRow) throws SQLException {
 		Batch waiters = new Batch();

@@ -21,8 +21,7 @@ public interface LockReader {
 	 * statements
 	 * @param usesUnion whether the server accepts the snapshots of MySQL and MariaDB
 	 */
-	static LockReader of(LockTables tables, boolean severalStatements, boolean usesUnion,
-			SkipLockedCheck skipLocked) {
+	static LockReader of(LockTables tables, boolean severalStatements, boolean usesUnion, SkipLockedCheck skipLocked) {
 		return severalStatements ? new PostgresReader(tables)
 				: new PlainReader(tables, skipLocked, new AtomicBoolean(usesUnion));
 	}

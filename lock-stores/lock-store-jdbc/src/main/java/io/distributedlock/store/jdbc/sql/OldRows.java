@@ -114,10 +114,7 @@ record OldRows(SqlDialect dialect, String table, List<String> keyColumns, List<S
 
 	private Sql where(List<List<String>> keys, long before) {
 		int rows = TableNames.padded(keys.size());
-		List<String> values = new ArrayList<>();
-		for (int i = 0; i < rows; i++) {
-			values.addAll(keys.get(i % keys.size()));
-		}
+		List<String> values = TableNames.padded(keys).stream().flatMap(List::stream).toList();
 		String key = this.dialect.key();
 		String matches = (this.keyColumns.size() == 1)
 				? "lock_key IN (" + String.join(", ", Collections.nCopies(rows, key)) + ")" : String.join(" OR ",

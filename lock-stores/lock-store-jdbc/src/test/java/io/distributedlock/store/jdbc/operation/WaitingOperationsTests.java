@@ -263,7 +263,7 @@ class WaitingOperationsTests {
 
 	private static Operation<?> skipped(String name) {
 		Operation<?> operation = operation(name);
-		operation.setSkipped(true);
+		operation.skipped = true;
 		return operation;
 	}
 
