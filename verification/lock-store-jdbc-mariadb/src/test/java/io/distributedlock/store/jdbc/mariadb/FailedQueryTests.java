@@ -56,7 +56,8 @@ class FailedQueryTests {
 	@Test
 	void pollThatKeepsFailingCausesOneWarning() {
 		try (Commands holder = commands(this.pool);
-				Commands waiter = commands(failing("lock_state = 'R' UNION", 50, new SQLException("Rejected", "42000")))) {
+				Commands waiter = commands(
+						failing("lock_state = 'R' UNION", 50, new SQLException("Rejected", "42000")))) {
 			holder.acquire(KEY, AttemptId.random());
 			AttemptId attempt = AttemptId.random();
 			await().atMost(Commands.TTL).until(() -> {
