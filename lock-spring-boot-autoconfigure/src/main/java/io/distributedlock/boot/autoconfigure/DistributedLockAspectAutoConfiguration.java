@@ -6,6 +6,7 @@ import java.util.Map;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLog;
 import io.distributedlock.boot.autoconfigure.aop.AdviceAroundLocks;
 import io.distributedlock.boot.autoconfigure.aop.ProxyCreatorRegistrar;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
@@ -85,6 +86,11 @@ public final class DistributedLockAspectAutoConfiguration {
 			ObjectProvider<LockTemplate> locks, BeanFactory beanFactory) {
 		return new DeclaredLocksCheck(advisor, properties, audit, auditProperties, inspector, locks,
 				(ConfigurableListableBeanFactory) beanFactory);
+	}
+
+	@Bean
+	static AdapterLog distributedLockAdapterLog(BeanFactory beanFactory) {
+		return new AdapterLog((ConfigurableListableBeanFactory) beanFactory);
 	}
 
 	static AspectSettings aspectSettings(DistributedLockProperties properties) {

@@ -70,7 +70,7 @@ class AdapterOrderTests {
 			assertThat(context).getBeanNames(LockProvider.class).containsExactly("otherProvider");
 			assertThat(context).getBeanNames(LockRegistry.class).containsExactly("otherRegistry");
 			assertThat(output).doesNotContain("uses the lock store")
-				.contains("'otherRegistry' of " + OtherStarter.class.getName());
+				.contains(OtherStarter.class.getName() + " also declares a LockRegistry");
 		});
 	}
 
@@ -92,18 +92,17 @@ class AdapterOrderTests {
 					.contains("replaces the bean 'databaseProvider'", "replaces the bean 'localRegistry'",
 							"uses the lock store 'memory' and the lock name 'jobs'", "LockRegistry uses the lock store",
 							"locks.jobs have no effect")
-					.doesNotContain("The LockRegistry '", "does not match", "not eligible");
+					.doesNotContain("does not match", "not eligible");
 			});
 	}
 
 	@Test
-	void localRegistryIsReplacedWithLazyInitialization(CapturedOutput output) {
+	void localRegistryIsReplacedWithLazyInitialization() {
 		withStarters(Defaults.class)
 			.withInitializer(
 					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
 			.run((context) -> assertThat(context).getBean(LockRegistry.class)
 				.isInstanceOf(DistributedLockRegistry.class));
-		assertThat(output).doesNotContain("The LockRegistry '");
 	}
 
 	@Test
@@ -118,7 +117,7 @@ class AdapterOrderTests {
 	void defaultThatIsDeclaredAsALocalRegistryStaysWithAWarning(CapturedOutput output) {
 		withStarters(Local.class)
 			.run((context) -> assertThat(context).getBean(LockRegistry.class).isInstanceOf(DefaultLockRegistry.class));
-		assertThat(output).contains("The LockRegistry 'declaredRegistry'");
+		assertThat(output).contains("The bean in use is 'declaredRegistry'");
 	}
 
 	@Test

@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.adapter;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -35,8 +36,9 @@ import org.springframework.core.annotation.MergedAnnotations;
  */
 public final class AdapterFallback implements InstantiationAwareBeanPostProcessor, PriorityOrdered {
 
-	/** The class of the registry that excludes only the threads of one instance. */
-	public static final String LOCAL_REGISTRY = "org.springframework.integration.support.locks.DefaultLockRegistry";
+	private static final Set<String> LOCAL_REGISTRIES = Set.of(
+			"org.springframework.integration.support.locks.DefaultLockRegistry",
+			"org.springframework.integration.support.locks.PassThruLockRegistry");
 
 	private final ConfigurableListableBeanFactory beans;
 
@@ -90,10 +92,10 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String name) {
-		Method method = bean.getClass().getName().equals(LOCAL_REGISTRY) ? findDefault(name) : null;
+		Method method = LOCAL_REGISTRIES.contains(bean.getClass().getName()) ? findDefault(name) : null;
 		// A bean that is declared as a local registry can be injected as one.
 		return (method != null && method.getReturnType().isInterface() && followsAdapter(method.getDeclaringClass()))
-				? substitute(name, "excludes only the threads of this instance") : bean;
+				? substitute(name, "does not exclude other instances") : bean;
 	}
 
 	/** Returns the bean's factory method if it would have yielded to the adapter. */
@@ -103,8 +105,7 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 						? definition.getResolvedFactoryMethod() : null;
 		if (method == null || Stream.of(method, method.getDeclaringClass())
 			.flatMap((source) -> Stream.of(source.getAnnotationsByType(ConditionalOnMissingBean.class)))
-			.flatMap((condition) -> (condition.value().length + condition.name().length > 0)
-					? Stream.of(condition.value()) : Stream.of(method.getReturnType()))
+			.flatMap((condition) -> typesOf(condition, method))
 			.noneMatch((missing) -> missing.isAssignableFrom(this.type)
 					&& missing.isAssignableFrom(method.getReturnType()))) {
 			return null;
@@ -112,6 +113,17 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 		// The application's beans are registered before those of any auto-configuration.
 		List<String> names = List.of(this.beans.getBeanDefinitionNames());
 		return names.subList(0, names.indexOf(name)).contains("lockPropertiesCheck") ? method : null;
+	}
+
+	private static Stream<Class<?>> typesOf(ConditionalOnMissingBean condition, Method method) {
+		try {
+			return (condition.value().length + condition.name().length > 0) ? Stream.of(condition.value())
+					: Stream.of(method.getReturnType());
+		}
+		catch (TypeNotPresentException ex) {
+			// Spring Boot permits a condition that names an absent class.
+			return Stream.of(method.getReturnType());
+		}
 	}
 
 	/** Returns whether the class would follow an adapter that has the default order. */

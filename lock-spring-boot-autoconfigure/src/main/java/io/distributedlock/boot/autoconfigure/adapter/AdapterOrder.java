@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -19,6 +20,8 @@ import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.core.type.MethodMetadata;
 import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
@@ -42,29 +45,32 @@ final class AdapterOrder implements AutoConfigurationImportFilter {
 		for (int i = 0; i < candidates.length; i++) {
 			String type = (candidates[i] != null) ? BEAN_TYPES.get(candidates[i]) : null;
 			matches[i] = type == null || ClassUtils.isPresent(type, null)
-					&& !isDeclared(ClassUtils.resolveClassName(type, null), candidates);
+					&& !isDeclared(ClassUtils.resolveClassName(type, null), false, candidates);
 		}
 		return matches;
 	}
 
-	private static boolean isDeclared(Class<?> type, @Nullable String[] candidates) {
+	/** With {@code all}, beans that do not affect the order are also found. */
+	static boolean isDeclared(Class<?> type, boolean all, @Nullable String... candidates) {
 		Deque<String> open = new ArrayDeque<>();
 		Arrays.stream(candidates).filter(Objects::nonNull).forEach(open::add);
 		Set<String> seen = new HashSet<>();
 		for (String name = open.poll(); name != null; name = open.poll()) {
 			try {
-				if (!name.matches("(org\\.springframework|io\\.distributedlock)\\.boot3?\\..*") && seen.add(name)) {
+				if (!name.matches("(java|(org\\.springframework|io\\.distributedlock)\\.boot3?)\\..*")
+						&& seen.add(name)) {
 					AnnotationMetadata source = new SimpleMetadataReaderFactory().getMetadataReader(name)
 						.getAnnotationMetadata();
 					if (source.getAnnotatedMethods(Bean.class.getName())
 						.stream()
-						.filter((method) -> !isNamedRegistry(method))
+						.filter((method) -> all || !joinsAdapter(method))
 						.map(MethodMetadata::getReturnTypeName)
 						.anyMatch((bean) -> ClassUtils.isPresent(bean, null)
 								&& type.isAssignableFrom(ClassUtils.resolveClassName(bean, null)))) {
 						return true;
 					}
 					Collections.addAll(open, source.getMemberClassNames());
+					Stream.ofNullable(all ? source.getSuperClassName() : null).forEach(open::add);
 					source.getAnnotations()
 						.stream(Import.class)
 						.forEach((each) -> Collections.addAll(open, each.getStringArray("value")));
@@ -77,12 +83,13 @@ final class AdapterOrder implements AutoConfigurationImportFilter {
 		return false;
 	}
 
-	/** A registry that depends only on its name is meant to exist alongside others. */
-	private static boolean isNamedRegistry(MethodMetadata method) {
-		return method.getReturnTypeName().endsWith("LockRegistry") && method.getAnnotations()
-			.stream(ConditionalOnMissingBean.class)
-			.anyMatch((condition) -> !condition.hasDefaultValue("name") && condition.hasDefaultValue("value")
-					&& condition.hasDefaultValue("type"));
+	/** A primary bean, or a registry that depends only on its name, joins the adapter. */
+	private static boolean joinsAdapter(MethodMetadata method) {
+		boolean primary = method.isAnnotated(Primary.class.getName());
+		MergedAnnotation<?> condition = method.getAnnotations().get(ConditionalOnMissingBean.class);
+		return !condition.isPresent() ? primary
+				: (primary || method.getReturnTypeName().endsWith("LockRegistry")) && !condition.hasDefaultValue("name")
+						&& condition.hasDefaultValue("value") && condition.hasDefaultValue("type");
 	}
 
 	@AutoConfiguration(afterName = "io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration")
