@@ -6,7 +6,6 @@ import java.util.Map;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.adapter.AdapterLog;
 import io.distributedlock.boot.autoconfigure.aop.AdviceAroundLocks;
 import io.distributedlock.boot.autoconfigure.aop.ProxyCreatorRegistrar;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;

@@ -45,7 +45,7 @@ public final class IntegrationLockAutoConfiguration {
 	static AdapterFallback integrationLockFallback(BeanFactory beans,
 			ObjectProvider<IntegrationLockProperties> properties) {
 		return new AdapterFallback(beans, DistributedLockRegistry.class, DistributedLockRegistry::new,
-				"integrationLockName", () -> properties.getObject().name());
+				"integrationLockName", () -> properties.getObject().name(), AdapterLockName::new);
 	}
 
 	@Bean

@@ -4,11 +4,11 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -50,13 +50,16 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 
 	private final Supplier<String> lockName;
 
+	private final Function<String, ?> nameBeanFactory;
+
 	public <T> AdapterFallback(BeanFactory beans, Class<T> type, BiFunction<LockTemplate, String, T> factory,
-			String nameBean, Supplier<String> lockName) {
+			String nameBean, Supplier<String> lockName, Function<String, ?> nameBeanFactory) {
 		this.beans = (ConfigurableListableBeanFactory) beans;
 		this.type = type;
 		this.factory = factory;
 		this.nameBean = nameBean;
 		this.lockName = lockName;
+		this.nameBeanFactory = nameBeanFactory;
 	}
 
 	/** An application's post-processor can depend on the bean. */
@@ -141,7 +144,7 @@ public final class AdapterFallback implements InstantiationAwareBeanPostProcesso
 		LoggerFactory.getLogger(AdapterFallback.class)
 			.info("{} replaces the bean '{}' of another starter, which {}", this.type.getSimpleName(), name, reason);
 		if (!this.beans.containsLocalBean(this.nameBean)) {
-			this.beans.registerSingleton(this.nameBean, new AdapterLockName(this.lockName.get()));
+			this.beans.registerSingleton(this.nameBean, this.nameBeanFactory.apply(this.lockName.get()));
 		}
 		Object adapter = this.factory.apply(this.beans.createBean(LazyTemplate.class).locks(), this.lockName.get());
 		if (adapter instanceof BeanFactoryAware aware) {

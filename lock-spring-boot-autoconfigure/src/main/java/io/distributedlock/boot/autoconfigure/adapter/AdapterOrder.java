@@ -33,7 +33,7 @@ import org.springframework.util.ClassUtils;
  * auto-configuration therefore moves the adapter forward, unless another starter declares
  * that bean.
  */
-final class AdapterOrder implements AutoConfigurationImportFilter {
+public final class AdapterOrder implements AutoConfigurationImportFilter {
 
 	private static final Map<String, String> BEAN_TYPES = Map.of(ShedLockOrderAutoConfiguration.class.getName(),
 			"net.javacrumbs.shedlock.core.LockProvider", IntegrationOrderAutoConfiguration.class.getName(),
@@ -51,7 +51,7 @@ final class AdapterOrder implements AutoConfigurationImportFilter {
 	}
 
 	/** With {@code all}, beans that do not affect the order are also found. */
-	static boolean isDeclared(Class<?> type, boolean all, @Nullable String... candidates) {
+	public static boolean isDeclared(Class<?> type, boolean all, @Nullable String... candidates) {
 		Deque<String> open = new ArrayDeque<>();
 		Arrays.stream(candidates).filter(Objects::nonNull).forEach(open::add);
 		Set<String> seen = new HashSet<>();

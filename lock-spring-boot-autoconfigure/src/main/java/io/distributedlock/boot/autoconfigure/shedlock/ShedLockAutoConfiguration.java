@@ -44,7 +44,7 @@ public final class ShedLockAutoConfiguration {
 	@ConditionalOnMissingBean(DistributedLockProvider.class)
 	static AdapterFallback shedLockFallback(BeanFactory beans, ObjectProvider<ShedLockProperties> properties) {
 		return new AdapterFallback(beans, DistributedLockProvider.class, DistributedLockProvider::new, "shedLockName",
-				() -> properties.getObject().name());
+				() -> properties.getObject().name(), AdapterLockName::new);
 	}
 
 	@Bean

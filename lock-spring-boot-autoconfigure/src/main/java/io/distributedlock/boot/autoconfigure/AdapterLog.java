@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.adapter;
+package io.distributedlock.boot.autoconfigure;
 
 import java.util.List;
 import java.util.Set;
@@ -6,8 +6,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
-import io.distributedlock.boot.autoconfigure.AdapterLockName;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterOrder;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +27,11 @@ import org.springframework.util.ClassUtils;
  *
  * @param beans the bean factory
  */
-public record AdapterLog(
+record AdapterLog(
 		ConfigurableListableBeanFactory beans) implements BeanFactoryPostProcessor, SmartInitializingSingleton {
 
 	/** The released name for messages about adapters. */
-	private static final Logger logger = LoggerFactory
-		.getLogger("io.distributedlock.boot.autoconfigure.DeclaredLocksCheck");
+	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
 
 	private static final String WARNING = "The auto-configuration %s also declares a %s, so a lock may have two holders."
 			+ " The bean in use is '%s'%s. To use this library's adapter, declare a Distributed%2$s bean, with @Primary"
