@@ -196,6 +196,16 @@ class OwnChangesTests {
 			.isThrownBy(() -> lock(() -> fail("The method must not run")));
 	}
 
+	@Test
+	void secondDeletionOfAnElementIsAConflictBeforeTheMethodRuns() {
+		Concert concert = concert(false);
+		this.entities.remove(concert.songs.remove(2));
+		factory.unwrap(SessionFactory.class)
+			.inTransaction((session) -> session.remove(session.find(Concert.class, concert.id).songs.remove(2)));
+		assertThatExceptionOfType(OptimisticLockingFailureException.class)
+			.isThrownBy(() -> lock(() -> fail("The method must not run")));
+	}
+
 	private Flyer flyer() throws SQLException {
 		Flyer flyer = new Flyer();
 		flyer.image = new SerialBlob(new byte[] { 1 });

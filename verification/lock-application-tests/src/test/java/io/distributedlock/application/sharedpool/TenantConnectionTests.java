@@ -1,13 +1,16 @@
 package io.distributedlock.application.sharedpool;
 
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.LockRequest;
 import io.distributedlock.application.transactions.TransactionDatabase;
+import io.distributedlock.spring.persistence.IdleConnections;
 import net.ttddyy.dsproxy.QueryCountHolder;
 import org.hibernate.Session;
 import org.junit.jupiter.api.AfterAll;
@@ -22,6 +25,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -272,6 +276,22 @@ class TenantConnectionTests {
 				assertThat(keepsConnection(restarted, "SET app.tenant = '1'")).isTrue();
 			}
 		});
+	}
+
+	@Test
+	void interruptDuringTheCheckAtStartupIsKept() throws SQLException {
+		try (HikariDataSource pool = new HikariDataSource()) {
+			pool.setJdbcUrl(TransactionDatabase.url());
+			// With an idle connection, the pool does not notice the interrupt.
+			pool.getConnection().close();
+			LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+			factory.setDataSource(pool);
+			IdleConnections connections = new IdleConnections();
+			connections.detectTenants();
+			Thread.currentThread().interrupt();
+			connections.readDefaults(factory);
+			assertThat(Thread.interrupted()).isTrue();
+		}
 	}
 
 	private static void withPolicies(BiConsumer<PoolApplication, JdbcTemplate> test, String... profiles) {

@@ -30,10 +30,8 @@ public record FastStatements(LockStatements statements) implements Route {
 		}
 		Kind kind = operations.get(0).lane().kind();
 		Set<String> keys = new HashSet<>();
-		return kind != null && this.statements.supports(kind)
-				&& operations.stream()
-					.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.skipped
-							&& keys.add(each.id()));
+		return kind != null && this.statements.supports(kind) && operations.stream()
+			.allMatch((each) -> each.lane().kind() == kind && !each.isAlone() && !each.skipped && keys.add(each.id()));
 	}
 
 	@Override

@@ -148,7 +148,7 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(request));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request));
+		assertThat(take()).isEqualTo(new Batch(Lane.LOOK, List.of(release, request)));
 		this.waiting.add(Lane.SHARES, many(10));
 		assertThat(take().operations()).hasSize(10);
 	}
@@ -173,7 +173,7 @@ class WaitingOperationsTests {
 		Operation<?> release = operation("a");
 		this.waiting.add(Lane.LOOK, List.of(operation("a")));
 		this.waiting.add(Lane.SHARES, List.of(release));
-		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release));
+		assertThat(take()).isEqualTo(new Batch(Lane.SHARES, List.of(release)));
 	}
 
 	@Test
