@@ -87,6 +87,11 @@ public final class DistributedLockAspectAutoConfiguration {
 				(ConfigurableListableBeanFactory) beanFactory);
 	}
 
+	@Bean
+	static AdapterLog distributedLockAdapterLog(BeanFactory beanFactory) {
+		return new AdapterLog((ConfigurableListableBeanFactory) beanFactory);
+	}
+
 	static AspectSettings aspectSettings(DistributedLockProperties properties) {
 		Map<String, LockSettings> entries = properties.toLockSettings();
 		return new AspectSettings(properties.enabled(), properties.toSettings(),

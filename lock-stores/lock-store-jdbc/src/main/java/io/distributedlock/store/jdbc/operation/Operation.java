@@ -21,8 +21,8 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/** Whether it shares a transaction with nobody. */
 	private volatile boolean alone;
 
-	/** Only the thread that runs the operation's batch writes this field. */
-	private volatile int skips;
+	/** Whether a batch has omitted this operation because its row was locked. */
+	volatile boolean skipped;
 
 	Operation(LockKey key, long deadline, Lane lane) {
 		super(deadline);
@@ -53,19 +53,6 @@ public abstract class Operation<R> extends PendingCommand<R> {
 
 	final boolean isAlone() {
 		return this.alone;
-	}
-
-	/** Records that a batch has omitted this operation because its row was locked. */
-	final void markSkipped() {
-		this.skips++;
-	}
-
-	final void forgetSkips() {
-		this.skips = 0;
-	}
-
-	final int skips() {
-		return this.skips;
 	}
 
 	/**

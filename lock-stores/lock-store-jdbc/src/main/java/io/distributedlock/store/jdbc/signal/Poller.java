@@ -52,6 +52,9 @@ public final class Poller implements AutoCloseable {
 	/** Keys in one query. */
 	private static final int MOST_KEYS = 256;
 
+	/** Fewer failures in a row can be the result of one broken connection. */
+	private static final int FAILURES_BEFORE_WARNING = 5;
+
 	private final PollingSessions sessions;
 
 	private final LockTables tables;
@@ -79,6 +82,10 @@ public final class Poller implements AutoCloseable {
 
 	/** The keys of the last query, if it found a position for every waiting attempt. */
 	private List<String> queued = List.of();
+
+	private long failedLookups;
+
+	private long failedReads;
 
 	private volatile boolean rested;
 
@@ -194,9 +201,10 @@ public final class Poller implements AutoCloseable {
 			}
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug("Could not poll for reservations. Waiting callers retry on their own schedule.", ex);
+			logFailure(this.tables, ++this.failedLookups, "locks that waiting callers can acquire", ex);
 			return false;
 		}
+		this.failedLookups = 0;
 		this.ahead = positions.getMin();
 		this.queued = (positions.getCount() == keys.size()) ? keys : List.of();
 		Set<Reservation> before = this.told;
@@ -215,12 +223,20 @@ public final class Poller implements AutoCloseable {
 			attempts = this.tables.readWord(session.connection(), this.instance);
 		}
 		catch (SQLException | RuntimeException ex) {
-			logger.debug(
-					"Could not poll for force-released locks. Their holders detect the loss at the next" + " renewal.",
-					ex);
+			logFailure(this.tables, ++this.failedReads, "force-released locks", ex);
 			return;
 		}
+		this.failedReads = 0;
 		attempts.forEach(this.signals::revoked);
+	}
+
+	static void logFailure(LockTables tables, long failures, String subject, Exception ex) {
+		if (failures == FAILURES_BEFORE_WARNING) {
+			logger.warn("The poll of the lock table {} for {} failed {} times in a row, so these are noticed"
+					+ " later. Check that the database is available, and that its permissions, proxy and SQL firewall"
+					+ " allow the query. Cause: {}", tables.names().locks(), subject, failures, ex.toString());
+		}
+		logger.debug("Could not poll for {}", subject, ex);
 	}
 
 	@Override

@@ -19,12 +19,11 @@ public interface LockReader {
 	 * Returns what reads the tables of a database.
 	 * @param severalStatements whether one call may contain several of PostgreSQL's
 	 * statements
-	 * @param joinsQueries whether the server accepts the snapshots of MySQL and MariaDB
+	 * @param usesUnion whether the server accepts the snapshots of MySQL and MariaDB
 	 */
-	static LockReader of(LockTables tables, boolean severalStatements, boolean joinsQueries,
-			SkipLockedCheck skipLocked) {
+	static LockReader of(LockTables tables, boolean severalStatements, boolean usesUnion, SkipLockedCheck skipLocked) {
 		return severalStatements ? new PostgresReader(tables)
-				: new PlainReader(tables, skipLocked, new AtomicBoolean(joinsQueries));
+				: new PlainReader(tables, skipLocked, new AtomicBoolean(usesUnion));
 	}
 
 	/**
@@ -48,13 +47,6 @@ public interface LockReader {
 	 */
 	default Reading readToAcquire(Session session, String key, long timeoutMillis) throws SQLException {
 		return read(session, List.of(key), true, timeoutMillis);
-	}
-
-	/**
-	 * Waits for the row of one lock, and locks it.
-	 */
-	default void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
-		read(session, List.of(key), true, timeoutMillis);
 	}
 
 	/**

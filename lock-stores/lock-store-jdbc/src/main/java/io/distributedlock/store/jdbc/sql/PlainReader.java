@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  *
  * @param tables the lock tables
  * @param skipLocked whether {@code SKIP LOCKED} is known to work
- * @param joinsQueries whether one query of MySQL or MariaDB reads the other data
+ * @param usesUnion whether one query of MySQL or MariaDB reads the other data
  */
-record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean joinsQueries) implements LockReader {
+record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean usesUnion) implements LockReader {
 
 	@Override
 	public List<String> check() {
@@ -29,15 +29,12 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 	}
 
 	@Override
-	public void awaitRow(Session session, String key, long timeoutMillis) throws SQLException {
-		this.tables.rows(session.connection(), List.of(key), false, limit(session.connection(), 1, timeoutMillis));
-	}
-
-	@Override
 	public Reading read(Session session, List<String> keys, boolean mayWait, long timeoutMillis) throws SQLException {
 		Connection connection = session.connection();
 		boolean wait = mayWait && !session.isReserve();
-		int seconds = limit(connection, keys.size(), timeoutMillis);
+		SqlDialect dialect = this.tables.dialect().sql();
+		dialect.limitTransaction(connection, keys.size(), timeoutMillis);
+		int seconds = dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
 		Map<String, LockRow> rows = this.tables.rows(connection, keys, !wait, seconds);
 		if (!wait && !rows.isEmpty() && !this.skipLocked.hasPassed()) {
 			// This query waits only if the previous one has not locked the rows.
@@ -50,13 +47,6 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 		return reading;
 	}
 
-	/** Returns the timeout in seconds for a query that locks rows, or 0 for none. */
-	private int limit(Connection connection, int rows, long timeoutMillis) throws SQLException {
-		SqlDialect dialect = this.tables.dialect().sql();
-		dialect.limitTransaction(connection, rows, timeoutMillis);
-		return dialect.usesReadTimeout() ? (int) Math.max(1, (timeoutMillis + 999) / 1000) : 0;
-	}
-
 	private Reading readRest(Connection connection, Map<String, LockRow> rows, List<String> skippable)
 			throws SQLException {
 		List<String> missing = skippable.stream().filter((key) -> !rows.containsKey(key)).toList();
@@ -66,19 +56,22 @@ record PlainReader(LockTables tables, SkipLockedCheck skipLocked, AtomicBoolean 
 			.filter((row) -> row.read().mayHaveClaims())
 			.map(LockRow::key)
 			.toList();
-		if (this.joinsQueries.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
+		if (this.usesUnion.get() && !(missing.isEmpty() && waited.isEmpty() && claimed.isEmpty())) {
 			try {
-				return new JoinedReads(this.tables).read(connection, rows, missing, waited, claimed);
+				return new UnionRead(this.tables).read(connection, rows, missing, waited, claimed);
 			}
 			catch (SQLException ex) {
-				// A firewall can reject the union, as can tables with different
-				// collations.
 				JdbcErrors error = JdbcErrors.of(ex, Session.Phase.WORKING);
 				if (error != JdbcErrors.REJECTED && error != JdbcErrors.OTHER) {
 					throw ex;
 				}
-				this.joinsQueries.set(false);
-				LoggerFactory.getLogger(PlainReader.class).debug("The lock tables are read with separate queries", ex);
+				if (this.usesUnion.getAndSet(false)) {
+					LoggerFactory.getLogger(PlainReader.class)
+						.warn("A UNION query of the lock table {} and its waiter and claim tables failed. Locks use"
+								+ " slower, separate queries until the application restarts. Give the three tables"
+								+ " the same collation, or allow the query in the SQL firewall or proxy. Cause: {}",
+								this.tables.names().locks(), ex.getMessage());
+				}
 			}
 		}
 		Set<String> locked = missing.isEmpty() ? Set.of() : this.tables.stored(connection, missing);
