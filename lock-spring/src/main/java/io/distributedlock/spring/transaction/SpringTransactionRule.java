@@ -30,8 +30,9 @@ final class SpringTransactionRule implements TransactionRule {
 	private static final String LOCK_FIRST = "To keep one transaction, also put the same lock on the method that"
 			+ " begins it, with the same name and key. " + MOVE_OUT;
 
-	private static final String REORDER = "The method's own transaction has begun before the lock. Remove the order of"
-			+ " @EnableTransactionManagement (or of a custom transaction advisor), or set it above DistributedLockAdvisor.ORDER.";
+	private static final String REORDER = "A method of this name has begun the transaction before the lock. Remove the"
+			+ " order of @EnableTransactionManagement, or set it above DistributedLockAdvisor.ORDER. If it has no order,"
+			+ " the caller is an overloaded or recursive method, which must acquire this lock before its transaction.";
 
 	private final WarningsOnce warnings = new WarningsOnce("io.distributedlock.spring.DistributedLockInterceptor");
 

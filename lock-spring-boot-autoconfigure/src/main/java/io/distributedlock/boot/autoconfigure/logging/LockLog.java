@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure.logging;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -35,6 +36,9 @@ public final class LockLog implements LockListener {
 
 	private static final Duration PERIOD = Duration.ofSeconds(30);
 
+	/** Limits the memory if an application generates lock names. */
+	private static final int MAX_FORMS = 10_000;
+
 	private final Ticker ticker;
 
 	private final LogLimit lost;
@@ -45,7 +49,8 @@ public final class LockLog implements LockListener {
 
 	private final Map<String, RenewalLog> renewals = new ConcurrentHashMap<>();
 
-	private final KeyForms keyForms = new KeyForms();
+	/** The first form by name and number of values. A name alone has been reported. */
+	private final Map<List<?>, Character> forms = new ConcurrentHashMap<>();
 
 	/**
 	 * Makes the listener.
@@ -63,7 +68,7 @@ public final class LockLog implements LockListener {
 		if (lease.isDegraded()) {
 			warnOfDegraded(lease);
 		}
-		if (this.keyForms.conflicts(lease.key())) {
+		if (isFirstConflict(lease.key())) {
 			logger.warn("The lock '{}' has keys of equally many values in different forms: parts, a list or array,"
 					+ " or a record. These are different locks. If they protect the same data, write the values as one"
 					+ " list in every method: key = \"{#a, #b}\", lockAll = \"#items.![{a, b}]\", or List.of(a, b) in"
@@ -77,6 +82,33 @@ public final class LockLog implements LockListener {
 					waited.toMillis(), LeaseId.tokenOf(lease), lease.owner(),
 					(holder != null) ? ", which waited for " + holder : "");
 		}
+	}
+
+	/** Finds equally long keys of one name as parts, as a list or as a record. */
+	boolean isFirstConflict(LockKey key) {
+		String id = key.withoutTenant().id();
+		int start = id.indexOf(':') + 1;
+		char form = (id.indexOf(':', start) > 0) ? ':' : (id.startsWith("%5B", start) && id.endsWith("%5D")) ? '['
+				: (id.startsWith("%28", start) && id.endsWith("%29")) ? '(' : 0;
+		int values = (form != 0) ? countValues(id, start, form == ':') : 1;
+		Character first = (values < 2) ? null : this.forms.computeIfAbsent(List.of(key.name(), values),
+				(absent) -> (this.forms.size() < MAX_FORMS) ? form : null);
+		return first != null && first != form && this.forms.putIfAbsent(List.of(key.name()), form) == null;
+	}
+
+	/** Counts the parts of an id, or the outermost values of its percent-encoded part. */
+	static int countValues(String id, int start, boolean parts) {
+		int values = 1;
+		for (int i = start, depth = 0; i < id.length(); i++) {
+			switch ((id.charAt(i) == '%' && !parts) ? Integer.parseInt(id, i + 1, i + 3, 16) : id.charAt(i)) {
+				case '\\' -> i += 3;
+				case '[', '(', '{' -> depth++;
+				case ']', ')', '}' -> depth--;
+				case ',' -> values += (depth == 1) ? 1 : 0;
+				case ':' -> values += parts ? 1 : 0;
+			}
+		}
+		return values;
 	}
 
 	private void warnOfDegraded(Lease lease) {

@@ -67,6 +67,8 @@ class KeyFormWarningTests {
 			acquire(locks, "stock", List.of("north,A"));
 			acquire(locks, "stock", List.of("north", "A", "red"));
 			acquire(locks, "stock", List.of("north", "A"), "red");
+			List.of("[draft] a, b", "(copy) a, b", "[draft]", "(copy)")
+				.forEach((title) -> acquire(locks, "file", title));
 			acquire(locks, "price", List.of("north", "A"));
 			locks.acquire(LockRequest.of(LockKey.of("price", "north").forTenant("acme"), LockSettings.NONE)).release();
 		})).isEmpty();

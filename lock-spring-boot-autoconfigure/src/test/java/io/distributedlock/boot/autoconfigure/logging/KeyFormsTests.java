@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,7 @@ class KeyFormsTests {
 			for (Object part : List.of(values, new Pair(values, value(random, 2)))) {
 				String id = LockKey.of("a,(b", part).id();
 				if (!id.contains("~")) {
-					assertThat(KeyForms.countValues(id, id.indexOf(':') + 1, false)).as("seed %d: %s", seed, part)
+					assertThat(LockLog.countValues(id, id.indexOf(':') + 1, false)).as("seed %d: %s", seed, part)
 						.isEqualTo((part == values) ? values.size() : 2);
 				}
 			}
@@ -34,12 +35,12 @@ class KeyFormsTests {
 
 	@Test
 	void generatedNamesNeitherGrowTheMemoryNorHideAnEarlierName() {
-		KeyForms forms = new KeyForms();
+		LockLog log = new LockLog(Ticker.SYSTEM);
 		for (int i = 0; i < 100_000; i++) {
-			assertThat(forms.conflicts(LockKey.of("name-" + i, "a:b", "c,d"))).isFalse();
+			assertThat(log.isFirstConflict(LockKey.of("name-" + i, "a:b", "c,d"))).isFalse();
 		}
-		assertThat(forms.conflicts(LockKey.of("name-9999", List.of(1, 2)))).isTrue();
-		assertThat(forms.conflicts(LockKey.of("name-10000", List.of(1, 2)))).isFalse();
+		assertThat(log.isFirstConflict(LockKey.of("name-9999", List.of(1, 2)))).isTrue();
+		assertThat(log.isFirstConflict(LockKey.of("name-10000", List.of(1, 2)))).isFalse();
 	}
 
 	private static Object value(Random random, int depth) {

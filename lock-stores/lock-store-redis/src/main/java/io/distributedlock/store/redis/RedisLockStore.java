@@ -576,8 +576,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		 * <p>
 		 * Two holders remain possible if the promoted replica joined immediately before
 		 * the failover, or was offline when the first lock of the server (in a Cluster,
-		 * of the bucket) was acquired. The same applies if that key was lost
-		 * with the data, or if the clock was set back between a shutdown and the restart.
+		 * of the bucket) was acquired. The same applies if that key was lost with the
+		 * data, or if the clock was set back between a shutdown and the restart.
 		 * @return this
 		 * @see #waitReplicas(int)
 		 */

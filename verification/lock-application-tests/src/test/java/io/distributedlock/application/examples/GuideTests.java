@@ -170,8 +170,11 @@ class GuideTests {
 	@Test
 	@Example(page = GUIDE, classes = {})
 	void shipmentAndRestockOfOneLineExcludeEachOther(ExampleProject project) throws IOException {
-		project.add("Guide", "import java.util.List;" + SERVICE.replace("Line(String sku, int quantity)", "Line(String warehouse, String sku)")
-			.formatted(methods("void ship(", "", "") + "public List<Line> lines() { return List.of(new Line(\"north\", \"A\")); }"));
+		project.add("Guide",
+				"import java.util.List;"
+						+ SERVICE.replace("Line(String sku, int quantity)", "Line(String warehouse, String sku)")
+							.formatted(methods("void ship(", "", "")
+									+ "public List<Line> lines() { return List.of(new Line(\"north\", \"A\")); }"));
 		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.wait-time=0s", TIMEOUT);
 		Runnable ship = () -> instance.call("Guide", "ship", instance.call("Guide", "lines"));
 		Runnable restock = () -> instance.call("Guide", "restock", "north", "A");

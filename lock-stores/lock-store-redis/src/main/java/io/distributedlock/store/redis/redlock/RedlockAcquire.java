@@ -215,13 +215,17 @@ final class RedlockAcquire {
 		}
 
 		/**
-		 * Tells whether a repetition may be needed. A failed server is no evidence of a
-		 * holder, but a kept key will still be there. A caller that has won no server has
-		 * blocked no rival, and leaves the repetition to them.
+		 * Tells whether a repetition may be needed. A kept key or an old record belongs
+		 * to no simultaneous rival. A caller that has won no server has blocked no rival.
 		 */
 		private boolean isSplit() {
+			Duration recent = ttl().minusNanos(nodes().nodeTimeout() / 2);
+			long lasting = voters().stream()
+				.filter((voter) -> voter.said == Said.NO
+						&& (voter.offer().holder() == null || voter.offer().freeIn().compareTo(recent) < 0))
+				.count();
 			return holders().values().stream().allMatch((votes) -> votes < nodes().quorum())
-					&& !nodes().preventQuorum(holders().getOrDefault("", 0) + count(Said.FAILED))
+					&& !nodes().preventQuorum((int) lasting + count(Said.FAILED))
 					&& (this.number > 0 || count(Said.YES) + count(Said.NOTHING) > 0);
 		}
 

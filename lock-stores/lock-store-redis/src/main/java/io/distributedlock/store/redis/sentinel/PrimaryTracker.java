@@ -87,7 +87,7 @@ public final class PrimaryTracker {
 				}
 				if (primary == null || (!report.primary().equals(primary)
 						&& (report.epoch() > this.epoch || hasSwitched(previous, report, primary)
-								|| isUndisputed(report, sentinels, now) || isElected(report, now)))) {
+								|| isUndisputed(report, sentinels, now) || isElected(report, sentinels, now)))) {
 					primary = report.primary();
 					this.epoch = report.epoch();
 					this.promotions.clear();
@@ -134,10 +134,11 @@ public final class PrimaryTracker {
 					.allMatch((other) -> other.primary().equals(report.primary()) || isOutvoted(other));
 	}
 
-	/** Without epochs, the majority may be outdated directly after a switch. */
-	private boolean isElected(SentinelReport report, long now) {
+	/** Without epochs, only a lasting majority shows that a report is not outdated. */
+	private boolean isElected(SentinelReport report, int sentinels, long now) {
+		long votes = this.reports.size() - this.reports.values().stream().filter(report::disputes).count();
 		return report.epoch() == this.epoch && !isOutvoted(report)
-				&& (this.epoch != SentinelReport.NO_EPOCH || isSettled(now));
+				&& (this.epoch != SentinelReport.NO_EPOCH || (isSettled(now) && votes > sentinels / 2));
 	}
 
 	private boolean isSettled(long now) {
@@ -151,8 +152,9 @@ public final class PrimaryTracker {
 			.comparingLong((SentinelReport vote) -> this.history.values().stream().filter(vote::disputes).count())
 			.thenComparing((vote) -> vote.primary().asString());
 		Predicate<SentinelReport> better = (other) -> rank.compare(other, report) < 0;
-		return this.reports.values().stream().anyMatch((other) -> other.epoch() > report.epoch())
-				|| this.history.values().stream().filter(report::disputes).anyMatch(better);
+		return report.epoch() != SentinelReport.NO_EPOCH
+				&& (this.reports.values().stream().anyMatch((other) -> other.epoch() > report.epoch())
+						|| this.history.values().stream().filter(report::disputes).anyMatch(better));
 	}
 
 	private void confirm(String sentinel, SentinelReport report, long now) {

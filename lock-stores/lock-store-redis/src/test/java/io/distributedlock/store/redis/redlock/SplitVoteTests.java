@@ -34,14 +34,15 @@ class SplitVoteTests {
 
 	/** The first server is down, the second has the record, and the third is free. */
 	@ParameterizedTest
-	@CsvSource({ "h,other,4", "c,'',1" })
-	void repetitionsHaveABoundAndAKeptKeyCausesNone(String kind, String instance, int votes) {
+	@CsvSource({ "h,other,600000,4", "h,other,40000,1", "c,'',600000,1" })
+	void repetitionsHaveABoundAndAnOldRecordOrKeptKeyCausesNone(String kind, String instance, String remainingTtl,
+			int votes) {
 		try (RedlockFixture redlock = new RedlockFixture(3)) {
 			RedlockLockStore store = redlock.connect();
 			redlock.server(0).kill();
 			redlock.server(1)
 				.command("SET", "lock:l:" + KEY.id(), "1" + kind + AttemptId.random() + "0".repeat(32) + instance, "PX",
-						"60000");
+						remainingTtl);
 			redlock.server(1).command("CONFIG", "RESETSTAT");
 			assertThat(RedlockFixture.acquire(store, KEY, AttemptId.random())).isInstanceOf(Refused.class);
 			// Each rejection reads the remaining ttl once.

@@ -140,6 +140,21 @@ class PrimaryTrackerTests {
 	}
 
 	@Test
+	void outdatedSentinelWithoutAnEpochDoesNotUndoAFailover() {
+		for (int sentinel = 0; sentinel < 3; sentinel++) {
+			report(sentinel, A, SentinelReport.NO_EPOCH);
+		}
+		update(1, null);
+		update(2, null);
+		Term term = report(0, B, SentinelReport.NO_EPOCH);
+		for (int second = 0; second < 20; second++) {
+			elapse(Duration.ofSeconds(1));
+			report(0, B, SentinelReport.NO_EPOCH);
+			assertThat(report(1, A, SentinelReport.NO_EPOCH)).isSameAs(term);
+		}
+	}
+
+	@Test
 	void majorityThatStopsRespondingKeepsItsVotes() {
 		report(0, B, 0);
 		report(1, B, 0);
