@@ -215,18 +215,21 @@ final class RedlockAcquire {
 		}
 
 		/**
-		 * Tells whether a repetition may be needed. A kept key or an old record belongs
-		 * to no simultaneous rival. A caller that has won no server has blocked no rival.
+		 * Tells whether a repetition may be needed. A caller that has won no server has
+		 * blocked no rival.
 		 */
 		private boolean isSplit() {
-			Duration recent = ttl().minusNanos(nodes().nodeTimeout() / 2);
-			long lasting = voters().stream()
-				.filter((voter) -> voter.said == Said.NO
-						&& (voter.offer().holder() == null || voter.offer().freeIn().compareTo(recent) < 0))
-				.count();
+			long lasting = voters().stream().filter((voter) -> voter.said == Said.NO && lasts(voter.offer())).count();
 			return holders().values().stream().allMatch((votes) -> votes < nodes().quorum())
 					&& !nodes().preventQuorum((int) lasting + count(Said.FAILED))
 					&& (this.number > 0 || count(Said.YES) + count(Said.NOTHING) > 0);
+		}
+
+		/** A simultaneous rival has a new record, and yields if it has the longer ttl. */
+		private boolean lasts(Offer taken) {
+			long age = ttl().minus(taken.freeIn()).toMillis();
+			long margin = TimeUnit.NANOSECONDS.toMillis(nodes().nodeTimeout() / 2);
+			return taken.holder() == null || age > margin || (this.number > 0 && -age > margin);
 		}
 
 		private Map<String, Integer> holders() {

@@ -34,7 +34,7 @@ class SplitVoteTests {
 
 	/** The first server is down, the second has the record, and the third is free. */
 	@ParameterizedTest
-	@CsvSource({ "h,other,600000,4", "h,other,40000,1", "c,'',600000,1" })
+	@CsvSource({ "h,other,60000,4", "h,other,600000,2", "h,other,40000,1", "c,'',600000,1" })
 	void repetitionsHaveABoundAndAnOldRecordOrKeptKeyCausesNone(String kind, String instance, String remainingTtl,
 			int votes) {
 		try (RedlockFixture redlock = new RedlockFixture(3)) {
