@@ -82,6 +82,9 @@ final class RedlockAcquire {
 		/** Whether the vote has failed, and is neither reported nor repeated yet. */
 		private boolean undecided;
 
+		/** The nanoseconds until the latest reply, which excludes servers that hang. */
+		private volatile long roundTrip;
+
 		Round(AttemptId id, int number) {
 			super(RedlockAcquire.this.context.nodes(), RedlockAcquire.this.command.key(), id,
 					RedlockAcquire.this.command.ttl(), RedlockAcquire.this.deadline);
@@ -95,6 +98,7 @@ final class RedlockAcquire {
 				.acquire(new AcquireCommand(asked.key(), attempt(), asked.ttl(), asked.tokens(),
 						asked.repeated() || this.number > 0, asked.timeout()), until)
 				.thenApply((reply) -> {
+					this.roundTrip = System.nanoTime() - this.startedAt;
 					if (reply instanceof AcquireReply.Granted granted) {
 						return Offer.of(granted.firstToken(), granted.tokens());
 					}
@@ -145,11 +149,10 @@ final class RedlockAcquire {
 			}
 			this.undecided = false;
 			long rank = voters().stream().takeWhile((v) -> v.said != Said.YES).filter((v) -> v.said == Said.NO).count();
-			long turn = Math.min(System.nanoTime() - this.startedAt, (deadline() - this.startedAt) / 16);
 			AcquireReply.Refused refused = new AcquireReply.Refused(holder(), freeIn(), false,
 					holder() == null && holders().containsKey(""));
 			then(() -> {
-				if (!split || !againLater(this.number + 1, turn * (1 + 2 * rank))) {
+				if (!split || !againLater(this.number + 1, rank, this.roundTrip)) {
 					RedlockAcquire.this.result.complete(refused);
 				}
 			});
@@ -273,11 +276,13 @@ final class RedlockAcquire {
 	}
 
 	/**
-	 * Asks again after a random pause, if there is time.
+	 * Asks again after a pause, unless the vote could time out and appear as an outage.
 	 */
-	private boolean againLater(int number, long turn) {
+	private boolean againLater(int number, long rank, long roundTrip) {
+		long timeout = this.command.timeout().toNanos();
+		long turn = Math.min(roundTrip, timeout / 16) * (1 + 2 * rank);
 		long pause = turn + ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE, FIRST_PAUSE << number);
-		if (number >= MOST_ROUNDS || this.deadline - System.nanoTime() < 4 * pause) {
+		if (number >= MOST_ROUNDS || this.deadline - System.nanoTime() - pause < Math.max(3 * roundTrip, timeout / 3)) {
 			return false;
 		}
 		try {
