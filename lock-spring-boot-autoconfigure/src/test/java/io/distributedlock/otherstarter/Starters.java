@@ -220,6 +220,23 @@ public final class Starters {
 
 	}
 
+	@AutoConfiguration
+	@ConditionalOnMissingBean(LockProvider.class)
+	@Import(PrimaryProvider.class)
+	public static class GuardedImporter {
+
+	}
+
+	static class PrimaryProvider {
+
+		@Bean
+		@Primary
+		LockProvider guardedProvider() {
+			return (configuration) -> Optional.empty();
+		}
+
+	}
+
 	static class Provider {
 
 		@Bean

@@ -34,8 +34,9 @@ record AdapterLog(
 	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
 
 	private static final String WARNING = "The auto-configuration %s also declares a %s, so a lock may have two holders."
-			+ " The bean in use is '%s'%s. To use this library's adapter, declare a Distributed%2$s bean, with @Primary"
-			+ " if the other bean remains. To use the other bean, enable it and set distributed-lock.%s.enabled=false.";
+			+ " The bean in use is '%s'%s. To use this library's adapter, declare a Distributed%2$s bean. If the other"
+			+ " bean remains and is no decorator, add @Primary to yours, or exclude its starter if it is primary itself."
+			+ " To use the other bean alone, enable it and set distributed-lock.%s.enabled=false.";
 
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beanFactory) {
@@ -59,10 +60,11 @@ record AdapterLog(
 			List<String> used = List
 				.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(this.beans, type, true, false));
 			Set<String> others = ofStarters.containsAll(used) ? declaring(type, adapter, starters, used) : Set.of();
-			String unless = used.contains(adapter) ? "" : ", unless a later INFO message reports its replacement";
+			String unless = (used.size() > 1) ? ", whichever is primary"
+					: used.contains(adapter) ? "" : ", unless a later INFO message reports its replacement";
 			if (!others.isEmpty()) {
 				logger.warn(WARNING.formatted(String.join(" and ", others), type.getSimpleName(),
-						String.join("' and '", used), unless, property));
+						String.join("' or '", used), unless, property));
 			}
 		}
 		catch (ClassNotFoundException | RuntimeException | LinkageError ex) {

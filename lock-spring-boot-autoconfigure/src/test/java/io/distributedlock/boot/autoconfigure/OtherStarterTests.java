@@ -58,7 +58,8 @@ class OtherStarterTests {
 	@ParameterizedTest
 	@CsvSource({ "Importer, Provider, importedProvider", "SwitchedOff, SwitchedOff, distributedLockProvider",
 			"WithoutClient, WithoutClient, distributedLockProvider", "Inheritor, Inheritor, distributedLockProvider",
-			"Selecting, Provider, distributedLockProvider", "PrimaryDefault, PrimaryDefault, primaryProvider" })
+			"Selecting, Provider, distributedLockProvider", "PrimaryDefault, PrimaryDefault, primaryProvider",
+			"GuardedImporter, PrimaryProvider, guardedProvider" })
 	void oneWarningNamesTheStarterAndTheBeanInUse(String starter, String named, String bean, CapturedOutput output)
 			throws IOException {
 		application(starter)

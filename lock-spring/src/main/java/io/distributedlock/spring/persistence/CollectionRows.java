@@ -46,9 +46,12 @@ final class CollectionRows {
 
 	/** Such a flush fails if the row of a removed element is already missing. */
 	static boolean flushDeletes(SessionImplementor session, PersistentCollection<?> list, CollectionPersister role) {
-		return role.hasOrphanDelete() || loaded(list, role).stream()
-			.map((row) -> session.getPersistenceContext().getEntry(Hibernate.unproxy(row.element())))
-			.anyMatch((entry) -> entry != null && entry.getStatus().isDeletedOrGone());
+		// Hibernate looks up an orphan with an assigned id before it deletes the row.
+		return loaded(list, role).stream().map((row) -> Hibernate.unproxy(row.element())).anyMatch((element) -> {
+			var entry = session.getPersistenceContext().getEntry(element);
+			return entry != null && (entry.getStatus().isDeletedOrGone() || role.hasOrphanDelete() && !role.isInverse()
+					&& entry.getPersister().isTransient(element, session) != null);
+		});
 	}
 
 	/** Returns the rows as they were last read or written. */

@@ -1,15 +1,12 @@
 package io.distributedlock.boot.autoconfigure.adapter;
 
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -52,40 +49,42 @@ public final class AdapterOrder implements AutoConfigurationImportFilter {
 
 	/** With {@code all}, beans that do not affect the order are also found. */
 	public static boolean isDeclared(Class<?> type, boolean all, @Nullable String... candidates) {
-		Deque<String> open = new ArrayDeque<>();
-		Arrays.stream(candidates).filter(Objects::nonNull).forEach(open::add);
 		Set<String> seen = new HashSet<>();
-		for (String name = open.poll(); name != null; name = open.poll()) {
-			try {
-				if (!name.matches("(java|(org\\.springframework|io\\.distributedlock)\\.boot3?)\\..*")
-						&& seen.add(name)) {
-					AnnotationMetadata source = new SimpleMetadataReaderFactory().getMetadataReader(name)
-						.getAnnotationMetadata();
-					if (source.getAnnotatedMethods(Bean.class.getName())
-						.stream()
-						.filter((method) -> all || !joinsAdapter(method))
-						.map(MethodMetadata::getReturnTypeName)
-						.anyMatch((bean) -> ClassUtils.isPresent(bean, null)
-								&& type.isAssignableFrom(ClassUtils.resolveClassName(bean, null)))) {
-						return true;
-					}
-					Collections.addAll(open, source.getMemberClassNames());
-					Stream.ofNullable(all ? source.getSuperClassName() : null).forEach(open::add);
-					source.getAnnotations()
-						.stream(Import.class)
-						.forEach((each) -> Collections.addAll(open, each.getStringArray("value")));
-				}
+		return Arrays.stream(candidates).anyMatch((name) -> declares(name, type, all, false, seen));
+	}
+
+	private static boolean declares(@Nullable String name, Class<?> type, boolean all, boolean inDefault,
+			Set<String> seen) {
+		try {
+			if (name == null || name.matches("(java|(org\\.springframework|io\\.distributedlock)\\.boot3?)\\..*")
+					|| !seen.add(name)) {
+				return false;
 			}
-			catch (IOException | RuntimeException ex) {
-				LoggerFactory.getLogger(AdapterOrder.class).debug("The beans of {} are unknown", name, ex);
-			}
+			AnnotationMetadata source = new SimpleMetadataReaderFactory().getMetadataReader(name)
+				.getAnnotationMetadata();
+			boolean isDefault = inDefault || source.isAnnotated(ConditionalOnMissingBean.class.getName());
+			List<String> parts = new ArrayList<>(List.of(source.getMemberClassNames()));
+			source.getAnnotations()
+				.stream(Import.class)
+				.forEach((it) -> parts.addAll(List.of(it.getStringArray("value"))));
+			return source.getAnnotatedMethods(Bean.class.getName())
+				.stream()
+				.filter((method) -> all || !joinsAdapter(method, isDefault))
+				.map(MethodMetadata::getReturnTypeName)
+				.anyMatch((bean) -> ClassUtils.isPresent(bean, null)
+						&& type.isAssignableFrom(ClassUtils.resolveClassName(bean, null)))
+					|| parts.stream().anyMatch((part) -> declares(part, type, all, isDefault, seen))
+					|| (all && declares(source.getSuperClassName(), type, true, isDefault, seen));
 		}
-		return false;
+		catch (IOException | RuntimeException ex) {
+			LoggerFactory.getLogger(AdapterOrder.class).debug("The beans of {} are unknown", name, ex);
+			return false;
+		}
 	}
 
 	/** A primary bean, or a registry that depends only on its name, joins the adapter. */
-	private static boolean joinsAdapter(MethodMetadata method) {
-		boolean primary = method.isAnnotated(Primary.class.getName());
+	private static boolean joinsAdapter(MethodMetadata method, boolean inDefault) {
+		boolean primary = !inDefault && method.isAnnotated(Primary.class.getName());
 		MergedAnnotation<?> condition = method.getAnnotations().get(ConditionalOnMissingBean.class);
 		return !condition.isPresent() ? primary
 				: (primary || method.getReturnTypeName().endsWith("LockRegistry")) && !condition.hasDefaultValue("name")
