@@ -93,6 +93,9 @@ final class RedlockAcquire {
 
 		@Override
 		CompletableFuture<Offer> ask(RedlockNode node, long until) {
+			if (this.number > 0 && node.isSilent()) {
+				throw node.leftOut(); // A repetition must not wait for this server again.
+			}
 			AcquireCommand asked = RedlockAcquire.this.command;
 			return node
 				.acquire(new AcquireCommand(asked.key(), attempt(), asked.ttl(), asked.tokens(),
@@ -217,10 +220,7 @@ final class RedlockAcquire {
 			}
 		}
 
-		/**
-		 * Tells whether a repetition may be needed. A caller that has won no server has
-		 * blocked no rival.
-		 */
+		/** A caller that has won no server has blocked no rival, and need not repeat. */
 		private boolean isSplit() {
 			long lasting = voters().stream().filter((voter) -> voter.said == Said.NO && lasts(voter.offer())).count();
 			return holders().values().stream().allMatch((votes) -> votes < nodes().quorum())
