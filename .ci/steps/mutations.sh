@@ -1,53 +1,80 @@
 #!/usr/bin/env bash
 # Seeds one fault at a time, and fails if the tests miss one that is not listed as harmless.
 #
-#   mutations.sh [engine | lua]
+#   mutations.sh [PART]
 #
-# The results are in verification/lock-mutations/target/PART.tsv.
+# verification/lock-mutations/parts.sh defines the parts. The results are in verification/lock-mutations/target/PART.tsv.
+# LOCK_MUTATIONS is a regular expression that replaces the Java code of a part, such as 'Gate\.handOn:.*'.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 
 readonly MODULE=verification/lock-mutations
 readonly JAVA_OPTIONS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Djava.io.tmpdir=$work")
+source "$MODULE/parts.sh"
 
-# A survivor runs every test that covers it, so these lists contain only fast and deterministic tests.
-readonly GATE_PACKAGE=io.distributedlock.engine.gate
-readonly ENGINE_CLASSES=("$GATE_PACKAGE".{Watchdog,Grant,'Grant$*',HandoffRules})
-readonly ENGINE_TESTS=("$GATE_PACKAGE".{RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules}Tests)
-readonly LUA_SCRIPTS=({part-lease-plain,lease,part-renew-plain,renew,extend,exchange,part-tokens,part-record}.lua)
-readonly LUA_TESTS=(io.distributedlock.store.redis.operation.ExclusiveScriptTests)
+join() { local IFS=$1; shift; echo "$*"; }
 
-commas() { local IFS=,; echo "$*"; }
-
-# Builds a module, and sets "dependencies" to its class path and that of the tools.
-build() {
-  "${MVN[@]}" -q -Pmutations -pl "$1,$MODULE" -am test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath ||
-    fail "the build of $1"
-  dependencies=$(<"$1/target/classpath"):$MODULE/target/test-classes:$(<"$MODULE/target/classpath")
+# Prints the qualified names of classes in the first argument's directories, with commas between them.
+qualify() {
+  local roots=$1 name file names=()
+  shift
+  for name in "$@"; do
+    file=$(find $roots -name "$name.java" -printf '%P')
+    [[ -n $file ]] || { echo "No class $name in $roots" >&2; return 1; }
+    file=${file%.java}
+    names+=("${file//\//.}")
+  done
+  join , "${names[@]}"
 }
 
-mutate_engine() {
-  build lock-test
-  java "${JAVA_OPTIONS[@]}" -cp "lock-test/target/test-classes:lock-test/target/classes:$dependencies" \
-    org.pitest.mutationtest.commandline.MutationCoverageReport --reportDir "$work/pit" --outputFormats CSV \
-    --sourceDirs lock-core/src/main/java --mutableCodePaths "$PWD/lock-core/target/classes" \
-    --targetClasses "$(commas "${ENGINE_CLASSES[@]}")" --targetTests "$(commas "${ENGINE_TESTS[@]}")" \
-    --excludedGroups gate,all --threads 2 --timeoutConst 1500 "--jvmArgs=$(commas "${JAVA_OPTIONS[@]}")" || fail "PIT"
+# Builds modules. Sets "own" to their classes, and "dependencies" to their class paths and that of the tools.
+build() {
+  local each
+  "${MVN[@]}" -q -Pmutations -pl "$(join , "$@" "$MODULE")" -am test-compile dependency:build-classpath \
+    -Dmdep.outputFile=target/classpath || fail "the build of $*"
+  own= dependencies=
+  for each in "$@"; do
+    own+=$each/target/test-classes:$each/target/classes: dependencies+=$(<"$each/target/classpath"):
+  done
+  dependencies+=$MODULE/target/test-classes:$(<"$MODULE/target/classpath")
+  test_classes=$(qualify "${*/%//src/test/java}" "${tests[@]}") || fail "the tests of $part"
+}
+
+# Mutates the code in the first module, and runs the tests in the others. "timeout" is the time in milliseconds by which
+# a test may exceed its usual duration. It must cover the start of a new JVM, or a survivor appears to be detected.
+mutate_java() {
+  local classes each selection=()
+  build "${@:2}"
+  classes=$(qualify "$1/src/main/java" "${code[@]%%.*}") || fail "the code of $part"
+  for each in "${code[@]}"; do
+    [[ $each == *.* ]] && selection+=("$each:.*") || selection+=("$each\..*")
+  done
+  java "${JAVA_OPTIONS[@]}" "-Dlock.mutations=${LOCK_MUTATIONS:-$(join '|' "${selection[@]}")}" \
+    -cp "$own$dependencies" org.pitest.mutationtest.commandline.MutationCoverageReport \
+    --reportDir "$work/pit" --outputFormats CSV --sourceDirs "$1/src/main/java" --mutableCodePaths "$PWD/$1/target/classes" \
+    --targetClasses "$classes,${classes//,/\$*,}\$*" --targetTests "$test_classes" --excludedGroups "${excluded:-all&!gate,long,slow,timing,release}" \
+    --threads 2 --timeoutConst "$timeout" "--jvmArgs=$(join , "${JAVA_OPTIONS[@]}")" || fail "PIT"
   # The columns are file, class, kind, method, line, status and test.
   awk -F , -v OFS='\t' '{
-    sub(/.*\./, "", $2); sub(/.*\./, "", $3); sub(/Mutator/, "", $3)
+    sub(/.*\./, "", $2); sub(/.*\./, "", $3); sub(/Mutator/, "", $3); sub(/\$[0-9]+$/, "", $4)
     print ($6 ~ /^(KILLED|TIMED_OUT|MEMORY_ERROR)$/) ? "DETECTED" : "SURVIVED", $2 " " $4 ": " $3, $5, $7 " (" $6 ")"
-  }' "$work/pit/mutations.csv" >"$1"
+  }' "$work/pit/mutations.csv" >"$results"
 }
 
 mutate_lua() {
   build lock-stores/lock-store-redis
   java "${JAVA_OPTIONS[@]}" -cp "$dependencies" -Dlogback.configurationFile=$MODULE/logback.xml \
-    io.distributedlock.mutations.LuaMutations "$1" "$(commas "${LUA_SCRIPTS[@]}")" "$(commas "${LUA_TESTS[@]}")" || fail "the Lua mutations"
+    io.distributedlock.mutations.LuaMutations "$results" "$(join , "${code[@]}")" "$test_classes" || fail "the Lua mutations"
+}
+
+mutate_sql() {
+  build "$@"
+  java "${JAVA_OPTIONS[@]}" -cp "$own$dependencies" -Dlogback.configurationFile=$MODULE/logback.xml \
+    io.distributedlock.mutations.SqlMutations "$results" "${LOCK_SQL_FAULTS:-$MODULE/sql-faults.txt}" || fail "the SQL mutations"
 }
 
 # Each line of the list explains one survivor, so that it cannot hide a second one with the same name.
 check() {
-  local part=$1 results=$2 total survivors unexplained
+  local total survivors unexplained
   sed -n 's/^\([^#].*\) -- .*/\1/p' "$MODULE/$part-survivors.txt" | sort >"$work/listed"
   awk -F '\t' '$1 == "SURVIVED" { print $2 }' "$results" | sort >"$work/survivors"
   comm -13 "$work/listed" "$work/survivors" | sed 's/^/Unexplained survivor: /' | tee "$work/unexplained"
@@ -57,10 +84,15 @@ check() {
   ((total > 0 && unexplained == 0))
 }
 
-[[ ${1:-} =~ ^(engine|lua|)$ ]] || fail "usage: mutations.sh [engine | lua]"
-status=0
-for part in ${1:-engine lua}; do
-  "mutate_$part" "$MODULE/target/$part.tsv"
-  check "$part" "$MODULE/target/$part.tsv" || status=1
-done
-((status == 0)) || fail "add a test for each unexplained survivor; see \"Mutation tests\" in CONTRIBUTING.md"
+main() {
+  local part results own dependencies test_classes status=0
+  [[ -z ${1:-} || " ${PARTS[*]} " == *" $1 "* ]] || fail "usage: mutations.sh [$(join '|' "${PARTS[@]}")]"
+  for part in ${1:-${PARTS[*]}}; do
+    results=$MODULE/target/$part.tsv
+    "part_$part"
+    check || status=1
+  done
+  ((status == 0)) || fail "add a test for each unexplained survivor; see \"Mutation tests\" in CONTRIBUTING.md"
+}
+
+main "$@"; exit

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-mutations</artifactId>
 	<name>Distributed Lock Mutations</name>
-	<description>The tools that seed faults in the engine and the Redis scripts; .ci/steps/mutations.sh runs them</description>
+	<description>The tools that seed faults in the code that guarantees exclusion; .ci/steps/mutations.sh runs them</description>
 
 	<properties>
 		<maven.deploy.skip>true</maven.deploy.skip>
@@ -22,6 +22,18 @@
 	</properties>
 
 	<dependencies>
+		<!-- The compiler warns without the annotations that Byte Buddy's classes carry. -->
+		<dependency>
+			<groupId>com.github.spotbugs</groupId>
+			<artifactId>spotbugs-annotations</artifactId>
+			<version>${spotbugs-annotations.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>net.bytebuddy</groupId>
+			<artifactId>byte-buddy-agent</artifactId>
+			<scope>test</scope>
+		</dependency>
 		<dependency>
 			<groupId>org.awaitility</groupId>
 			<artifactId>awaitility</artifactId>

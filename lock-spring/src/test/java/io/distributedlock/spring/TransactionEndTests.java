@@ -11,6 +11,8 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.test.InMemoryLockServer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.ProxyFactory;
@@ -31,6 +33,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Tests for transactions that end abnormally, or whose lock is lost shortly before or
  * during the commit (rule E15).
  */
+@Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class TransactionEndTests extends LockedProxies {
 
 	private final LockTransactionGuard guard = new LockTransactionGuard(() -> Duration.ZERO);

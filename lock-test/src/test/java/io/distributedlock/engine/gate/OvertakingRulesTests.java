@@ -17,6 +17,9 @@ import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.test.CommandKind;
+import io.distributedlock.test.Fault;
+import io.distributedlock.test.HeldRequest;
 import io.distributedlock.test.ManualTicker;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
@@ -210,6 +213,67 @@ class OvertakingRulesTests extends EngineFixture {
 		assertThat(this.jvm.tryAcquire(stock().withWaitTime(Duration.ZERO))).isEmpty();
 		assertThat(sleeper.settled()).isTrue();
 		sleeper.lease().close();
+	}
+
+	@Test
+	void asynchronousCallerOvertakesASleepingThread() throws Exception {
+		Waiter sleeper = sleeperWithTheLock();
+		Lease lease = this.jvm.acquireAsync(stock().withWaitTime(WAIT)).get(5, TimeUnit.SECONDS);
+		assertThat(sleeper.state()).isEqualTo(Waiter.State.WAITING);
+		lease.close();
+	}
+
+	@Test
+	void sleepingThreadKeepsTheLockIfTheOvertakingCallerHasGivenUp() {
+		Waiter sleeper = sleeperWithTheLock();
+		Waiter cancelled = caller(LockOwner.create("cancelled"), false, WAIT, false);
+		cancelled.cancel();
+		enter(cancelled);
+		assertThat(sleeper.settled()).isTrue();
+		assertThat(sleeper.lease().release()).isTrue();
+	}
+
+	@Test
+	void waitingCallOfTheSameOwnerJoinsTheOvertakingCaller() {
+		sleeperWithTheLock();
+		LockOwner owner = LockOwner.create("shared");
+		Waiter queued = enter(caller(owner, true, WAIT, false));
+		assertThat(queued.state()).isEqualTo(Waiter.State.WAITING);
+		Waiter overtaking = enter(caller(owner, false, WAIT, false));
+		assertThat(queued.lease().fencingToken()).isEqualTo(overtaking.lease().fencingToken());
+	}
+
+	@Test
+	void onlyTheSameOwnerEntersALockWhoseHolderHasNotWokenUp() {
+		Waiter sleeper = sleeperWithTheLock();
+		assertThat(enter(caller(LockOwner.create("other"), true, Duration.ZERO, false)).state())
+			.isEqualTo(Waiter.State.REFUSED);
+		assertThat(enter(caller(sleeper.owner(), true, Duration.ZERO, false)).lease().fencingToken())
+			.isEqualTo(sleeper.lease().fencingToken());
+	}
+
+	@Test
+	void ownerCannotWriteAgainWhileItsLockIsDowngraded() {
+		this.jvm = this.engine;
+		Waiter writer = enter(caller(LockOwner.create("owner"), true, WAIT, false));
+		// The reader's thread has not yet received its lease.
+		writer.lease().gate().enter(caller(writer.owner(), true, WAIT, true));
+		this.faults.next(CommandKind.DOWNGRADE, Fault.holdBack());
+		writer.lease().beginRelease();
+		assertThat(enter(caller(writer.owner(), true, WAIT, false)).state()).isEqualTo(Waiter.State.REFUSED);
+		this.faults.heldBack().forEach(HeldRequest::deliver);
+	}
+
+	private Waiter caller(LockOwner owner, boolean sharesOwner, Duration wait, boolean reads) {
+		Profile profile = new Profile(profile(Duration.ofSeconds(30), true, wait).terms(), wait.toNanos(), reads, false,
+				1, false);
+		return Waiter.blocking(Thread.currentThread(), owner, sharesOwner, profile,
+				gates(this.jvm).context().clock().now(), 1_000_000_000, null);
+	}
+
+	private Waiter enter(Waiter waiter) {
+		gates(this.jvm).enter(key(), waiter);
+		return waiter;
 	}
 
 	@Test

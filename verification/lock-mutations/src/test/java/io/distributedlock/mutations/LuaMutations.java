@@ -6,23 +6,11 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 
-import org.awaitility.Awaitility;
-import org.junit.platform.engine.CancellationToken;
-import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.discovery.DiscoverySelectors;
-import org.junit.platform.launcher.Launcher;
-import org.junit.platform.launcher.TestExecutionListener;
-import org.junit.platform.launcher.TestIdentifier;
-import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
-import org.junit.platform.launcher.core.LauncherFactory;
+import io.distributedlock.mutations.TestRun.Failure;
 
 /**
  * Runs tests of the Redis store with each {@link LuaMutation}. The store reads its
@@ -34,55 +22,44 @@ public final class LuaMutations {
 
 	private static final Path TARGET = Path.of("lock-stores/lock-store-redis/target");
 
-	private static final Logger JUNIT_LOGGER = Logger.getLogger("org.junit");
-
-	private final Launcher launcher = LauncherFactory.create();
+	private final TestRun run = new TestRun();
 
 	/** Precedes the store on the class path. */
 	private final Path overlay = Files.createTempDirectory("mutation");
 
-	private final String[] tests;
+	private final List<String> tests;
 
-	private LuaMutations(String[] tests) throws IOException {
+	private LuaMutations(List<String> tests) throws IOException {
 		this.tests = tests;
 		Files.createDirectories(this.overlay.resolve(SCRIPTS));
 	}
 
 	/**
-	 * Writes one line for each mutation, with its status, name, line and failed test.
+	 * Writes one line for each mutation.
 	 * @param args the result file, the scripts and the test classes, where commas
-	 * separate the names
+	 * separate the names. A regular expression after a colon selects functions of a
+	 * script.
 	 */
 	public static void main(String[] args) throws IOException {
-		// Each run would otherwise wait 100 ms for each subscription.
-		Awaitility.setDefaultPollInterval(Duration.ofMillis(2));
-		// JUnit would warn of each fixture that a failed setup has not created.
-		JUNIT_LOGGER.setLevel(Level.SEVERE);
-		LuaMutations runner = new LuaMutations(args[2].split(","));
-		runner.requireSuccess();
+		LuaMutations runner = new LuaMutations(List.of(args[2].split(",")));
+		TestRun.requireSuccess(runner.firstFailure("60s"));
 		try (PrintWriter results = new PrintWriter(Files.newBufferedWriter(Path.of(args[0])), true)) {
-			for (String script : args[1].split(",")) {
-				runner.mutate(script, results);
+			for (String code : args[1].split(",")) {
+				String[] parts = code.split(":");
+				runner.mutate(parts[0], (parts.length > 1) ? parts[1] : "\\w+", results);
 			}
 		}
-		runner.requireSuccess();
+		TestRun.requireSuccess(runner.firstFailure("60s"));
 	}
 
-	/** A test that fails without a mutation would appear to detect all of them. */
-	private void requireSuccess() throws IOException {
-		firstFailure("60s").ifPresent((failure) -> {
-			throw new IllegalStateException(failure.test() + " fails without a mutation", failure.cause());
-		});
-	}
-
-	private void mutate(String script, PrintWriter results) throws IOException {
+	private void mutate(String script, String functions, PrintWriter results) throws IOException {
 		String source = Files.readString(TARGET.resolve("classes").resolve(SCRIPTS + script));
 		Path mutated = this.overlay.resolve(SCRIPTS + script);
 		for (LuaMutation mutation : LuaMutation.allOf(script, source)) {
-			Files.writeString(mutated, mutation.source());
-			Optional<Failure> failure = firstFailure("3s");
-			results.printf("%s\t%s\t%d\t%s%n", failure.isPresent() ? "DETECTED" : "SURVIVED", mutation.name(),
-					mutation.line(), failure.map(Failure::toString).orElse(""));
+			if (mutation.name().matches("\\S+ (" + functions + "): .*")) {
+				Files.writeString(mutated, mutation.source());
+				results.println(TestRun.describe(mutation.name(), mutation.line(), firstFailure("3s")));
+			}
 		}
 		Files.deleteIfExists(mutated);
 	}
@@ -93,49 +70,15 @@ public final class LuaMutations {
 			classPath.add(path.toUri().toURL());
 		}
 		ClassLoader parent = Thread.currentThread().getContextClassLoader();
-		FirstFailure listener = new FirstFailure(new AtomicReference<>(), CancellationToken.create());
 		try (URLClassLoader loader = new URLClassLoader(classPath.toArray(URL[]::new), parent)) {
 			Thread.currentThread().setContextClassLoader(loader);
-			for (int i = 0; i < this.tests.length && listener.failure().get() == null; i++) {
-				this.launcher.execute(LauncherDiscoveryRequestBuilder.request()
-					.selectors(DiscoverySelectors.selectClass(loader, this.tests[i]))
-					.configurationParameter("junit.jupiter.execution.parallel.enabled", "false")
-					.configurationParameter("junit.jupiter.execution.timeout.default", timeout)
-					.forExecution()
-					.listeners(listener)
-					.cancellationToken(listener.cancellation())
-					.build());
-			}
+			return this.run.firstFailure(this.tests, timeout);
 		}
 		finally {
 			Thread.currentThread().setContextClassLoader(parent);
 			// A test whose setup has failed may not have stopped its server.
 			ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
 		}
-		return Optional.ofNullable(listener.failure().get());
-	}
-
-	private record Failure(String test, Throwable cause) {
-
-		@Override
-		public String toString() {
-			return this.test + " (" + this.cause.getClass().getSimpleName() + ")";
-		}
-
-	}
-
-	private record FirstFailure(AtomicReference<Failure> failure,
-			CancellationToken cancellation) implements TestExecutionListener {
-
-		@Override
-		public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-			if (result.getStatus() == TestExecutionResult.Status.FAILED) {
-				this.failure.compareAndSet(null,
-						new Failure(test.getLegacyReportingName(), result.getThrowable().orElseThrow()));
-				this.cancellation.cancel();
-			}
-		}
-
 	}
 
 }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,7 @@ class PostgresLockStatementsTests {
 	@BeforeAll
 	static void start() {
 		server = PostgresServer.start();
+		Databases.execute(server.dataSource(), "ALTER ROLE postgres SET synchronous_commit = off");
 		pool = Databases.pool(server.url(), 2);
 		Databases.initialize(pool);
 	}
@@ -175,6 +177,85 @@ class PostgresLockStatementsTests {
 		}
 		assertThat(command.get(20, TimeUnit.SECONDS)).isEmpty();
 		assertThat(rows("lock_state, attempt")).containsExactly("H b");
+	}
+
+	@Test
+	void acquisitionThatGetsItsRowAfterItsDeadlineHasNoEffect() throws Exception {
+		run(Kind.ACQUIRE, 1, "a");
+		update("expires_at = 1");
+		// The deadline is 150 ms ahead in the database's time.
+		long limit = now() + 150_000;
+		this.clock.reset(limit - TimeUnit.SECONDS.toMicros(20), System.nanoTime());
+		FutureTask<List<Done>> command = new FutureTask<>(() -> run(Kind.ACQUIRE, 1, "b"));
+		try (Connection other = server.dataSource().getConnection(); Statement statement = other.createStatement()) {
+			other.setAutoCommit(false);
+			statement.execute("SELECT * FROM distributed_lock FOR UPDATE");
+			new Thread(command).start();
+			Awaitility.await().pollInterval(Duration.ofMillis(20)).until(() -> now() > limit + 100_000);
+			other.commit();
+		}
+		assertThat(command.get(20, TimeUnit.SECONDS)).isEmpty();
+	}
+
+	@Test
+	void batchChecksItsConditionsAgainAfterAWaitForARow() throws Exception {
+		run(Kind.ACQUIRE, 2, "a");
+		FutureTask<List<Done>> command = new FutureTask<>(() -> run(Kind.RELEASE, 2, "a"));
+		try (Connection other = server.dataSource().getConnection(); Statement statement = other.createStatement()) {
+			other.setAutoCommit(false);
+			statement.execute("UPDATE distributed_lock SET attempt = 'b'");
+			new Thread(command).start();
+			// A batch does not wait long for a row.
+			Awaitility.await()
+				.pollInterval(Duration.ofMillis(1))
+				.until(() -> command.isDone() || !server.query("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+			other.commit();
+		}
+		Awaitility.await().pollDelay(Duration.ZERO).until(command::isDone);
+		assertThat(rows("lock_state, attempt")).containsOnly("H b");
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2 })
+	void commandChangesOnlyTheLocksThatItNames(int locks) throws SQLException {
+		run(Kind.ACQUIRE, 3, "a");
+		run(Kind.RELEASE, locks, "a");
+		assertThat(rows("lock_state")).filteredOn("H"::equals).hasSize(3 - locks);
+	}
+
+	@Test
+	void expiredLockIsAcquiredForItsTtl() throws SQLException {
+		run(Kind.ACQUIRE, 1, "a");
+		update("expires_at = 1, last_token = 1");
+		long before = now();
+		assertThat(run(Kind.ACQUIRE, 1, "b")).singleElement().matches((done) -> done.rejection() == null);
+		assertThat(rows("attempt, last_token - first_token, expires_at >= " + (before + TTL))).containsOnly("b 4 t");
+	}
+
+	@Test
+	void lateRenewalNeverShortensTheTtl() throws SQLException {
+		run(Kind.ACQUIRE, 1, "a");
+		long expiry = now() + 2 * TTL;
+		update("expires_at = " + expiry);
+		run(Kind.RENEW, 1, "a");
+		assertThat(rows("expires_at")).containsExactly(String.valueOf(expiry));
+	}
+
+	@Test
+	void onlyAReleaseMayBeLostInACrash() throws SQLException {
+		Databases.execute(pool,
+				"CREATE OR REPLACE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS"
+						+ " $$ BEGIN NEW.instance = current_setting('synchronous_commit'); RETURN NEW; END $$",
+				"CREATE TRIGGER note BEFORE INSERT OR UPDATE ON distributed_lock FOR EACH ROW EXECUTE FUNCTION note()");
+		try {
+			for (Kind kind : List.of(Kind.ACQUIRE, Kind.RENEW, Kind.EXTEND, Kind.KEEP)) {
+				run(kind, 1, "a");
+				assertThat(rows("instance")).as("%s", kind).containsExactly("on");
+			}
+		}
+		finally {
+			Databases.execute(pool, "DROP TRIGGER note ON distributed_lock");
+		}
 	}
 
 	private void assertNoEffect(int locks, String attempt, Kind... kinds) throws SQLException {

@@ -1,0 +1,79 @@
+# The code and the tests of each part, for .ci/steps/mutations.sh. Java code is a class, or Class.method with a regular
+# expression for the method. A survivor runs every test that covers it, so list only fast and deterministic tests.
+
+readonly PARTS=(engine handoff spring redlock rows transactions sql lua lua-queues lua-redlock)
+readonly JDBC=lock-stores/lock-store-jdbc MARIADB=verification/lock-store-jdbc-mariadb
+
+part_engine() {
+  local code=(Watchdog Grant HandoffRules)
+  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules}Tests)
+  timeout=2500 excluded=gate,all mutate_java lock-core lock-test
+}
+
+part_handoff() {
+  local code=(CommandResult GateRelease LeaseExtension 'Downgrade.(send|answered|failed|end)'
+    'Gate.(enterHeld|overtake|close|end|cool|acquired|granted|becameGrant|released|cooled|extended|rearmed|revoked|lost|lose)'
+    'Gate.(handOn|begin|rearm|sendRearm|extendIfNeeded|release|endAttempt|expireIfDue|canShareAfter|downgrade|grantOf|goOnReading)'
+    'KeyGate.(settle|forget|loseHold|unwatch|mayReenter|admits)'
+    'Hold.(isHeld|isGrantAlive|isLost|lost|isOverdue|isOverMaxHold|renewalTtl|raiseFloor|close|openLeases|conflict|encloses)'
+    'LeaseHandle.(state|stateOfHold|isHeld|remaining|assertHeld|fencingToken|extend|wantsLonger|release|closeIfOpen)')
+  local tests=({Deadline,Grant,Hold,Overtaking,Renewal,Keep,LateAnswer,NestedOwner,Downgrade,Reader,Waiter,Degrade,GivingBack}RulesTests
+    {DeadlineRace,TimeSlice,DifferentTtls,LeftoverRecord,LostHold,LostRecord,ConcurrentClose,TtlCommand,UnrecordedPeriod}Tests
+    {LocalHandoff,LeaseEnd,WaitedFor,KeptKeys,OverloadedLockFirst,Shedding}Tests)
+  timeout=2500 excluded=gate,all mutate_java lock-core lock-test
+}
+
+part_spring() {
+  local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction TransactionManagerAdvice
+    'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
+    ReactiveWork.requireHeld 'DistributedLockAdvisor.(getOrder|transactionRule)'
+    'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'
+    'SpringTransactionRule.(enter|check|rejectRepetition|rejectIfConfigured)')
+  local tests=({CommitOrder,CallbackCommit,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
+  timeout=8000 mutate_java lock-spring lock-spring
+}
+
+part_redlock() {
+  local code=(RedlockTally RedlockRound RedlockExtend 'RedlockNodes.(quorum|preventQuorum)' 'RedlockContext.(isOver|takeBackEverywhere)'
+    'RedlockAttempts.(current|replace|ended|isKept)'
+    'RedlockVotes.(isAgreed|isPrevented|release|abandon|renew|answers|tooLate|restoreMissing)' 'RedlockRestore.(verify|agreed)'
+    'RedlockAcquire.(round|ask|firstToWrite|agreed|impossible|unconfirmed|giveUp|takeBack|late|end)')
+  local tests=(Redlock{Voting,Round}Tests)
+  timeout=6000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
+}
+
+part_rows() {
+  local code=('LockRow.(?!wereClaimsRead).*' {Exclusive,Shared,StrictOrder}Commands ForcedRelease 'Shares.(held|expire|hasRoom|last)')
+  local tests=(RowDecisionTests)
+  timeout=2500 mutate_java $JDBC $JDBC
+}
+
+part_transactions() {
+  local code=('LockTransaction.(run|decideOnSnapshot|decide|finish|commitInOneCall)' 'SnapshotDecisions.(run|decide|write)' Decision
+    LockRow.wereClaimsRead 'LockTables.(requireOneEach|insertAndCount)' 'MySqlLockStatements.(acquire|update)')
+  local tests=({LockTables,LockTransaction,WriteCondition,SnapshotReply,ConditionalWrite,BatchedWrite,FastPath,RowCounts}Tests)
+  timeout=15000 mutate_java $JDBC $JDBC $MARIADB
+}
+
+part_sql() {
+  local tests=()
+  mutate_sql $JDBC $MARIADB
+}
+
+part_lua() {
+  local code=({part-lease-plain,lease,part-renew-plain,renew,extend,exchange,part-tokens,part-record}.lua)
+  local tests=(ExclusiveScriptTests)
+  mutate_lua
+}
+
+part_lua-queues() {
+  local code=({fair,fair-release,abandon}.lua 'part-next.lua:place_of|lives|next_waiter|reserve|pass_on')
+  local tests=(QueueScriptTests)
+  mutate_lua
+}
+
+part_lua-redlock() {
+  local code=({raise,verify,restore}.lua)
+  local tests=(RedlockScriptTests)
+  mutate_lua
+}
