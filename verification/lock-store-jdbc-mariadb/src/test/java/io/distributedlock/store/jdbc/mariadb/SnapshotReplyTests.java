@@ -177,6 +177,18 @@ class SnapshotReplyTests {
 	}
 
 	@Test
+	void repeatedRequestForAPermitReceivesItsStoredToken() throws SQLException {
+		// The token then differs from the time of the request, which is stored too.
+		sql("INSERT INTO distributed_lock VALUES ('a', 'F', NULL, NULL, 0, 4000000000000000, 1, 0)");
+		SharedAcquireCommand command = new SharedAcquireCommand(KEY, this.holder, new Share.Permits(2), TTL, false,
+				TTL);
+		for (int i = 0; i < 2; i++) {
+			assertThat(run(this.transaction, SharedOperation.acquire(command, deadline(), this.signals)))
+				.isEqualTo(new Granted(4_000_000_000_000_001L, 1));
+		}
+	}
+
+	@Test
 	void attemptWithoutTracesIsAbandonedOnASnapshot() throws SQLException {
 		run(this.transaction, acquire(KEY, AttemptId.random()));
 		Operation<Void> abandoned = abandon();
