@@ -69,7 +69,7 @@ mutate_lua() {
 mutate_sql() {
   build "$@"
   java "${JAVA_OPTIONS[@]}" -cp "$own$dependencies" -Dlogback.configurationFile=$MODULE/logback.xml \
-    io.distributedlock.mutations.SqlMutations "$results" "${LOCK_SQL_FAULTS:-$MODULE/sql-faults.txt}" || fail "the SQL mutations"
+    io.distributedlock.mutations.SqlMutations "$results" "$MODULE/sql-faults.txt" || fail "the SQL mutations"
 }
 
 # Each line of the list explains one survivor, so that it cannot hide a second one with the same name.

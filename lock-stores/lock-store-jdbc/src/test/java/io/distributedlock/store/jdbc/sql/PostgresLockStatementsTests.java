@@ -185,13 +185,15 @@ class PostgresLockStatementsTests {
 		update("expires_at = 1");
 		// The deadline is 150 ms ahead in the database's time.
 		long limit = now() + 150_000;
-		this.clock.reset(limit - TimeUnit.SECONDS.toMicros(20), System.nanoTime());
-		FutureTask<List<Done>> command = new FutureTask<>(() -> run(Kind.ACQUIRE, 1, "b"));
+		long start = System.nanoTime();
+		this.clock.reset(limit - TimeUnit.SECONDS.toMicros(20), start);
+		long deadline = start + TimeUnit.SECONDS.toNanos(20);
+		FutureTask<List<Done>> command = new FutureTask<>(() -> run(Kind.ACQUIRE, 1, "b", deadline));
 		try (Connection other = server.dataSource().getConnection(); Statement statement = other.createStatement()) {
 			other.setAutoCommit(false);
 			statement.execute("SELECT * FROM distributed_lock FOR UPDATE");
 			new Thread(command).start();
-			Awaitility.await().pollInterval(Duration.ofMillis(20)).until(() -> now() > limit + 100_000);
+			Awaitility.await().pollInterval(Duration.ofMillis(20)).until(() -> now() > limit);
 			other.commit();
 		}
 		assertThat(command.get(20, TimeUnit.SECONDS)).isEmpty();
@@ -267,7 +269,10 @@ class PostgresLockStatementsTests {
 	}
 
 	private List<Done> run(Kind kind, int locks, String attempt) throws SQLException {
-		long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+		return run(kind, locks, attempt, System.nanoTime() + Duration.ofSeconds(20).toNanos());
+	}
+
+	private List<Done> run(Kind kind, int locks, String attempt, long deadline) throws SQLException {
 		List<Request> requests = IntStream.range(0, locks)
 			.mapToObj((i) -> new Request("stock:" + i, attempt, TOKENS, TTL, deadline,
 					kind == Kind.ACQUIRE && this.rejectable))
