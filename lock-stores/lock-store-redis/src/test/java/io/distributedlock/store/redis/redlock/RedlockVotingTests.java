@@ -179,6 +179,19 @@ class RedlockVotingTests {
 		assertThat(this.redlock.servers).allMatch((server) -> server.holder == null);
 	}
 
+	@Test
+	void lockThatIsAcquiredLongAfterAFailedVoteCanBeRenewed() throws Exception {
+		begin(Command.ACQUIRE, "YNN");
+		this.redlock.settle();
+		this.redlock.servers.forEach((server) -> server.holder = null);
+		this.redlock.expireAttempts();
+		this.redlock.acquire(this.attempt);
+		this.redlock.settle();
+		CompletableFuture<RenewReply> renewal = this.redlock.renew(this.attempt);
+		this.redlock.settle();
+		assertThat(renewal).isCompletedWithValue(RenewReply.RENEWED);
+	}
+
 	/** A new vote that failed would remove the records of the held lock. */
 	@Test
 	void grantIsRememberedForARepeatedRequestUntilItsRelease() {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -26,6 +27,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Redlock's commands on {@link SimulatedServer simulated servers}, without any thread.
@@ -124,6 +126,20 @@ final class SimulatedRedlock {
 	void replyToAll() {
 		while (this.servers.stream().anyMatch(SimulatedServer::hasRequest)) {
 			this.servers.stream().filter(SimulatedServer::hasRequest).forEach(SimulatedServer::reply);
+		}
+	}
+
+	/**
+	 * Ends the time for which idle attempts are remembered. The store has no manual
+	 * clock.
+	 */
+	void expireAttempts() throws Exception {
+		Object aliases = ReflectionSupport
+			.tryToReadFieldValue(RedlockAttempts.class.getDeclaredField("aliases"), this.context.attempts())
+			.get();
+		for (Object alias : ((Map<?, ?>) aliases).values()) {
+			ReflectionSupport.makeAccessible(alias.getClass().getDeclaredField("until"))
+				.setLong(alias, System.nanoTime() - 1);
 		}
 	}
 
