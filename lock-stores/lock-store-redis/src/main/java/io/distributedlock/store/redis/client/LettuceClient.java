@@ -382,6 +382,16 @@ public final class LettuceClient implements AutoCloseable {
 		}
 	}
 
+	/**
+	 * Connects like {@link #whileOpen}, and waits until the connection accepts commands.
+	 * With a credentials provider, Lettuce can complete the handshake on another thread,
+	 * while the activation is still queued on the event loop. A client without a Cluster
+	 * has one event loop, so a later task runs after that activation.
+	 */
+	<T> CompletableFuture<T> whenActive(Supplier<CompletionStage<T>> connect) {
+		return whileOpen(() -> connect.get().thenApplyAsync((opened) -> opened, this.resolver::runOnEventLoop));
+	}
+
 	private static StoreException closedError() {
 		return StoreFailures.notExecutedRetryable("The Redis client was closed before the connection was open.", null);
 	}

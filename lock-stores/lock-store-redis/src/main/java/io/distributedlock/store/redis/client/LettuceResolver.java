@@ -6,6 +6,7 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 
 import io.lettuce.core.RedisURI;
@@ -58,6 +59,13 @@ final class LettuceResolver implements NettyCustomizer {
 	public void afterChannelInitialized(Channel channel) {
 		this.delegate.afterChannelInitialized(channel);
 		this.loop = channel.eventLoop();
+	}
+
+	/**
+	 * Queues a task on the event loop of the latest channel, which must exist.
+	 */
+	void runOnEventLoop(Runnable task) {
+		Objects.requireNonNull(this.loop).execute(task);
 	}
 
 	/**

@@ -118,7 +118,7 @@ public final class LettuceSentinel implements Sentinel {
 	 */
 	private StatefulRedisConnection<String, String> connect() {
 		CompletableFuture<StatefulRedisConnection<String, String>> opening = this.client
-			.whileOpen(() -> this.client.nonCluster().connectAsync(StringCodec.UTF8, this.uri));
+			.whenActive(() -> this.client.nonCluster().connectAsync(StringCodec.UTF8, this.uri));
 		try {
 			return opening.copy()
 				.orTimeout(CONNECT_STEPS * this.uri.getTimeout().toNanos(), TimeUnit.NANOSECONDS)
@@ -165,7 +165,7 @@ public final class LettuceSentinel implements Sentinel {
 		}
 		unsubscribe();
 		this.events = this.client
-			.whileOpen(() -> this.client.nonCluster().connectPubSubAsync(ByteArrayCodec.INSTANCE, this.uri));
+			.whenActive(() -> this.client.nonCluster().connectPubSubAsync(ByteArrayCodec.INSTANCE, this.uri));
 		this.events.thenCompose((connection) -> {
 			forward(connection, subscriber);
 			return connection.async().subscribe(channels);
