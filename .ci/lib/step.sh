@@ -37,8 +37,9 @@ copy_repository() {
 }
 
 require_history() {
-  [[ $(git rev-parse --is-shallow-repository) == false ]] || .ci/compile-release.sh --check 2>/dev/null ||
-    skip "this shallow clone lacks the releases; run git fetch --unshallow"
+  [[ $(git rev-parse --is-shallow-repository) == false ]] ||
+    { .ci/compile-release.sh --check && verification/lint/exempt-files.sh; } &>/dev/null ||
+    skip "this shallow clone lacks the release or the linter's baseline; run git fetch --unshallow"
 }
 
 # Writes the Java files that are not exempt from the linter to $work/new-files.

@@ -76,7 +76,7 @@ test_server() {
 }
 
 test_mysql_upgrade() {
-  .ci/compile-release.sh "$work/release" latest || fail "the latest release could not be compiled"
+  .ci/compile-release.sh "$work/release" || fail "the release could not be compiled"
   run_named_tests mysql-upgrade verification/lock-compatibility-tests 'RollingUpgradeTests#*MySql*' \
     "-Dlock.test.mysql.port=$mysql_port" "-Dlock.test.release=$work/release" -Dlock.test.seconds=10
   require_classes mysql-upgrade RollingUpgradeTests

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-compatibility-tests</artifactId>
 	<name>Distributed Lock Compatibility Tests</name>
-	<description>Compares this version with the releases: their API, and the locks that they share</description>
+	<description>Compares this version with the release: its documented names, and the locks that both share</description>
 
 	<properties>
 		<maven.deploy.skip>true</maven.deploy.skip>
@@ -145,7 +145,7 @@
 			<plugin>
 				<artifactId>maven-surefire-plugin</artifactId>
 				<configuration>
-					<!-- Needs compiled checkouts of the releases; see docs/design/ci-and-releases.md. -->
+					<!-- Needs a compiled checkout of the release; see docs/design/ci-and-releases.md. -->
 					<skip>${without-release}</skip>
 					<systemPropertyVariables>
 						<lock.test.version>${project.version}</lock.test.version>

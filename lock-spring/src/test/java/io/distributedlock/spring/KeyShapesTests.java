@@ -3,8 +3,6 @@ package io.distributedlock.spring;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Date;
 import java.sql.Time;
 import java.sql.Timestamp;
@@ -97,35 +95,12 @@ class KeyShapesTests {
 
 	@Test
 	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
-	void release780daa8GivesTheRecordedIdsAndNoOthers() throws Exception {
-		try (ReleasedKeys release = ReleasedKeys.of780daa8()) {
-			for (Row row : rows()) {
-				if (row.outcome().matches("R|=|N|rejected")) {
-					assertThat(release.id(row.method(), row.parts())).as(row.key())
-						.isEqualTo(row.outcome().equals("R") ? row.expectedKey().id() : null);
-				}
-			}
-			assertRandomKeysKeepTheirIds(release);
-		}
-	}
-
-	static List<String> laterReleases() {
-		Path directory = Path.of(System.getProperty("lock.test.release"));
-		return Files.exists(directory.resolve("pom.xml")) ? List.of(directory.toString())
-				: List.of("03-8a1b021a", "04-71c1e418", "05-e65aa5f8", "06-ae1c5185", "07-b5bc76ae", "08-7a1006cd",
-						"09-d30805b1", "10-ff180911", "11-37b50e77");
-	}
-
-	@ParameterizedTest
-	@MethodSource("laterReleases")
-	@EnabledIfSystemProperty(named = "lock.test.release", matches = ".+")
-	void laterReleaseGivesTheRecordedIdsAndNoOthers(String checkout) throws Exception {
-		try (ReleasedKeys release = ReleasedKeys.since8a1b021a(checkout)) {
+	void releaseGivesTheRecordedIdsAndNoOthers() throws Exception {
+		try (ReleasedKeys release = new ReleasedKeys()) {
 			for (Row row : rows()) {
 				String id = release.id(row.method(), row.parts());
 				if (!row.outcome().equals("warned")) {
-					assertThat(id).as(row.key())
-						.isEqualTo(row.outcome().matches("R|=") ? row.expectedKey().id() : null);
+					assertThat(id).as(row.key()).isEqualTo(row.outcome().equals("=") ? row.expectedKey().id() : null);
 				}
 				else if (id != null) {
 					assertThat(key(row.method(), row.parts()).id()).as(row.key()).isEqualTo(id);

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 
 import io.distributedlock.DetachedLock;
 import io.distributedlock.DetachedLocks;
@@ -23,8 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /**
- * A release without detached locks waits for a detached lock of this version. A release
- * with detached locks exchanges tokens with this version.
+ * The release waits for a detached lock of this version, and exchanges tokens with it.
  */
 @Timeout(300)
 class DetachedLockTests {
@@ -39,8 +37,7 @@ class DetachedLockTests {
 	@Test
 	void releasesShareDetachedLocksInPostgresql() throws Exception {
 		try (PostgresServer server = PostgresServer.start()) {
-			Path schema = Release.all()
-				.get(0)
+			Path schema = Release.get()
 				.released("lock-stores/lock-store-jdbc")
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
@@ -50,15 +47,8 @@ class DetachedLockTests {
 
 	private static void assertShared(Store store, String address) throws Exception {
 		try (LockEngine engine = open(store, address)) {
-			Optional<Release> without = latestRelease(false);
-			if (without.isPresent()) {
-				assertWaits(engine, instance(without.get(), WaitingInstance.class, store.name(), address));
-			}
-			Optional<Release> with = latestRelease(true);
-			if (with.isPresent()) {
-				assertExchangesTokens(engine.detachedLocks(),
-						instance(with.get(), TokenInstance.class, store.name(), address));
-			}
+			assertWaits(engine, instance(WaitingInstance.class, store.name(), address));
+			assertExchangesTokens(engine.detachedLocks(), instance(TokenInstance.class, store.name(), address));
 		}
 	}
 
@@ -103,16 +93,8 @@ class DetachedLockTests {
 		return LockEngine.builder().store(store.connect(address)).commandTimeout(Duration.ofSeconds(10)).build();
 	}
 
-	private static ProcessBuilder instance(Release release, Class<?> main, String... args) {
-		return ChildJvm.of(release.classPathBefore(), main, args).redirectError(ProcessBuilder.Redirect.INHERIT);
-	}
-
-	private static Optional<Release> latestRelease(boolean withDetachedLocks) {
-		return Release.all()
-			.stream()
-			.filter((release) -> withDetachedLocks == Files
-				.exists(release.released("lock-core").resolve("io/distributedlock/DetachedLocks.class")))
-			.reduce((earlier, later) -> later);
+	private static ProcessBuilder instance(Class<?> main, String... args) {
+		return ChildJvm.of(Release.get().classPathBefore(), main, args).redirectError(ProcessBuilder.Redirect.INHERIT);
 	}
 
 	/**

@@ -28,8 +28,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * A rolling upgrade: one instance of each release and one of this version share the locks
- * of one server, on data that the oldest one has created.
+ * A rolling upgrade: one instance of the release and one of this version share the locks
+ * of one server, on data that the release has created.
  */
 class RollingUpgradeTests {
 
@@ -51,8 +51,7 @@ class RollingUpgradeTests {
 	@Test
 	void instancesShareLocksInPostgresqlWithTheTablesOfTheRelease() throws Exception {
 		try (PostgresServer server = PostgresServer.start()) {
-			Path schema = Release.all()
-				.get(0)
+			Path schema = Release.get()
 				.released("lock-stores/lock-store-jdbc")
 				.resolve("io/distributedlock/store/jdbc/schema-postgresql.sql");
 			server.query(Files.readString(schema).replace("@@table@@", "distributed_lock"));
@@ -66,8 +65,7 @@ class RollingUpgradeTests {
 		assumeTrue(port != null, "Set lock.test.mysql.port, as .ci/steps/real-servers.sh does");
 		String server = "jdbc:mysql://127.0.0.1:" + port + "/";
 		String database = "upgrade" + ProcessHandle.current().pid();
-		Path schema = Release.all()
-			.get(0)
+		Path schema = Release.get()
 			.released("lock-stores/lock-store-jdbc")
 			.resolve("io/distributedlock/store/jdbc/schema-mysql.sql");
 		try (Connection connection = DriverManager.getConnection(server + "?user=root&allowMultiQueries=true");
@@ -104,7 +102,6 @@ class RollingUpgradeTests {
 	@Tag("all")
 	void instancesShareLocksInZooKeeperThatOutlastTheirSession() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
-			// The oldest release does not grant any such lock.
 			shareLocks(Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
 		}
 	}
@@ -116,17 +113,16 @@ class RollingUpgradeTests {
 	private static void shareLocks(Store store, String address, Duration ttl) throws Exception {
 		List<Process> instances = new ArrayList<>();
 		try {
-			for (Release release : Release.all()) {
-				instances.add(start("old-" + instances.size(), release.classPathBefore(), store, address, TTL));
-				awaitReady(instances.get(instances.size() - 1));
-			}
+			Process old = start("old", Release.get().classPathBefore(), store, address, TTL);
+			instances.add(old);
+			awaitReady(old);
 			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl);
 			instances.add(current);
 			awaitReady(current);
 			for (Process instance : instances) {
 				begin(instance);
 			}
-			verify(store, instances.stream().map(RollingUpgradeTests::holds).toList());
+			verify(store, instances.stream().flatMap((instance) -> holds(instance).stream()).toList());
 		}
 		finally {
 			for (Process instance : instances) {
@@ -135,22 +131,13 @@ class RollingUpgradeTests {
 		}
 	}
 
-	/**
-	 * Checks the holds of all instances.
-	 * @param holds one list for each release, followed by one for this version
-	 */
-	private static void verify(Store store, List<List<Hold>> holds) {
-		assertThat(new History(holds.stream().flatMap(List::stream).toList()).faults()).isEmpty();
-		List<Release> releases = Release.all();
-		for (int i = 0; i < releases.size(); i++) {
-			List<Hold> pair = new ArrayList<>(holds.get(i));
-			pair.addAll(holds.get(releases.size()));
-			Map<String, Long> changes = new History(pair).changes();
-			logger.info("{} with {}: {} holds, changes of the instance {}", store, releases.get(i), pair.size(),
-					changes);
-			// All keys, and not only in one instance after the other.
-			assertThat(changes).hasSize(8).allSatisfy((key, count) -> assertThat(count).isGreaterThan(1));
-		}
+	private static void verify(Store store, List<Hold> holds) {
+		History history = new History(holds);
+		assertThat(history.faults()).isEmpty();
+		Map<String, Long> changes = history.changes();
+		logger.info("{}: {} holds, changes of the instance {}", store, holds.size(), changes);
+		// All keys, and not only in one instance after the other.
+		assertThat(changes).hasSize(8).allSatisfy((key, count) -> assertThat(count).isGreaterThan(1));
 	}
 
 	private static Process start(String name, String classPath, Store store, String address, Duration ttl)

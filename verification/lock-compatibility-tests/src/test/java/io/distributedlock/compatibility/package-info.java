@@ -1,5 +1,5 @@
 /**
- * Compares this version with each {@link Release}.
+ * Compares this version with the {@link Release}.
  */
 @org.jspecify.annotations.NullMarked
 package io.distributedlock.compatibility;

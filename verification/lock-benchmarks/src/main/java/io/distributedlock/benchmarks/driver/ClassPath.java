@@ -32,7 +32,7 @@ final class ClassPath {
 	private static List<Path> classDirectories(Path checkout) throws IOException {
 		if (!Files.isDirectory(checkout.resolve("lock-core/target/classes"))) {
 			throw new IllegalArgumentException(checkout + " is not a compiled checkout. Run .ci/compile-release.sh DIR,"
-					+ " and pass one of the directories in DIR to --release.");
+					+ " and pass DIR to --release.");
 		}
 		try (Stream<Path> paths = Files.walk(checkout, 2)) {
 			return paths.filter((path) -> path.getFileName().toString().matches(RELEASE_MODULES))
