@@ -162,7 +162,9 @@ public final class AsyncAcquire {
 		}
 		else if (this.waiter.isWaiting()) {
 			// No answer yet: a refusal may come at any moment until the limit.
-			this.timeout = this.context.timers().schedule(() -> timedOut(gate), 5_000_000);
+			long now = this.context.clock().now();
+			long next = Math.max(now + 5_000_000, this.gates.calls().answers().pauseEnd());
+			this.timeout = this.context.timers().schedule(() -> timedOut(gate), next - now);
 		}
 	}
 

@@ -4,6 +4,7 @@ import io.distributedlock.engine.time.Clock;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +90,7 @@ final class Attempt {
 	 * @param executableUntil when it can be executed no more
 	 */
 	void failed(StoreException failure, long executableUntil) {
-		this.outage = failure;
+		this.outage = (failure instanceof StorePausedException) ? null : failure;
 		unanswered(failure, executableUntil);
 	}
 

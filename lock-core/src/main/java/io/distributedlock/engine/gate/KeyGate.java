@@ -30,6 +30,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,6 +144,9 @@ public abstract class KeyGate {
 		mutex().lock();
 		try {
 			boolean answered = isAnswered(waiter);
+			if (!answered && now() < limitAfterPause(waiter)) {
+				return null;
+			}
 			boolean deferred = waiter.waits() && (answered || this.backlogged) && isDeferred(waiter);
 			StoreException outage = outage(waiter);
 			if (outage == null && (deferred || (this.backlogged && !answered))) {
@@ -170,6 +174,22 @@ public abstract class KeyGate {
 		}
 		left(waiter);
 		return failure;
+	}
+
+	/** A pause of the store delays the first reply, for which every caller waits. */
+	private long limitAfterPause(Waiter waiter) {
+		long pauseEnd = calls().answers().pauseEnd();
+		if (pauseEnd <= waiter.enteredAt) {
+			return Long.MIN_VALUE;
+		}
+		return Math.min(pauseEnd + (waiter.limit - waiter.deadline),
+				Clock.plus(waiter.deadline, StorePausedException.LONGEST_DELAY.toNanos()));
+	}
+
+	/** Returns when to repeat an acquisition that has failed. */
+	protected long retryDelay(Attempt attempt, StoreException failure) {
+		return (failure instanceof StorePausedException paused) ? paused.remaining().toNanos() + MIN_PAUSE
+				: attempt.pauseToPoll(this.gates.recheck());
 	}
 
 	/**
@@ -300,9 +320,9 @@ public abstract class KeyGate {
 	abstract void signalled(@Nullable AttemptId signalled);
 
 	/**
-	 * A grant was ended by force.
+	 * The store has reported that a grant was ended by force, or has lost its record.
 	 */
-	abstract void revoked(AttemptId revoked);
+	abstract void revoked(AttemptId revoked, LossReason reason);
 
 	/**
 	 * A grant is known to be lost: refused by the store, or past its deadline.

@@ -242,17 +242,17 @@ abstract class LineGate extends KeyGate {
 		Attempt current = attempt();
 		StoreException failure = result.requireFailure();
 		current.failed(failure, executableUntil(result));
-		if (failure.isRetryable()) {
-			this.line.refuseImpatient(effects, (waiter) -> storeFailed(waiter, failure));
-		}
-		else {
+		if (!failure.isRetryable()) {
 			this.line.refuseAll(effects, (waiter) -> storeFailed(waiter, failure));
+		}
+		else if (current.outage != null) {
+			this.line.refuseImpatient(effects, (waiter) -> storeFailed(waiter, failure));
 		}
 		if (this.line.head() == null) {
 			giveUp(effects);
 		}
 		else {
-			askLater(current.pauseToPoll(this.gates.recheck()));
+			askLater(retryDelay(current, failure));
 		}
 	}
 

@@ -171,7 +171,7 @@ final class NestedGate extends KeyGate {
 	}
 
 	@Override
-	void revoked(AttemptId revoked) {
+	void revoked(AttemptId revoked, LossReason reason) {
 	}
 
 	@Override

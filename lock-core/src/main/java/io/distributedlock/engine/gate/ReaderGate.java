@@ -453,11 +453,11 @@ final class ReaderGate extends LineGate {
 	// ---- What time, signals and the watchdog bring
 
 	@Override
-	void revoked(AttemptId revoked) {
+	void revoked(AttemptId revoked, LossReason reason) {
 		transition((effects) -> {
 			for (SharedGrant shared : sharedGrants()) {
 				if (shared.attempt().equals(revoked)) {
-					lose(shared, LossReason.FORCE_RELEASED, effects);
+					lose(shared, reason, effects);
 				}
 			}
 		});

@@ -21,6 +21,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
+import io.distributedlock.LossReason;
 import io.distributedlock.engine.store.AnswerWait;
 import io.distributedlock.engine.store.CommandBudget;
 import io.distributedlock.engine.store.LocalFallback;
@@ -35,6 +36,7 @@ import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.QueueingLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
+import io.distributedlock.spi.internal.RecordCheckingStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,6 +118,9 @@ public final class StoreGates implements SignalReceiver {
 	public void subscribe() {
 		if (this.calls.store() instanceof SignallingLockStore signalling) {
 			signalling.subscribe(this);
+		}
+		if (this.calls.store() instanceof RecordCheckingStore checking) {
+			checking.onLostRecord((keyId, attempt) -> revoked(keyId, attempt, LossReason.NOT_OWNER));
 		}
 	}
 
@@ -536,13 +541,17 @@ public final class StoreGates implements SignalReceiver {
 
 	@Override
 	public void revoked(String keyId, AttemptId attempt) {
+		revoked(keyId, attempt, LossReason.FORCE_RELEASED);
+	}
+
+	private void revoked(String keyId, AttemptId attempt, LossReason reason) {
 		Gate gate = this.gates.get(keyId);
 		if (gate != null) {
-			gate.revoked(attempt);
+			gate.revoked(attempt, reason);
 		}
 		KeyGate side = this.attempts.get(attempt);
 		if (side != null) {
-			side.revoked(attempt);
+			side.revoked(attempt, reason);
 		}
 	}
 

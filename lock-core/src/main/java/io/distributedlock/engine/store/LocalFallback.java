@@ -11,6 +11,7 @@ import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
 
 /**
  * Grants locks within this JVM while their store is out, to gates of names that want it
@@ -70,8 +71,8 @@ public final class LocalFallback {
 	/**
 	 * Asks the store for a lock, unless it is known to be out.
 	 * @param question asks it
-	 * @return what it answers, or {@link #LOCAL}; exceptionally only if a startup check
-	 * of the store has found a configuration error
+	 * @return what it answers, or {@link #LOCAL}; exceptionally only if the store has
+	 * paused, or if one of its startup checks has found a configuration error
 	 */
 	public CompletionStage<AcquireReply> acquire(AcquireCommand command,
 			Supplier<CompletionStage<AcquireReply>> question) {
@@ -93,6 +94,10 @@ public final class LocalFallback {
 			}
 			StoreException failure = this.store.failure(thrown);
 			if (this.store.answers().isMisconfigured()) {
+				throw failure;
+			}
+			if (failure instanceof StorePausedException) {
+				answered();
 				throw failure;
 			}
 			if (failure.isRetryable()) {

@@ -8,6 +8,7 @@ import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.internal.StorePausedException;
 
 /**
  * Finds out when a store is back. Callers cannot be relied on for that: a load balancer
@@ -62,6 +63,9 @@ public final class StoreProbe {
 				// not show that locks can be acquired, and waiting for the record to
 				// expire would delay the recovery.
 				this.key = newKey();
+			}
+			else if (this.calls.failure(thrown) instanceof StorePausedException paused) {
+				answers.failed(paused, sentAt);
 			}
 			else {
 				answers.classify(this.calls.failure(thrown));

@@ -42,6 +42,9 @@ public final class StoreFailures {
 
 	/** Returns the failure for a command that may have written in an earlier step. */
 	public static StoreException asOutcomeUnknown(StoreException failure) {
+		if (failure instanceof StorePausedException paused) {
+			return paused.afterLostReply();
+		}
 		return failure.mayHaveExecuted() ? failure : new StoreException(String.valueOf(failure.getMessage()), true,
 				failure.isRetryable(), failure.getCause());
 	}
