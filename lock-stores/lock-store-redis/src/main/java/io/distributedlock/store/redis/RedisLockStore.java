@@ -552,37 +552,16 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		 * counts, so that a failover to one of them does not lose it. With fewer the lock
 		 * cannot be taken. Costs a round trip to the replicas for each grant, none for a
 		 * handoff within this JVM. Only if all replicas have a grant is it sure to
-		 * survive a failover; see also {@link #waitForAllReplicas()}.
+		 * survive a failover.
 		 * @param replicas how many; 0, the default, waits for none
 		 * @return this
 		 */
 		public Builder waitReplicas(int replicas) {
 			if (replicas < 0) {
 				throw new IllegalArgumentException("wait-replicas is " + replicas
-						+ ", but must not be negative. Use 0 for none, a number of replicas, or all"
-						+ " (waitForAllReplicas()).");
+						+ ", but must not be negative. Use 0 for none, or a number of replicas.");
 			}
 			this.waitReplicas = replicas;
-			return this;
-		}
-
-		/**
-		 * Demands that all known replicas have a grant, or its renewal, before it counts.
-		 * Known are as many replicas as were ever online at the same time, and at least
-		 * one; the number is kept in Redis. When one of them goes away, no lock can be
-		 * taken until it or another one is there. After a failover the new primary is
-		 * expected to have one less. If a replica is gone for good, the operator says so:
-		 * {@code SET <prefix>replicas 0} on the primary.
-		 * <p>
-		 * Two holders remain possible if the promoted replica joined immediately before
-		 * the failover, or was offline when the first lock of the server (in a Cluster,
-		 * of the bucket) was acquired. The same applies if that key was lost with the
-		 * data, or if the clock was set back between a shutdown and the restart.
-		 * @return this
-		 * @see #waitReplicas(int)
-		 */
-		public Builder waitForAllReplicas() {
-			this.waitReplicas = ReplicaRule.ALL;
 			return this;
 		}
 

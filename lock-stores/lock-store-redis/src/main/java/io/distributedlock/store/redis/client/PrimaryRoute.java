@@ -1,5 +1,6 @@
 package io.distributedlock.store.redis.client;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 
@@ -73,8 +74,18 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 		}
 
 		@Override
-		public byte[] replicasKey() {
-			return this.answer.replicasKey();
+		public int demanded() {
+			return this.answer.demanded();
+		}
+
+		@Override
+		public long waitUntil() {
+			return this.answer.waitUntil();
+		}
+
+		@Override
+		public Duration patience() {
+			return this.answer.patience();
 		}
 
 		@Override
@@ -88,9 +99,9 @@ record PrimaryRoute(RedisTransport transport, Term term, PrimarySource source) {
 		}
 
 		@Override
-		public void replicas(int acknowledged, int demanded) {
+		public void replicas(int acknowledged) {
 			if (this.route.isUsable()) {
-				this.answer.replicas(acknowledged, demanded);
+				this.answer.replicas(acknowledged);
 			}
 			else {
 				this.answer.unknown(this.route.termEnded());

@@ -219,15 +219,24 @@ public interface RedisTransport extends AutoCloseable {
 		boolean wanted();
 
 		/**
-		 * Returns the key under which the number of known replicas is kept, of the same
-		 * bucket as the script's keys.
-		 */
-		byte[] replicasKey();
-
-		/**
 		 * Returns the {@link System#nanoTime()} after which nobody waits any more.
 		 */
 		long deadline();
+
+		/**
+		 * Returns the number of replicas to wait for, which may be 0.
+		 */
+		int demanded();
+
+		/**
+		 * Returns the {@link System#nanoTime()} at which WAIT gives up at the latest.
+		 */
+		long waitUntil();
+
+		/**
+		 * Returns the longest duration of WAIT.
+		 */
+		Duration patience();
 
 		/**
 		 * The script has answered, or it failed and nothing follows.
@@ -237,9 +246,8 @@ public interface RedisTransport extends AutoCloseable {
 		/**
 		 * So many replicas have what the script wrote.
 		 * @param acknowledged how many have said so in time
-		 * @param demanded how many have to
 		 */
-		void replicas(int acknowledged, int demanded);
+		void replicas(int acknowledged);
 
 		/**
 		 * It could not be found out which replicas have it.

@@ -51,7 +51,6 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final ReplicaRule replicas;
 
-	/** Where the number of known replicas is kept, for each bucket. */
 	private final RedisDialect dialect;
 
 	private final Map<LockScript, AtomicReferenceArray<@Nullable Lane>> lanes = new EnumMap<>(LockScript.class);
@@ -228,8 +227,8 @@ public final class Dispatcher implements AutoCloseable {
 		try {
 			if (this.replicas.isOn() && call.mayGrant()) {
 				this.transport.runAndWait(script, call.withSource, call.keys, call.arguments,
-						new GrantsAwaitingReplicas(call, this.replicas, this.transport.address(),
-								this.dialect.layout().replicas(call.bucket()), call::completed, () -> end(call)));
+						new GrantsAwaitingReplicas(call, this.replicas, this.transport.address(), call::completed,
+								() -> end(call)));
 			}
 			else if (call.operations().size() == 1 && call.operations().get(0).mayBlockCurrentThread()) {
 				// The watch fails the operation first, as it does for other calls.

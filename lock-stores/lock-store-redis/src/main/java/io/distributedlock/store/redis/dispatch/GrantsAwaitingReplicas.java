@@ -1,5 +1,6 @@
 package io.distributedlock.store.redis.dispatch;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -8,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 
@@ -30,8 +30,6 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	private final String address;
 
-	private final byte[] replicasKey;
-
 	private final Scripted scripted;
 
 	private final Runnable end;
@@ -45,16 +43,13 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	 * @param call the call
 	 * @param rule how many replicas are demanded
 	 * @param address names the server, for messages
-	 * @param replicasKey where the number of known replicas is kept
 	 * @param scripted takes what the script says, and defers grants to this object
 	 * @param end ends the call
 	 */
-	GrantsAwaitingReplicas(Call call, ReplicaRule rule, String address, byte[] replicasKey, Scripted scripted,
-			Runnable end) {
+	GrantsAwaitingReplicas(Call call, ReplicaRule rule, String address, Scripted scripted, Runnable end) {
 		this.call = call;
 		this.rule = rule;
 		this.address = address;
-		this.replicasKey = replicasKey;
 		this.scripted = scripted;
 		this.end = end;
 	}
@@ -65,8 +60,18 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	}
 
 	@Override
-	public byte[] replicasKey() {
-		return this.replicasKey;
+	public int demanded() {
+		return this.rule.replicas();
+	}
+
+	@Override
+	public long waitUntil() {
+		return ReplicaRule.waitUntil(deadline());
+	}
+
+	@Override
+	public Duration patience() {
+		return this.rule.timeout();
 	}
 
 	@Override
@@ -88,17 +93,17 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	}
 
 	@Override
-	public void replicas(int acknowledged, int demanded) {
+	public void replicas(int acknowledged) {
 		List<Runnable> deferred = this.grants.getAndSet(null);
 		if (deferred == null || deferred.isEmpty()) {
 			return;
 		}
 		try {
-			if (acknowledged >= demanded) {
+			if (acknowledged >= demanded()) {
 				deferred.forEach(Runnable::run);
 			}
 			else {
-				refuse(this.rule.tooFew(acknowledged, demanded, Ascii.text(this.replicasKey), this.address));
+				refuse(this.rule.tooFew(acknowledged, this.address));
 			}
 		}
 		finally {

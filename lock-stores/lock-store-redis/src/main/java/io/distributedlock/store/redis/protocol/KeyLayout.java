@@ -115,13 +115,6 @@ public final class KeyLayout {
 	}
 
 	/**
-	 * Returns where the number of known replicas is kept.
-	 */
-	public byte[] replicas(int bucket) {
-		return key(bucket, "replicas", "");
-	}
-
-	/**
 	 * Returns the key by which scripts tell the time, where they cannot ask for it.
 	 */
 	byte[] clock(int bucket) {

@@ -67,9 +67,6 @@ public enum LockScript {
 	/** Ends a kept period. */
 	CLEAR_KEPT_KEY("record", "clock", "next", "clear-kept-key"),
 
-	/** Says how many replicas there should be. */
-	REPLICAS("replicas"),
-
 	/** Tells of the server that has a key. */
 	INFO("info"),
 
@@ -123,7 +120,7 @@ public enum LockScript {
 	 */
 	public boolean returnsString() {
 		return switch (this) {
-			case INSPECT, REPLICAS, INFO, MARKS, PROBE -> false;
+			case INSPECT, INFO, MARKS, PROBE -> false;
 			default -> true;
 		};
 	}

@@ -119,7 +119,7 @@ final class RedlockNode implements AutoCloseable {
 		TransportSupervisor transport;
 		try {
 			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, this.database,
-					new PrimaryTracker(), this.settings.options().commandTimeout(), ReplicaRule.NONE));
+					new PrimaryTracker(), this.settings.options().commandTimeout(), false));
 		}
 		catch (StoreException ex) {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));

@@ -1,8 +1,6 @@
 package io.distributedlock.store.redis.replica;
 
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -17,9 +15,7 @@ import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.ReplicaCalls;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,14 +48,10 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 
 	private static final int MOST_REDIRECTS = 5;
 
-	private static final int MOST_PRIMARIES = 1024;
-
 	private final JedisClient client;
 
 	/** Null if each call borrows its connection from the client. */
 	private final @Nullable JedisCallerConnections connections;
-
-	private final ReplicaRule rule;
 
 	private final ThreadPoolExecutor executor;
 
@@ -68,16 +60,9 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 
 	private final AtomicBoolean refreshing = new AtomicBoolean();
 
-	/**
-	 * How many replicas the last call to a primary needed; the next one will hardly need
-	 * others.
-	 */
-	private final Map<String, Integer> demanded = new ConcurrentHashMap<>();
-
-	public JedisReplicaCalls(JedisClient client, ReplicaRule rule) {
+	public JedisReplicaCalls(JedisClient client) {
 		this.client = client;
 		this.connections = client.callerConnections();
-		this.rule = rule;
 		this.executor = executor("replicas");
 		this.renewals = executor("renewals");
 	}
@@ -226,17 +211,10 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 	}
 
 	private void sendOn(Connection connection, ReplicaCall call) {
-		int expected = this.rule.all() ? this.demanded.getOrDefault(connection.toString(), 1) : this.rule.replicas();
-		write(connection, call, expected);
+		write(connection, call, call.answer().demanded());
 		call.answer().script(scriptAnswer(connection, call), null);
 		try {
-			int all = demanded(connection, call);
-			long acknowledged = (Long) connection.getOne();
-			if (acknowledged < all && expected < all && call.answer().wanted()) {
-				connection.sendCommand(Command.WAIT, Ascii.bytes(all), Ascii.bytes(call.patience(this.rule)));
-				acknowledged = (Long) connection.getOne();
-			}
-			call.answer().replicas((int) acknowledged, all);
+			call.answer().replicas(((Long) connection.getOne()).intValue());
 		}
 		catch (RuntimeException ex) {
 			// Which answers are still to come is not certain any more.
@@ -260,15 +238,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 			connection.sendCommand(Command.ASKING);
 		}
 		connection.sendCommand(call.withSource() ? Command.EVAL : Command.EVALSHA, parameters);
-		if (this.rule.all()) {
-			if (call.asking()) {
-				connection.sendCommand(Command.ASKING);
-			}
-			// Always with its text, so that no server can have forgotten it.
-			connection.sendCommand(Command.EVAL, LockScript.REPLICAS.text(ScriptClock.TIME).source(), Ascii.bytes(1),
-					call.answer().replicasKey(), Ascii.bytes(replicas));
-		}
-		connection.sendCommand(Command.WAIT, Ascii.bytes(replicas), Ascii.bytes(call.patience(this.rule)));
+		connection.sendCommand(Command.WAIT, Ascii.bytes(replicas), Ascii.bytes(call.patience()));
 	}
 
 	/**
@@ -291,8 +261,7 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 	}
 
 	private void readAway(Connection connection, ReplicaCall call) {
-		int behind = 1 + (this.rule.all() ? 1 : 0) + ((this.rule.all() && call.asking()) ? 1 : 0);
-		for (int i = 0; i < behind && !connection.isBroken(); i++) {
+		if (!connection.isBroken()) {
 			try {
 				connection.getOne();
 			}
@@ -303,21 +272,6 @@ public final class JedisReplicaCalls implements ReplicaCalls {
 				connection.setBroken();
 			}
 		}
-	}
-
-	private int demanded(Connection connection, ReplicaCall call) {
-		if (!this.rule.all()) {
-			return this.rule.replicas();
-		}
-		if (call.asking()) {
-			connection.getOne();
-		}
-		int all = ((Long) connection.getOne()).intValue();
-		if (this.demanded.size() > MOST_PRIMARIES) {
-			this.demanded.clear();
-		}
-		this.demanded.put(connection.toString(), all);
-		return all;
 	}
 
 	@Override

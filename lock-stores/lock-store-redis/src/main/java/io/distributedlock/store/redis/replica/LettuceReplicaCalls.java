@@ -11,9 +11,7 @@ import io.distributedlock.store.redis.client.LettuceClient;
 import io.distributedlock.store.redis.client.LettuceTransport;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.ReplicaCalls;
-import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
@@ -40,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  * together, and the connections are of a client that never reconnects. If one breaks in
  * between, nobody knows who has the grant, and it does not count.
  * <p>
- * If all replicas are demanded, a second script between the two says how many these are.
- * Should they be more than were waited for, another WAIT follows on the same connection.
- * <p>
  * In a Cluster each primary has its own connections, so that one that does not answer
  * keeps none of the others waiting. MOVED and ASK are followed here.
  */
@@ -57,20 +52,16 @@ public final class LettuceReplicaCalls implements ReplicaCalls, LettuceReplicaCo
 
 	private final LettuceClient connector;
 
-	private final ReplicaRule rule;
-
 	private final Map<String, LettuceReplicaConnections> pools = new ConcurrentHashMap<>();
 
 	/**
 	 * Makes calls possible; connections are opened when they are needed.
 	 * @param topology knows the nodes of a Cluster
 	 * @param connector opens connections, which it does not restore
-	 * @param rule how many replicas are demanded
 	 */
-	public LettuceReplicaCalls(LettuceClient topology, LettuceClient connector, ReplicaRule rule) {
+	public LettuceReplicaCalls(LettuceClient topology, LettuceClient connector) {
 		this.topology = topology;
 		this.connector = connector;
-		this.rule = rule;
 	}
 
 	@Override
@@ -129,26 +120,18 @@ public final class LettuceReplicaCalls implements ReplicaCalls, LettuceReplicaCo
 		List<RedisCommand<byte[], byte[], ?>> commands = new ArrayList<>(5);
 		AsyncCommand<byte[], byte[], List<byte[]>> script = LettuceTransport.command(call.script(), call.withSource(),
 				call.keys(), call.arguments());
-		int expected = this.rule.all() ? pool.demanded() : this.rule.replicas();
-		AsyncCommand<byte[], byte[], Long> wait = waitFor(expected, call);
-		AsyncCommand<byte[], byte[], Long> count = this.rule.all() ? count(pool, call) : null;
+		AsyncCommand<byte[], byte[], Long> wait = waitFor(call.answer().demanded(), call);
 		add(script, call, commands);
-		if (count != null) {
-			add(count, call, commands);
-		}
 		commands.add(wait);
 		script.whenComplete((said, error) -> scriptAnswered(pool, call, said, error));
-		CompletableFuture<?> all = (count != null) ? CompletableFuture.allOf(script, count, wait)
-				: CompletableFuture.allOf(script, wait);
-		all.whenComplete((done, error) -> {
+		CompletableFuture.allOf(script, wait).whenComplete((done, error) -> {
 			limit.cancel(false);
 			if (error != null) {
 				failed(pool, connection, call, script, error);
 				return;
 			}
-			int demanded = (count != null) ? count.join().intValue() : this.rule.replicas();
-			pool.demanded(demanded);
-			replicasAnswered(pool, connection, call, wait.join(), expected, demanded);
+			call.answer().replicas(wait.join().intValue());
+			pool.ended(connection);
 		});
 		connection.dispatch(commands);
 	}
@@ -161,20 +144,9 @@ public final class LettuceReplicaCalls implements ReplicaCalls, LettuceReplicaCo
 		commands.add(script);
 	}
 
-	/**
-	 * Always with its text, so that no server can have forgotten it.
-	 */
-	private static AsyncCommand<byte[], byte[], Long> count(LettuceReplicaConnections pool, ReplicaCall call) {
-		return command(CommandType.EVAL, new IntegerOutput<>(ByteArrayCodec.INSTANCE),
-				args().add(LockScript.REPLICAS.text(ScriptClock.TIME).source())
-					.add(1)
-					.addKey(call.answer().replicasKey())
-					.add(pool.demanded()));
-	}
-
 	private AsyncCommand<byte[], byte[], Long> waitFor(int replicas, ReplicaCall call) {
 		return command(CommandType.WAIT, new IntegerOutput<>(ByteArrayCodec.INSTANCE),
-				args().add(replicas).add(call.patience(this.rule)));
+				args().add(replicas).add(call.patience()));
 	}
 
 	private static CommandArgs<byte[], byte[]> args() {
@@ -241,27 +213,6 @@ public final class LettuceReplicaCalls implements ReplicaCalls, LettuceReplicaCo
 			case READONLY, LOADING, MASTERDOWN, CLUSTERDOWN -> false;
 			default -> true;
 		};
-	}
-
-	private void replicasAnswered(LettuceReplicaConnections pool, StatefulConnection<byte[], byte[]> connection,
-			ReplicaCall call, long acknowledged, int expected, int demanded) {
-		if (acknowledged >= demanded || expected >= demanded || !call.answer().wanted()) {
-			call.answer().replicas((int) acknowledged, demanded);
-			pool.ended(connection);
-			return;
-		}
-		AsyncCommand<byte[], byte[], Long> wait = waitFor(demanded, call);
-		Future<?> limit = this.connector.later(connection::closeAsync, call.answer().deadline() - System.nanoTime());
-		wait.whenComplete((now, error) -> {
-			limit.cancel(false);
-			if (error != null) {
-				failed(pool, connection, call, CompletableFuture.completedFuture(null), error);
-			}
-			else {
-				replicasAnswered(pool, connection, call, now, demanded, demanded);
-			}
-		});
-		connection.dispatch(List.of(wait));
 	}
 
 	@Override

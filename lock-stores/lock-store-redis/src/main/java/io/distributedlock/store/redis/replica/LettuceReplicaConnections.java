@@ -42,9 +42,6 @@ final class LettuceReplicaConnections {
 
 	private boolean closed;
 
-	/** How many replicas the last call needed; the next one will hardly need others. */
-	private volatile int demanded = 1;
-
 	LettuceReplicaConnections(@Nullable RedisURI node,
 			Supplier<CompletionStage<StatefulConnection<byte[], byte[]>>> opener, Sender sender) {
 		this.node = node;
@@ -57,14 +54,6 @@ final class LettuceReplicaConnections {
 	 */
 	@Nullable RedisURI node() {
 		return this.node;
-	}
-
-	int demanded() {
-		return this.demanded;
-	}
-
-	void demanded(int replicas) {
-		this.demanded = replicas;
 	}
 
 	/**

@@ -19,9 +19,6 @@ import io.distributedlock.store.redis.protocol.ScriptText;
 record ReplicaCall(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments, boolean asking,
 		int redirects, RedisTransport.ReplicatedAnswer answer) {
 
-	/** How much earlier than its caller a server gives up to wait, in milliseconds. */
-	private static final long MARGIN = 10;
-
 	/**
 	 * Tells whether it keeps grants alive. Such calls have connections of their own: they
 	 * must not stand in line behind those that want grants, each of which may wait for
@@ -37,13 +34,12 @@ record ReplicaCall(ScriptText script, boolean withSource, List<byte[]> keys, Lis
 	}
 
 	/**
-	 * Returns how long a server may wait for its replicas now: as the rule says, but not
-	 * until nobody waits for the answer any more. Zero would be for ever.
+	 * Returns the timeout of a WAIT that is written now. Zero would be unlimited.
 	 * @return milliseconds, one or more
 	 */
-	long patience(ReplicaRule rule) {
-		long left = (this.answer.deadline() - System.nanoTime()) / 1_000_000;
-		return Math.max(1, Math.min(rule.timeout().toMillis(), left - Math.max(MARGIN, left / 10)));
+	long patience() {
+		long left = (this.answer.waitUntil() - System.nanoTime()) / 1_000_000;
+		return Math.max(1, Math.min(this.answer.patience().toMillis(), left));
 	}
 
 }

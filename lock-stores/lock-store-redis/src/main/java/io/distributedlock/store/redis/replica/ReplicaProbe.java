@@ -1,5 +1,6 @@
 package io.distributedlock.store.redis.replica;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -7,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.protocol.Ascii;
 
 /**
  * Finds out whether enough replicas have what a script has written.
@@ -18,16 +18,13 @@ public final class ReplicaProbe implements RedisTransport.ReplicatedAnswer {
 
 	private final String address;
 
-	private final byte[] replicasKey;
-
 	private final long deadline;
 
 	private final CompletableFuture<@Nullable StoreException> outcome = new CompletableFuture<>();
 
-	public ReplicaProbe(ReplicaRule rule, String address, byte[] replicasKey, long deadline) {
+	public ReplicaProbe(ReplicaRule rule, String address, long deadline) {
 		this.rule = rule;
 		this.address = address;
-		this.replicasKey = replicasKey;
 		this.deadline = deadline;
 	}
 
@@ -45,8 +42,18 @@ public final class ReplicaProbe implements RedisTransport.ReplicatedAnswer {
 	}
 
 	@Override
-	public byte[] replicasKey() {
-		return this.replicasKey;
+	public int demanded() {
+		return this.rule.replicas();
+	}
+
+	@Override
+	public long waitUntil() {
+		return ReplicaRule.waitUntil(deadline());
+	}
+
+	@Override
+	public Duration patience() {
+		return this.rule.timeout();
 	}
 
 	@Override
@@ -62,9 +69,8 @@ public final class ReplicaProbe implements RedisTransport.ReplicatedAnswer {
 	}
 
 	@Override
-	public void replicas(int acknowledged, int demanded) {
-		this.outcome.complete((acknowledged < demanded)
-				? this.rule.tooFew(acknowledged, demanded, Ascii.text(this.replicasKey), this.address) : null);
+	public void replicas(int acknowledged) {
+		this.outcome.complete((acknowledged < demanded()) ? this.rule.tooFew(acknowledged, this.address) : null);
 	}
 
 	@Override

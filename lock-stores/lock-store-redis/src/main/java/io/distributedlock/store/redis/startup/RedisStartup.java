@@ -105,8 +105,8 @@ public record RedisStartup(RedisConnectionFactory application, int database, Pri
 		new KeyLayout(this.prefix, false);
 		try {
 			// Lettuce sometimes reports a rejected password as a lost connection.
-			return Transports.CONNECT_RETRY
-				.run(() -> Transports.open(this.application, this.database, this.primary, timeout(), this.replicas));
+			return Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, this.database, this.primary,
+					timeout(), this.replicas.isOn()));
 		}
 		catch (StoreException ex) {
 			throw RedisErrors.atStartup(ex, Transports.address(this.application));

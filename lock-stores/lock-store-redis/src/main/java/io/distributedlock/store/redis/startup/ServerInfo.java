@@ -18,7 +18,6 @@ import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,8 +94,7 @@ public final class ServerInfo {
 			String micros = field(info, "server_time_usec");
 			return new StoreServer(field(info, "run_id"), Instant.EPOCH.plus(Long.parseLong(micros), ChronoUnit.MICROS),
 					Duration.ofSeconds(Long.parseLong(field(info, "uptime_in_seconds"))),
-					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas,
-					(this.awaitedReplicas == ReplicaRule.ALL) ? replicas : this.awaitedReplicas,
+					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas, this.awaitedReplicas,
 					field(info, "aof_enabled").equals("1"), policy.equals("noeviction") ? null : policy,
 					Long.parseLong(field(info, "evicted_keys")), calls(info, "flushall") + calls(info, "flushdb"));
 		}

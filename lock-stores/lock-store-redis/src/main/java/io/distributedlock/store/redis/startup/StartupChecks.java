@@ -179,7 +179,7 @@ public final class StartupChecks {
 		List<byte[]> keys = new ArrayList<>(List.of(this.layout.mark(bucket)));
 		this.dialect.addLeaseKeys(id, keys);
 		this.dialect.complete(LockScript.PROBE, bucket, keys);
-		ReplicaProbe probe = new ReplicaProbe(rule, this.transport.address(), this.layout.replicas(bucket),
+		ReplicaProbe probe = new ReplicaProbe(rule, this.transport.address(),
 				System.nanoTime() + this.timeout.toNanos());
 		this.transport.runAndWait(this.dialect.text(LockScript.PROBE), true, keys,
 				List.of(this.layout.channel(this.instanceId), this.layout.idOffset(bucket)), probe);

@@ -22,7 +22,6 @@ import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.JedisReplicaCalls;
 import io.distributedlock.store.redis.replica.LettuceReplicaCalls;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.sentinel.SentinelPrimarySource;
 import org.jspecify.annotations.Nullable;
@@ -111,17 +110,24 @@ public final class Transports {
 				&& (cause == null || !RedisErrors.of(cause).isAnswer());
 	}
 
+	/**
+	 * Returns whether the client of a connection factory can wait for replicas.
+	 */
+	public static boolean supportsWait(RedisConnectionFactory application) {
+		return (LETTUCE && Lettuce.handles(application)) || (JEDIS && JedisClient.handles(application));
+	}
+
 	public static TransportSupervisor open(RedisConnectionFactory application, int database, PrimaryTracker tracker,
-			Duration timeout, ReplicaRule replicas) {
+			Duration timeout, boolean mayWait) {
 		if (LETTUCE && Lettuce.handles(application)) {
 			return follow(application, tracker, () -> Lettuce.sentinels(application, timeout), timeout,
-					(primary) -> Lettuce.open(application, primary, database, timeout, replicas));
+					(primary) -> Lettuce.open(application, primary, database, timeout, mayWait));
 		}
 		if (JEDIS && JedisClient.handles(application)) {
 			return follow(application, tracker, () -> Jedis.sentinels(application, timeout), timeout,
-					(primary) -> Jedis.open(application, primary, database, timeout, replicas));
+					(primary) -> Jedis.open(application, primary, database, timeout, mayWait));
 		}
-		if (replicas.isOn()) {
+		if (mayWait) {
 			throw RedisErrors.unusable(StoreFailures
 				.notExecuted("Waiting for replicas requires a Lettuce or Jedis connection factory, but the factory is "
 						+ application.getClass().getName()
@@ -159,11 +165,11 @@ public final class Transports {
 		}
 
 		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, int database,
-				Duration timeout, ReplicaRule replicas) {
+				Duration timeout, boolean mayWait) {
 			RedisStandaloneConfiguration server = JedisClient.server(application, primary);
 			long start = System.nanoTime();
 			try {
-				return connect(application, server, database, timeout, replicas);
+				return connect(application, server, database, timeout, mayWait);
 			}
 			catch (StoreException ex) {
 				Duration connectTimeout = JedisClient.connectTimeout(application, timeout);
@@ -172,7 +178,7 @@ public final class Transports {
 				if (server != null || !timedOut || connectTimeout.equals(timeout)) {
 					throw ex;
 				}
-				RedisTransport transport = connect(application, null, database, connectTimeout, replicas);
+				RedisTransport transport = connect(application, null, database, connectTimeout, mayWait);
 				LoggerFactory.getLogger(Transports.class)
 					.warn("Connecting to the Redis Cluster at {} took longer than the command timeout. Jedis has one"
 							+ " timeout for handshakes and replies there, so it now detects an unresponsive node only"
@@ -183,12 +189,13 @@ public final class Transports {
 		}
 
 		private static RedisTransport connect(RedisConnectionFactory application,
-				@Nullable RedisStandaloneConfiguration server, int database, Duration timeout, ReplicaRule replicas) {
+				@Nullable RedisStandaloneConfiguration server, int database, Duration timeout, boolean mayWait) {
 			JedisClient client = new JedisClient(application, server, database, timeout);
 			JedisReplicaCalls replicaCalls;
 			try {
-				replicaCalls = replicas.isOn() ? new JedisReplicaCalls(
-						JedisClient.ofSingleConnections(application, server, database, timeout), replicas) : null;
+				replicaCalls = mayWait
+						? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, database, timeout))
+						: null;
 			}
 			catch (RuntimeException ex) {
 				client.close();
@@ -229,11 +236,11 @@ public final class Transports {
 		}
 
 		static RedisTransport open(RedisConnectionFactory application, @Nullable RedisNode primary, int database,
-				Duration timeout, ReplicaRule replicas) {
+				Duration timeout, boolean mayWait) {
 			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
 			LettuceClient client = new LettuceClient(factory, primary, database, timeout);
-			LettuceReplicaCalls replicaCalls = replicas.isOn() ? new LettuceReplicaCalls(client,
-					LettuceClient.withoutReconnect(factory, primary, database, timeout), replicas) : null;
+			LettuceReplicaCalls replicaCalls = mayWait ? new LettuceReplicaCalls(client,
+					LettuceClient.withoutReconnect(factory, primary, database, timeout)) : null;
 			return new LettuceTransport(client, timeout, replicaCalls);
 		}
 

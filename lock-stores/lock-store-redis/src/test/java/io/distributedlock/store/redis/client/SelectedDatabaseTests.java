@@ -68,7 +68,7 @@ class SelectedDatabaseTests {
 			try (RedisLockStore store = StoreFixture
 				.builder(this.client.equals("jedis") ? new JedisConnectionFactory(group)
 						: new LettuceConnectionFactory(group))
-				.waitForAllReplicas()
+				.waitReplicas(1)
 				.build()) {
 				group.setDatabase(2);
 				store.suspend();

@@ -107,7 +107,7 @@ class TransportSupervisorTests {
 		ReplicatedAnswer sent = this.opened.get(0).replicated.get(0);
 		sent.script(List.of(), null);
 		this.source.change(B, false);
-		sent.replicas(1, 1);
+		sent.replicas(1);
 		assertThat(answer.events()).hasSize(2);
 		assertFailure(answer.events().get(1), true);
 	}
@@ -301,8 +301,18 @@ class TransportSupervisorTests {
 		}
 
 		@Override
-		public byte[] replicasKey() {
-			return new byte[0];
+		public int demanded() {
+			return 1;
+		}
+
+		@Override
+		public long waitUntil() {
+			return 0;
+		}
+
+		@Override
+		public Duration patience() {
+			return Duration.ZERO;
 		}
 
 		@Override
@@ -316,7 +326,7 @@ class TransportSupervisorTests {
 		}
 
 		@Override
-		public void replicas(int acknowledged, int demanded) {
+		public void replicas(int acknowledged) {
 			this.events.add(acknowledged);
 		}
 

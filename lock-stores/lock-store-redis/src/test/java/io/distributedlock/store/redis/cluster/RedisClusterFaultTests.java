@@ -61,10 +61,10 @@ class RedisClusterFaultTests {
 		redis.close();
 	}
 
-	private List<LockEngine> engines(boolean allReplicas) {
+	private List<LockEngine> engines(boolean waits) {
 		List<LockEngine> opened = new ArrayList<>();
 		for (String client : CLIENTS) {
-			opened.add(LockEngine.builder().store(open(client, allReplicas)).build());
+			opened.add(LockEngine.builder().store(open(client, waits)).build());
 		}
 		this.engines.addAll(opened);
 		return opened;
@@ -73,10 +73,10 @@ class RedisClusterFaultTests {
 	/**
 	 * The first connection of a JVM may take its time on a busy machine.
 	 */
-	private static RedisLockStore open(String client, boolean allReplicas) {
+	private static RedisLockStore open(String client, boolean waits) {
 		RedisLockStore.Builder store = RedisLockStore.builder(redis.connections(client));
-		if (allReplicas) {
-			store.waitForAllReplicas();
+		if (waits) {
+			store.waitReplicas(1);
 		}
 		return await().atMost(LONG).ignoreExceptions().until(store::build, Objects::nonNull);
 	}
@@ -126,7 +126,7 @@ class RedisClusterFaultTests {
 	}
 
 	@Test
-	void withAllReplicasAShardWorksAgainWhenItHasAReplicaAgain() {
+	void withARequiredReplicaAShardWorksAgainWhenItHasAReplicaAgain() {
 		List<LockEngine> ones = engines(true);
 		List<RedisLockStore> idle = CLIENTS.stream().map((client) -> open(client, true)).toList();
 		LockKey there = ClusterKeys.keyOf(2, "dead");

@@ -74,10 +74,10 @@ class RedisClusterMoveTests {
 		redis.close();
 	}
 
-	private LockEngine engine(String client, boolean allReplicas) {
+	private LockEngine engine(String client, boolean waits) {
 		RedisLockStore.Builder store = StoreFixture.builder(redis.connections(client));
-		if (allReplicas) {
-			store.waitForAllReplicas();
+		if (waits) {
+			store.waitReplicas(1);
 		}
 		LockEngine engine = LockEngine.builder().commandTimeout(StoreFixture.TIMEOUT).store(store.build()).build();
 		this.engines.add(engine);
@@ -104,7 +104,7 @@ class RedisClusterMoveTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "lettuce", "jedis", "lettuce, all replicas", "jedis, all replicas" })
+	@ValueSource(strings = { "lettuce", "jedis", "lettuce, replicas", "jedis, replicas" })
 	void aSlotMovesWhileEightThreadsLockAndNoCallerNotices(String how) throws Exception {
 		List<LockEngine> jvms = List.of(engine(how.split(",")[0], how.endsWith("replicas")),
 				engine(how.split(",")[0], how.endsWith("replicas")));

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
-import java.util.stream.IntStream;
 
-import io.lettuce.core.cluster.SlotHash;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -21,19 +19,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.distributedlock.LockKey;
-import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
-import io.distributedlock.store.redis.server.RedisGroup;
-import io.distributedlock.store.redis.server.RedisServerProcess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -119,42 +113,6 @@ class RedisClusterTests {
 		finally {
 			done.countDown();
 		}
-	}
-
-	@ParameterizedTest
-	@Order(2)
-	@ValueSource(strings = { "lettuce", "jedis" })
-	void eachPrimaryIsWaitedForAsItsOwnReplicasDemand(String client) {
-		RedisServerProcess moved = redis.nodes().get(5);
-		moved.command("CLUSTER", "REPLICATE", RedisClusterGroup.id(redis.nodes().get(1)));
-		RedisGroup.awaitFollowers(redis.nodes().get(1), 2);
-		try (RedisLockStore store = RedisLockStore.builder(redis.connections(client))
-			.waitForAllReplicas()
-			.replicaTimeout(Duration.ofSeconds(9))
-			.commandTimeout(Duration.ofSeconds(10))
-			.build()) {
-			for (int i = 0; i < 2; i++) {
-				grant(store, 1, client + i);
-				long start = System.nanoTime();
-				grant(store, 0, client + i);
-				// With two, WAIT would last for as long as it may.
-				assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(8));
-			}
-		}
-		moved.command("CLUSTER", "REPLICATE", RedisClusterGroup.id(redis.nodes().get(2)));
-		RedisGroup.awaitFollowers(redis.nodes().get(2), 1);
-	}
-
-	private static void grant(RedisLockStore store, int primary, String name) {
-		KeyLayout layout = new KeyLayout("lock:", true);
-		LockKey key = IntStream.range(0, 10_000)
-			.mapToObj((i) -> LockKey.of(name, i))
-			.filter((candidate) -> SlotHash.getSlot(layout.record(candidate.id())) / 5461 == primary)
-			.findFirst()
-			.orElseThrow();
-		assertThat(StoreFixture.get(store.acquire(
-				new AcquireCommand(key, AttemptId.random(), Duration.ofSeconds(30), 1, false, Duration.ofSeconds(10)))))
-			.isInstanceOf(Granted.class);
 	}
 
 	@Test

@@ -55,7 +55,7 @@ interface Contender extends AutoCloseable {
 	 */
 	enum Variant {
 
-		LETTUCE, JEDIS, LETTUCE_ALL_REPLICAS, JEDIS_ALL_REPLICAS, REDISSON_CONNECTION_FACTORY, REDISSON_LOCK;
+		LETTUCE, JEDIS, LETTUCE_ONE_REPLICA, JEDIS_ONE_REPLICA, REDISSON_CONNECTION_FACTORY, REDISSON_LOCK;
 
 		Contender connect(RedisGroup redis) {
 			if (this == REDISSON_LOCK) {
@@ -71,13 +71,13 @@ interface Contender extends AutoCloseable {
 
 		Contender connect(Function<String, RedisConnectionFactory> connections, boolean cluster) {
 			RedisLockStore.Builder store = RedisLockStore
-				.builder(connections.apply((this == JEDIS || this == JEDIS_ALL_REPLICAS) ? "jedis" : "lettuce"));
-			return new Engine(waitsForReplicas() ? store.waitForAllReplicas() : store, cluster, () -> {
+				.builder(connections.apply((this == JEDIS || this == JEDIS_ONE_REPLICA) ? "jedis" : "lettuce"));
+			return new Engine(waitsForReplicas() ? store.waitReplicas(1) : store, cluster, () -> {
 			});
 		}
 
 		boolean waitsForReplicas() {
-			return this == LETTUCE_ALL_REPLICAS || this == JEDIS_ALL_REPLICAS;
+			return this == LETTUCE_ONE_REPLICA || this == JEDIS_ONE_REPLICA;
 		}
 
 		/**

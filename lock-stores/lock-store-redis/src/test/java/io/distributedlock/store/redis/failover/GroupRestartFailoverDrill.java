@@ -43,7 +43,7 @@ class GroupRestartFailoverDrill {
 						instances.add(workload
 							.start(new Contender.Engine(RedisLockStore.builder(redis.behindSentinels(client))
 								.prefix("shop:lock:")
-								.waitForAllReplicas(), false, () -> {
+								.waitReplicas(1), false, () -> {
 								})));
 					}
 				}

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 class SentinelFailoverDrill {
 
-	static final List<Variant> VERIFIED = List.of(Variant.LETTUCE, Variant.JEDIS, Variant.LETTUCE_ALL_REPLICAS,
-			Variant.JEDIS_ALL_REPLICAS);
+	static final List<Variant> VERIFIED = List.of(Variant.LETTUCE, Variant.JEDIS, Variant.LETTUCE_ONE_REPLICA,
+			Variant.JEDIS_ONE_REPLICA);
 
 	private static final Logger logger = LoggerFactory.getLogger(SentinelFailoverDrill.class);
 

@@ -101,7 +101,6 @@ final class FailoverExperiment implements AutoCloseable {
 		RedisLockStore.Builder store = RedisLockStore.builder(connections);
 		switch (this.demand) {
 			case NONE -> store.waitReplicas(0);
-			case ALL -> store.waitForAllReplicas();
 			case THE_NUMBER -> store.waitReplicas(REPLICAS);
 		}
 		return LockEngine.builder().store(store.build()).build();
@@ -297,7 +296,7 @@ final class FailoverExperiment implements AutoCloseable {
 	 */
 	enum Demand {
 
-		NONE, ALL, THE_NUMBER
+		NONE, THE_NUMBER
 
 	}
 

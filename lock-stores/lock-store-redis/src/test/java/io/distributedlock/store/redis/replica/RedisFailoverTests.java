@@ -21,18 +21,6 @@ class RedisFailoverTests {
 	private static final int FAILOVERS = Integer.getInteger("lock.test.failovers", 1);
 
 	@Test
-	void grantsThatAllReplicasHaveAreNeverGivenTwice() {
-		try (FailoverExperiment experiment = new FailoverExperiment(Demand.ALL, false)) {
-			experiment.run(FAILOVERS);
-			logger.info("{}", experiment);
-			assertThat(experiment.holders().doubleGrants()).isZero();
-			assertThat(experiment.holders().fallenTokens()).isZero();
-			assertThat(experiment.refusedWhileBehind()).isPositive();
-			assertThat(experiment.heldThroughout()).isEqualTo(FAILOVERS);
-		}
-	}
-
-	@Test
 	void grantsThatTheNumberOfReplicasHasAreNeverGivenTwice() {
 		try (FailoverExperiment experiment = new FailoverExperiment(Demand.THE_NUMBER, false)) {
 			experiment.run(FAILOVERS);
@@ -57,7 +45,7 @@ class RedisFailoverTests {
 
 	@Test
 	void anOldPrimaryThatWakesUpGrantsNothingIfItNeedsItsReplicas() {
-		try (FailoverExperiment experiment = new FailoverExperiment(Demand.ALL, true)) {
+		try (FailoverExperiment experiment = new FailoverExperiment(Demand.THE_NUMBER, true)) {
 			experiment.run(FAILOVERS);
 			logger.info("{}", experiment);
 			assertThat(experiment.grantsOfOldPrimary()).isZero();

@@ -87,7 +87,6 @@ class RedisReplicasTests {
 		}
 		RedisGroup.awaitFollowers(primary, 2);
 		primary.command("CONFIG", "RESETSTAT");
-		primary.command("DEL", "lock:replicas");
 	}
 
 	@AfterAll
@@ -214,8 +213,8 @@ class RedisReplicasTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
-	void ofAllReplicasNoneMayBeMissing(String client) {
-		try (StoreFixture one = connect(client, (store) -> store.waitForAllReplicas().replicaTimeout(SHORT))) {
+	void noRequiredReplicaMayBeMissing(String client) {
+		try (StoreFixture one = connect(client, (store) -> store.waitReplicas(2).replicaTimeout(SHORT))) {
 			await().untilAsserted(() -> assertThat(one.store().check()).isEmpty());
 			StoreFixture.acquireEventually(one.store(), this.key, this.a);
 			replica.kill();
@@ -223,7 +222,7 @@ class RedisReplicasTests {
 			assertThat(one.renew(this.key, this.a)).isInstanceOf(RenewReply.Failed.class);
 			assertThat(one.store().check()).singleElement()
 				.asString()
-				.contains("Only 1 of 2", "Locks cannot currently be acquired", "SET the key lock:replicas to 0");
+				.contains("Only 1 of 2", "Locks cannot currently be acquired");
 			replica.restart();
 			RedisGroup.awaitFollowers(primary, 2);
 			// A replica that has just synchronized can need more than the replica
@@ -237,9 +236,9 @@ class RedisReplicasTests {
 	void aPrimaryThatAllHaveLeftGrantsNothing(String client) {
 		redis.servers().subList(1, 3).forEach((server) -> server.command("REPLICAOF", "NO", "ONE"));
 		RedisGroup.awaitFollowers(primary, 0);
-		try (StoreFixture one = connect(client, (store) -> store.waitForAllReplicas().replicaTimeout(SHORT))) {
+		try (StoreFixture one = connect(client, (store) -> store.waitReplicas(2).replicaTimeout(SHORT))) {
 			assertThatExceptionOfType(StoreException.class).isThrownBy(() -> one.acquire(this.key, this.a))
-				.withMessageContaining("Only 0 of 1");
+				.withMessageContaining("Only 0 of 2");
 		}
 	}
 
@@ -266,7 +265,7 @@ class RedisReplicasTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "lettuce", "jedis" })
 	void scriptsThatTheServerForgotAreSentAgain(String client) {
-		try (StoreFixture one = connect(client, RedisLockStore.Builder::waitForAllReplicas)) {
+		try (StoreFixture one = connect(client, (store) -> store.waitReplicas(2))) {
 			for (int i = 0; i < 5; i++) {
 				primary.command("SCRIPT", "FLUSH");
 				assertThat(one.acquire(this.key, this.a)).isInstanceOf(Granted.class);

@@ -48,7 +48,7 @@ class RedisReplicatedContractTests extends LockStoreContractTests
 			.instanceId(instance)
 			.reservation(PERIOD)
 			.queueEntryTtl(PERIOD)
-			.waitForAllReplicas()
+			.waitReplicas(2)
 			// A busy test machine is no reason to refuse a grant.
 			.commandTimeout(Duration.ofSeconds(5))
 			.replicaTimeout(Duration.ofSeconds(4))

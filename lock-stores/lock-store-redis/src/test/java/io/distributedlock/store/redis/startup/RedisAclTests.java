@@ -250,14 +250,11 @@ class RedisAclTests {
 			}
 			permit(documentedForReplicas());
 			try (StoreFixture fixture = new StoreFixture(
-					RedisLockStore.builder(user(client, "secret")).waitForAllReplicas().build())) {
+					RedisLockStore.builder(user(client, "secret")).waitReplicas(1).build())) {
 				assertThat(fixture.store().check()).isEmpty();
 				assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
 				assertThat(fixture.renew(KEY, this.a)).isEqualTo(RenewReply.RENEWED);
 				assertThat(fixture.release(KEY, this.a)).isEqualTo(new ReleaseReply.Released(false));
-				permit(List.of("-info"));
-				assertThatExceptionOfType(StoreException.class).isThrownBy(fixture.store()::check)
-					.withMessageContaining("INFO");
 			}
 		}
 		finally {

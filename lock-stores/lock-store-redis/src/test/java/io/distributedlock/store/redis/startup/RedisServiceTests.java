@@ -187,17 +187,16 @@ class RedisServiceTests {
 	}
 
 	@Test
-	void allReplicasCanBeWaitedForWithoutTime() {
+	void replicasCanBeWaitedForWithoutTime() {
 		int port = server("--rename-command", "TIME", "", "--repl-ping-replica-period", "1",
 				"--repl-diskless-sync-delay", "0");
 		try (RedisServerProcess replica = RedisServerProcess.start("--replicaof", "127.0.0.1 " + port)) {
 			RedisGroup.awaitFollowers(this.redis, 1);
 			try (StoreFixture one = new StoreFixture(
-					RedisLockStore.builder(client("lettuce", port)).waitForAllReplicas().build())) {
+					RedisLockStore.builder(client("lettuce", port)).waitReplicas(1).build())) {
 				assertThat(replica.isAlive()).isTrue();
 				assertThat(one.store().check()).isEmpty();
 				assertThat(one.acquire(KEY, this.a)).isInstanceOf(Granted.class);
-				assertThat(this.redis.command("GET", "lock:replicas")).contains(",1,");
 			}
 		}
 	}

@@ -33,7 +33,6 @@ import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.server.ServiceProxy;
@@ -134,7 +133,7 @@ class RedisShardsTests {
 				RedisServerProcess second = RedisServerProcess.start();
 				ServiceProxy proxy = new ServiceProxy(List.of(first, second), UnaryOperator.identity()).careless()) {
 			RedisTransport transport = Transports.open(client("lettuce", proxy.port()), 0, new PrimaryTracker(),
-					StoreFixture.TIMEOUT, ReplicaRule.NONE);
+					StoreFixture.TIMEOUT, false);
 			// Its mark is on the second server, which has two thirds of all keys.
 			KeyLayout layout = new KeyLayout("lock:", false);
 			for (int i = 0; i < 150; i++) {
