@@ -359,8 +359,8 @@ public interface LockInspector {
 	 * @param awaitedReplicas how many of them must have a grant of this instance before
 	 * it counts
 	 * @param persistent whether it logs each write to disk
-	 * @param evictionPolicy by which policy it drops keys when its memory is full, null
-	 * if it drops none
+	 * @param evictionPolicy by which policy it can evict locks when its memory is full,
+	 * null if it cannot
 	 * @param evictedKeys how many keys it has dropped so
 	 * @param flushes how often it was told to delete all keys
 	 */

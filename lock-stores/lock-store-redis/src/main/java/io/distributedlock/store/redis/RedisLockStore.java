@@ -11,7 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -44,6 +46,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.internal.DeferringStore;
+import io.distributedlock.spi.internal.RecordCheckingStore;
 import io.distributedlock.spi.internal.ResendingStore;
 import io.distributedlock.spi.internal.SentinelStore;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -61,6 +64,8 @@ import io.distributedlock.store.redis.operation.FairAcquireOperation;
 import io.distributedlock.store.redis.operation.FairReleaseOperation;
 import io.distributedlock.store.redis.operation.ForceReleaseOperation;
 import io.distributedlock.store.redis.operation.InspectOperation;
+import io.distributedlock.store.redis.operation.KeeperSignals;
+import io.distributedlock.store.redis.operation.RecordKeeper;
 import io.distributedlock.store.redis.operation.ReleaseOperation;
 import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.ShareAcquireOperation;
@@ -68,6 +73,7 @@ import io.distributedlock.store.redis.operation.ShareExtendOperation;
 import io.distributedlock.store.redis.operation.ShareReleaseOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.Connector;
@@ -98,7 +104,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  */
 public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
 		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore, ClearableLockStore,
-		ResendingStore, DeferringStore, SentinelStore {
+		ResendingStore, DeferringStore, SentinelStore, RecordCheckingStore {
 
 	private static final int LONGEST_MESSAGE = 65_536;
 
@@ -321,7 +327,35 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	@Override
 	public CompletionStage<Boolean> forceRelease(LockKey key, long token, Duration timeout) {
-		return send((context) -> new ForceReleaseOperation(context, key, token, deadline(timeout)));
+		long deadline = deadline(timeout);
+		Supplier<CompletionStage<Boolean>> release = () -> send(
+				(context) -> new ForceReleaseOperation(context, key, token, deadline));
+		StoreConnection connection = this.connector.connection();
+		if (connection == null || !connection.primaries().areIdentifiable()) {
+			return release.get();
+		}
+		// During a pause, the holder would restore the lock.
+		return connection.keeper()
+			.visit(connection.dialect().layout().bucket(key.id()), deadline)
+			.thenCompose((report) -> report.pause().isZero() ? release.get()
+					: CompletableFuture.failedFuture(RedisErrors.paused(report.pause(), this.address)));
+	}
+
+	@Override
+	public void detach(AttemptId holder) {
+		withKeeper((keeper) -> keeper.detach(holder));
+	}
+
+	@Override
+	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
+		this.connector.whenConnected((connection) -> connection.keeper().onLostRecord(receiver));
+	}
+
+	private void withKeeper(Consumer<RecordKeeper> action) {
+		StoreConnection connection = this.connector.connection();
+		if (connection != null) {
+			action.accept(connection.keeper());
+		}
 	}
 
 	@Override
@@ -334,7 +368,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	 */
 	@Override
 	public void subscribe(SignalReceiver receiver) {
-		this.signals.receiver(receiver);
+		this.signals.receiver(new KeeperSignals(receiver, this::withKeeper));
 		this.connector.whenConnected((connection) -> {
 			byte[] channel = connection.dialect().layout().channel(this.instanceId);
 			connection.transport().subscribe(channel, this.signals);
@@ -477,7 +511,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 		private StoreOptions options = StoreOptions.defaults();
 
-		private int waitReplicas;
+		private int waitReplicas = ReplicaRule.ONLINE;
 
 		private Duration replicaTimeout = Duration.ofMillis(500);
 
@@ -548,12 +582,10 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 
 		/**
-		 * Demands that a number of replicas have a grant, or its renewal, before it
-		 * counts, so that a failover to one of them does not lose it. With fewer the lock
-		 * cannot be taken. Costs a round trip to the replicas for each grant, none for a
-		 * handoff within this JVM. Only if all replicas have a grant is it sure to
-		 * survive a failover.
-		 * @param replicas how many; 0, the default, waits for none
+		 * Requires a number of replicas to acknowledge each acquisition and renewal,
+		 * which fails otherwise. By default, the store waits for the replicas that are
+		 * online, and continues without those that do not acknowledge in time.
+		 * @param replicas how many, or 0 to wait for none
 		 * @return this
 		 */
 		public Builder waitReplicas(int replicas) {
@@ -578,7 +610,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 
 		private ReplicaRule replicas() {
-			if (this.waitReplicas != 0 && this.replicaTimeout.compareTo(this.options.commandTimeout()) >= 0) {
+			if (this.waitReplicas > 0 && this.replicaTimeout.compareTo(this.options.commandTimeout()) >= 0) {
 				throw new IllegalArgumentException("The replica timeout of " + this.replicaTimeout.toMillis()
 						+ " ms is not below the command timeout of " + this.options.commandTimeout().toMillis()
 						+ " ms, so the reply could not arrive in time."

@@ -65,11 +65,15 @@ local function put_share(holders, owners, attempt, state, token, instance, life)
   call('HSET', owners, attempt, state .. token .. instance)
 end
 
+-- True in the scripts that copies.lua surrounds. The shares then get no ttl, so that Redis cannot evict them.
+local evicting = false
+
 -- The record lives as long as the longest share.
 local function keep_record(record_key, holders, owners)
   local last = call('ZRANGE', holders, -1, -1, 'WITHSCORES')
   local left = tonumber(last[2]) - now_millis()
   call('PEXPIRE', record_key, left)
+  if evicting and call('PTTL', holders) == -1 then return end
   call('PEXPIRE', holders, left + 1000)
   call('PEXPIRE', owners, left + 1000)
 end

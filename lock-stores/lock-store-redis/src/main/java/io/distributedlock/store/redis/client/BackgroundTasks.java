@@ -23,7 +23,8 @@ import io.distributedlock.spi.internal.StoreFailures;
  */
 final class BackgroundTasks {
 
-	private static final long LOOKUP_NANOS = Duration.ofSeconds(2).toNanos();
+	/** A holder must reach a new primary before its pause ends. */
+	private static final long LOOKUP_NANOS = Duration.ofMillis(500).toNanos();
 
 	private final ScheduledThreadPoolExecutor executor = executor("background");
 

@@ -141,6 +141,11 @@ public final class TransportSupervisor extends RoutingTransport {
 		}
 	}
 
+	/** Returns whether a command can be sent without opening a connection for it. */
+	public boolean isConnected() {
+		return this.active != null;
+	}
+
 	@Override
 	public void close() {
 		runOnWorker(() -> moveTo(State.CLOSED, null));

@@ -52,11 +52,22 @@ class Call {
 	}
 
 	/**
-	 * Tells whether there may be grants among the answers. Either all operations of a
-	 * call may get one or none does, if that makes a difference.
+	 * Tells whether there may be grants among the answers.
 	 */
 	boolean mayGrant() {
-		return this.operations.get(0).mayGrant();
+		for (int i = 0; i < this.operations.size(); i++) {
+			if (this.operations.get(i).mayGrant()) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Returns whether the call can create a holder. Such operations come first.
+	 */
+	boolean createsHolder() {
+		return this.operations.get(0).createsHolder();
 	}
 
 	long lastDeadline() {

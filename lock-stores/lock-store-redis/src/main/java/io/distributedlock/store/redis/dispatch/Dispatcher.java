@@ -1,30 +1,29 @@
 package io.distributedlock.store.redis.dispatch;
 
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.client.ReplicaCalls;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.Primary;
+import io.distributedlock.store.redis.primary.View;
 import io.distributedlock.store.redis.protocol.Answer;
-import io.distributedlock.store.redis.protocol.LockScript;
-import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,9 +38,6 @@ public final class Dispatcher implements AutoCloseable {
 
 	private static final long RETRY_DELAY = 20_000_000;
 
-	/** Renewals of many leases must not wait for one round trip after the other. */
-	private static final int RENEW_WINDOW = 16;
-
 	/** Each failure discards one connection, and all idle ones in a pool can be stale. */
 	private static final int MOST_RESENDS = 12;
 
@@ -49,14 +45,11 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final RedisTransport transport;
 
-	private final ReplicaRule replicas;
+	private final Primaries primaries;
 
-	private final RedisDialect dialect;
+	private final ServerCheck serverCheck;
 
-	private final Map<LockScript, AtomicReferenceArray<@Nullable Lane>> lanes = new EnumMap<>(LockScript.class);
-
-	/** Releases go apart from acquires if those wait for replicas. */
-	private final @Nullable AtomicReferenceArray<@Nullable Lane> releaseLanes;
+	private final Lanes lanes;
 
 	private final Set<Call> underWay = ConcurrentHashMap.newKeySet();
 
@@ -71,16 +64,15 @@ public final class Dispatcher implements AutoCloseable {
 
 	private volatile long lastAnswer = System.nanoTime();
 
-	public Dispatcher(RedisTransport transport, RedisDialect dialect, ReplicaRule replicas, Heartbeat heartbeat) {
+	private volatile LongUnaryOperator periodicTask = (now) -> Long.MAX_VALUE;
+
+	public Dispatcher(RedisTransport transport, Primaries primaries, Heartbeat heartbeat) {
 		this.transport = transport;
 		this.heartbeat = heartbeat;
-		this.dialect = dialect;
-		this.replicas = replicas;
-		int buckets = dialect.layout().buckets();
-		this.releaseLanes = replicas.isOn() ? new AtomicReferenceArray<>(buckets) : null;
-		for (LockScript script : List.of(LockScript.LEASE, LockScript.RENEW, LockScript.SHARE_RENEW)) {
-			this.lanes.put(script, new AtomicReferenceArray<>(buckets));
-		}
+		this.primaries = primaries;
+		this.serverCheck = new ServerCheck(primaries, transport.address(), (operations) -> send(operations, () -> {
+		}));
+		this.lanes = new Lanes(transport, primaries, this.window, this::send);
 		this.watch = new DeadlineWatch("distributed-lock-redis-deadlines", logger.getName(), transport::timedOut,
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent), this::tick);
 	}
@@ -90,16 +82,23 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	/**
+	 * Sets a task that runs after each call, and after the nanoseconds that it returns.
+	 */
+	public void periodicTask(LongUnaryOperator task) {
+		this.periodicTask = task;
+	}
+
+	/**
 	 * Sends an operation, now or together with others of its bucket.
 	 */
 	public void submit(Operation<?> operation) {
-		AtomicReferenceArray<@Nullable Lane> byBucket = lanes(operation);
-		if (byBucket == null) {
+		Lane lane = this.lanes.of(operation);
+		if (lane == null) {
 			sendAlone(operation);
 		}
 		else {
 			this.watch.add(operation);
-			lane(operation, byBucket).submit(operation);
+			lane.submit(operation);
 		}
 	}
 
@@ -108,24 +107,18 @@ public final class Dispatcher implements AutoCloseable {
 	 * blocking client, this method may block until the operation's deadline.
 	 */
 	public void submitForBlockedCaller(Operation<?> operation) {
-		AtomicReferenceArray<@Nullable Lane> byBucket = lanes(operation);
-		if (byBucket == null || this.transport.pipelines()) {
+		Lane lane = this.transport.pipelines() ? null : this.lanes.of(operation);
+		if (lane == null) {
 			submit(operation);
 			return;
 		}
 		this.watch.add(operation);
-		Lane lane = lane(operation, byBucket);
 		operation.blockedCaller(Thread.currentThread());
 		boolean sent = lane.trySend(operation);
 		operation.blockedCaller(null);
 		if (!sent) {
 			lane.submit(operation);
 		}
-	}
-
-	private @Nullable AtomicReferenceArray<@Nullable Lane> lanes(Operation<?> operation) {
-		return (this.releaseLanes != null && operation.script() == LockScript.LEASE && !operation.mayGrant())
-				? this.releaseLanes : this.lanes.get(operation.script());
 	}
 
 	/**
@@ -135,7 +128,7 @@ public final class Dispatcher implements AutoCloseable {
 		Map<Lane, List<Operation<?>>> byLane = new LinkedHashMap<>();
 		for (Operation<?> operation : operations) {
 			this.watch.add(operation);
-			Lane lane = lane(operation, this.lanes.get(operation.script()));
+			Lane lane = Objects.requireNonNull(this.lanes.of(operation), "lane");
 			byLane.computeIfAbsent(lane, (any) -> new ArrayList<>()).add(operation);
 		}
 		byLane.forEach(Lane::submit);
@@ -148,11 +141,6 @@ public final class Dispatcher implements AutoCloseable {
 	 * them.
 	 */
 	public void sendTogether(List<? extends Operation<?>> operations) {
-		if (this.replicas.isOn()) {
-			// Calls that wait for replicas need a connection each.
-			operations.forEach(this::submit);
-			return;
-		}
 		Map<Integer, List<Operation<?>>> byBucket = new LinkedHashMap<>();
 		for (Operation<?> operation : operations) {
 			this.watch.add(operation);
@@ -175,27 +163,6 @@ public final class Dispatcher implements AutoCloseable {
 		this.watch.add(operation);
 		send(List.of(operation), () -> {
 		});
-	}
-
-	private Lane lane(Operation<?> operation, AtomicReferenceArray<@Nullable Lane> byBucket) {
-		Lane lane = byBucket.get(operation.bucket());
-		if (lane == null) {
-			Lane created = createLane(operation);
-			if (byBucket.compareAndSet(operation.bucket(), null, created)) {
-				return created;
-			}
-			lane = byBucket.get(operation.bucket());
-		}
-		return lane;
-	}
-
-	private Lane createLane(Operation<?> first) {
-		if (first.script().renews()) {
-			return new Lane(() -> RENEW_WINDOW, 1, this::send);
-		}
-		int limit = (this.replicas.isOn() && first.mayGrant()) ? ReplicaCalls.CONNECTIONS : this.transport.maxCalls();
-		// With a blocking client, a separate call saves its caller two thread switches.
-		return new Lane(() -> this.window.size(limit), this.transport.pipelines() ? 2 : 4, this::send);
 	}
 
 	private void send(List<? extends Operation<?>> unordered, Runnable whenEnded) {
@@ -223,12 +190,12 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	private void transmit(Transmission call) {
-		ScriptText script = this.dialect.text(call.script());
 		try {
-			if (this.replicas.isOn() && call.mayGrant()) {
+			ScriptText script = call.prepare();
+			int replicas = call.mayGrant() ? this.primaries.demandedReplicas(call.bucket()) : 0;
+			if (replicas > 0) {
 				this.transport.runAndWait(script, call.withSource, call.keys, call.arguments,
-						new GrantsAwaitingReplicas(call, this.replicas, this.transport.address(), call::completed,
-								() -> end(call)));
+						new GrantsAwaitingReplicas(call, this.primaries, replicas, call::completed, () -> end(call)));
 			}
 			else if (call.operations().size() == 1 && call.operations().get(0).mayBlockCurrentThread()) {
 				// The watch fails the operation first, as it does for other calls.
@@ -248,14 +215,17 @@ public final class Dispatcher implements AutoCloseable {
 	 * Takes what a script said.
 	 * @param grants where grants wait for replicas, null if they need not
 	 */
-	private void received(Call call, List<byte[]> answer, GrantsAwaitingReplicas.@Nullable Deferral grants) {
+	private void received(Transmission call, List<byte[]> answer, GrantsAwaitingReplicas.@Nullable Deferral grants) {
 		long now = System.nanoTime();
 		this.lastAnswer = now;
 		this.window.replied(call.sentAt(), now);
 		try {
-			Answer.Reader reader = new Answer.Reader(call.script(), answer);
-			for (int i = 0; i < call.operations().size(); i++) {
-				deliver(call.operations().get(i), reader, call.sentAt(), now, grants);
+			if (this.serverCheck.accepts(call, call.view, answer, now)) {
+				Primary primary = (call.view != null) ? call.view.primary() : this.primaries.of(call.bucket());
+				Answer.Reader reader = new Answer.Reader(call.script(), answer);
+				for (int i = 0; i < call.operations().size(); i++) {
+					deliver(call.operations().get(i), reader, primary, call.sentAt(), now, grants);
+				}
 			}
 		}
 		catch (RuntimeException ex) {
@@ -271,7 +241,7 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private void deliver(Operation<?> operation, Answer.Reader reader, long sentAt, long now,
+	private void deliver(Operation<?> operation, Answer.Reader reader, @Nullable Primary primary, long sentAt, long now,
 			GrantsAwaitingReplicas.@Nullable Deferral grants) {
 		try {
 			Answer answer = reader.next();
@@ -279,10 +249,10 @@ public final class Dispatcher implements AutoCloseable {
 				this.transport.demoted();
 			}
 			if (grants != null && operation.isGrant(answer)) {
-				grants.defer(operation, () -> deliver(operation, answer, sentAt, now));
+				grants.defer(operation, () -> deliver(operation, answer, primary, sentAt, now));
 			}
 			else {
-				deliver(operation, answer, sentAt, now);
+				deliver(operation, answer, primary, sentAt, now);
 			}
 		}
 		catch (RuntimeException ex) {
@@ -290,10 +260,14 @@ public final class Dispatcher implements AutoCloseable {
 		}
 	}
 
-	private static void deliver(Operation<?> operation, Answer answer, long sentAt, long now) {
+	private void deliver(Operation<?> operation, Answer answer, @Nullable Primary primary, long sentAt, long now) {
 		try {
-			if (!operation.isDone()) {
-				operation.deliver(answer, sentAt, now);
+			StoreException objection = this.primaries.replication().objection(primary);
+			if (objection != null && operation.isGrant(answer)) {
+				operation.unacknowledged(objection);
+			}
+			else if (!operation.isDone()) {
+				operation.deliver(answer, (primary != null) ? primary.id() : null, sentAt, now);
 			}
 		}
 		catch (Throwable ex) {
@@ -313,6 +287,7 @@ public final class Dispatcher implements AutoCloseable {
 	private void refused(Transmission call, Throwable error) {
 		long now = System.nanoTime();
 		RedisErrors kind = RedisErrors.of(error);
+		this.primaries.distrust(call.bucket());
 		if (kind.isAnswer()) {
 			this.lastAnswer = now;
 		}
@@ -398,7 +373,7 @@ public final class Dispatcher implements AutoCloseable {
 			}
 		}
 		this.resent.values().removeIf((deadline) -> deadline - now <= 0);
-		long pause = this.heartbeat.beat(now);
+		long pause = Math.min(this.heartbeat.beat(now), this.periodicTask.applyAsLong(now));
 		return (this.underWay.isEmpty() && this.retries.isEmpty()) ? pause : 0;
 	}
 
@@ -425,9 +400,13 @@ public final class Dispatcher implements AutoCloseable {
 	private final class Transmission extends Call
 			implements BooleanSupplier, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> {
 
-		private final List<byte[]> keys;
+		// The thread that transmits the call writes these before it passes the call on.
 
-		private final List<byte[]> arguments;
+		private List<byte[]> keys = List.of();
+
+		private List<byte[]> arguments = List.of();
+
+		private @Nullable View view;
 
 		private volatile boolean withSource;
 
@@ -436,13 +415,20 @@ public final class Dispatcher implements AutoCloseable {
 
 		Transmission(List<? extends Operation<?>> operations, Runnable whenEnded) {
 			super(operations, System.nanoTime(), whenEnded);
-			this.keys = new ArrayList<>(1 + operations.size());
-			this.arguments = new ArrayList<>(3 + operations.size());
+		}
+
+		/** Creates the parameters, which depend on what is known of the server now. */
+		ScriptText prepare() {
+			List<? extends Operation<?>> operations = operations();
+			this.keys = new ArrayList<>(2 + operations.size());
+			this.arguments = new ArrayList<>(4 + operations.size());
 			operations.get(0).header(operations, this.keys, this.arguments);
 			for (int i = 0; i < operations.size(); i++) {
 				operations.get(i).body(this.keys, this.arguments);
 			}
-			Dispatcher.this.dialect.complete(script(), bucket(), this.keys);
+			Primaries primaries = Dispatcher.this.primaries;
+			this.view = createsHolder() ? primaries.view(bucket(), sentAt(), this.withSource) : null;
+			return primaries.complete(script(), bucket(), this.view, this.keys, this.arguments);
 		}
 
 		@Override

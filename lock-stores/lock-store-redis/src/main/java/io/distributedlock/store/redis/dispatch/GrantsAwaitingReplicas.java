@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.primary.Primaries;
 
 /**
  * The answers of one call that count only when replicas have them (rule R9): what makes
@@ -26,9 +25,9 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	private final Call call;
 
-	private final ReplicaRule rule;
+	private final Primaries primaries;
 
-	private final String address;
+	private final int demanded;
 
 	private final Scripted scripted;
 
@@ -41,15 +40,15 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	/**
 	 * Makes it.
 	 * @param call the call
-	 * @param rule how many replicas are demanded
-	 * @param address names the server, for messages
+	 * @param primaries decides whether a grant counts
+	 * @param demanded how many replicas are demanded
 	 * @param scripted takes what the script says, and defers grants to this object
 	 * @param end ends the call
 	 */
-	GrantsAwaitingReplicas(Call call, ReplicaRule rule, String address, Scripted scripted, Runnable end) {
+	GrantsAwaitingReplicas(Call call, Primaries primaries, int demanded, Scripted scripted, Runnable end) {
 		this.call = call;
-		this.rule = rule;
-		this.address = address;
+		this.primaries = primaries;
+		this.demanded = demanded;
 		this.scripted = scripted;
 		this.end = end;
 	}
@@ -61,17 +60,17 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	@Override
 	public int demanded() {
-		return this.rule.replicas();
+		return this.demanded;
 	}
 
 	@Override
 	public long waitUntil() {
-		return ReplicaRule.waitUntil(deadline());
+		return this.primaries.replication().rule().waitUntil(deadline());
 	}
 
 	@Override
 	public Duration patience() {
-		return this.rule.timeout();
+		return this.primaries.replication().rule().timeout();
 	}
 
 	@Override
@@ -89,42 +88,36 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 		if (answer != null && deferred.isEmpty()) {
 			this.end.run();
 		}
-		this.grants.set(deferred);
+		this.grants.set(deferred.isEmpty() ? null : deferred);
 	}
 
 	@Override
 	public void replicas(int acknowledged) {
+		decide((acknowledged < this.demanded)
+				? this.primaries.replication().timedOut(this.primaries.of(this.call.bucket()), acknowledged) : null);
+	}
+
+	@Override
+	public void unknown(Throwable error) {
+		decide(this.primaries.replication().failed(error));
+	}
+
+	private void decide(@Nullable StoreException failure) {
 		List<Runnable> deferred = this.grants.getAndSet(null);
-		if (deferred == null || deferred.isEmpty()) {
+		if (deferred == null) {
 			return;
 		}
 		try {
-			if (acknowledged >= demanded()) {
+			if (failure == null) {
 				deferred.forEach(Runnable::run);
 			}
 			else {
-				refuse(this.rule.tooFew(acknowledged, this.address));
+				this.granted.forEach((operation) -> operation.unacknowledged(failure));
 			}
 		}
 		finally {
 			this.end.run();
 		}
-	}
-
-	@Override
-	public void unknown(Throwable error) {
-		if (this.grants.getAndSet(null) != null) {
-			try {
-				refuse(RedisErrors.unacknowledged(error, this.address));
-			}
-			finally {
-				this.end.run();
-			}
-		}
-	}
-
-	private void refuse(StoreException failure) {
-		this.granted.forEach((operation) -> operation.unacknowledged(failure));
 	}
 
 	/**

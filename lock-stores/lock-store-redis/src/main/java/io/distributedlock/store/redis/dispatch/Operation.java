@@ -2,9 +2,9 @@ package io.distributedlock.store.redis.dispatch;
 
 import java.util.List;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.PendingCommand;
+import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
 import org.jspecify.annotations.Nullable;
@@ -31,10 +31,13 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	/** The failure of a transmission that was repeated. */
 	private volatile @Nullable StoreException lostReply;
 
-	protected Operation(LockScript script, LockKey key, int bucket, long deadline) {
+	/** The id of the primary that has replied, if it is known. */
+	private @Nullable String primary;
+
+	protected Operation(LockScript script, String id, int bucket, long deadline) {
 		super(deadline);
 		this.script = script;
-		this.id = key.id();
+		this.id = id;
 		this.bucket = bucket;
 	}
 
@@ -66,7 +69,8 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	 * Processes the reply. If a resent operation finds that the caller is not the owner,
 	 * its first execution may have released the lock, so the outcome remains unknown.
 	 */
-	final void deliver(Answer answer, long sentAt, long receivedAt) {
+	final void deliver(Answer answer, @Nullable String primary, long sentAt, long receivedAt) {
+		this.primary = primary;
 		StoreException failure = this.lostReply;
 		if (failure != null && this.script != LockScript.INSPECT && answer.kind() == 'N') {
 			fail(failure);
@@ -74,6 +78,13 @@ public abstract class Operation<R> extends PendingCommand<R> {
 		else {
 			answered(answer, sentAt, receivedAt);
 		}
+	}
+
+	/**
+	 * Returns the id of the primary that sent the answer which is being processed.
+	 */
+	protected final @Nullable String primary() {
+		return this.primary;
 	}
 
 	final boolean mayBlockCurrentThread() {
@@ -106,6 +117,26 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	 * @param receivedAt when the answer came
 	 */
 	protected abstract void answered(Answer answer, long sentAt, long receivedAt);
+
+	/**
+	 * Returns whether the operation can create a holder, which a pause must prevent.
+	 */
+	protected boolean createsHolder() {
+		return false;
+	}
+
+	/**
+	 * Ends an operation that can create a holder, and was not executed during a pause.
+	 */
+	protected void paused(StorePausedException pause) {
+		fail(pause);
+	}
+
+	/**
+	 * Takes a time that the server of the bucket has reported.
+	 */
+	protected void serverTime(long micros, long sentAt, long receivedAt) {
+	}
 
 	/**
 	 * Returns each {@link Answer#kind()} that reports a new or extended grant.

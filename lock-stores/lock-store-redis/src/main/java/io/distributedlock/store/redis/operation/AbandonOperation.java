@@ -19,6 +19,7 @@ public final class AbandonOperation extends StoreOperation<@Nullable Void> {
 	public AbandonOperation(StoreContext context, AbandonCommand command, long deadline) {
 		super(context, LockScript.ABANDON, command.key(), deadline);
 		this.command = command;
+		context.records().released(context.records().remove(command.attempt()));
 	}
 
 	@Override

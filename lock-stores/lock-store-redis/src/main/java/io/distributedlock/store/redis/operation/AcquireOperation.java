@@ -26,7 +26,7 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	private boolean shortened;
 
 	public AcquireOperation(StoreContext context, AcquireCommand command, boolean enqueue, long deadline) {
-		super(context, command.key(), deadline);
+		super(context, command.key().id(), deadline);
 		this.command = command;
 		this.enqueue = enqueue;
 	}
@@ -78,6 +78,11 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	}
 
 	@Override
+	protected boolean createsHolder() {
+		return true;
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "Gg";
 	}
@@ -96,6 +101,7 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	private void granted(long first, int tokens, long time, long sentAt, long receivedAt) {
 		context().clock(bucket()).observe(time, sentAt, receivedAt);
 		context().checkMark(first - time);
+		hold(HeldRecord.EXCLUSIVE, this.command.attempt(), first, tokens, sentAt, ttl());
 		complete(new AcquireReply.Granted(first, tokens));
 	}
 

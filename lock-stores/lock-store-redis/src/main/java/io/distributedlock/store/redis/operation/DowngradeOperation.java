@@ -1,5 +1,6 @@
 package io.distributedlock.store.redis.operation;
 
+import java.time.Duration;
 import java.util.List;
 
 import io.distributedlock.spi.DowngradeCommand;
@@ -7,6 +8,7 @@ import io.distributedlock.spi.DowngradeReply;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns a grant into a reader's share.
@@ -15,9 +17,15 @@ public final class DowngradeOperation extends ShareOperation<DowngradeReply> {
 
 	private final DowngradeCommand command;
 
+	private final @Nullable HeldRecord writer;
+
 	public DowngradeOperation(StoreContext context, DowngradeCommand command, long deadline) {
-		super(context, LockScript.DOWNGRADE, command.key(), deadline);
+		super(context, LockScript.DOWNGRADE, command.key().id(), deadline);
 		this.command = command;
+		this.writer = context.records().get(command.attempt());
+		if (this.writer != null) {
+			this.writer.downgrading = true;
+		}
 	}
 
 	@Override
@@ -35,8 +43,15 @@ public final class DowngradeOperation extends ShareOperation<DowngradeReply> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'D' -> complete(new DowngradeReply.Downgraded(answer.number(0)));
-			case 'N' -> complete(new DowngradeReply.NotOwner());
+			case 'D' -> {
+				// The holder keeps a deadline that is later than the ttl.
+				long left = (this.writer != null) ? this.writer.remaining(sentAt) : 0;
+				hold(HeldRecord.READER, this.command.reader(), answer.number(0), 1, sentAt,
+						Duration.ofNanos(Math.max(left, this.command.ttl().toNanos())));
+				context().records().remove(this.command.attempt());
+				complete(new DowngradeReply.Downgraded(answer.number(0)));
+			}
+			case 'N' -> missing(this.writer, new DowngradeReply.NotOwner());
 			default -> fail(context().failure(answer));
 		}
 	}

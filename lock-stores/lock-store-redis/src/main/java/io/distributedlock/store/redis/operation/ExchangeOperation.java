@@ -1,11 +1,13 @@
 package io.distributedlock.store.redis.operation;
 
+import java.time.Duration;
 import java.util.List;
 
 import io.distributedlock.spi.QueueingLockStore.Successor;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -17,11 +19,14 @@ public final class ExchangeOperation extends StoreOperation<ReleaseReply> {
 
 	private final ReleaseCommand command;
 
+	private final EndingRecord ending;
+
 	private final Successor successor;
 
 	public ExchangeOperation(StoreContext context, ReleaseCommand command, Successor successor, long deadline) {
 		super(context, LockScript.EXCHANGE, command.key(), deadline);
 		this.command = command;
+		this.ending = EndingRecord.begin(context, command.attempt(), Duration.ZERO);
 		this.successor = successor;
 	}
 
@@ -39,6 +44,16 @@ public final class ExchangeOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
+	protected boolean createsHolder() {
+		return true;
+	}
+
+	@Override
+	protected void paused(StorePausedException pause) {
+		ReleaseOperation.replace(this, this.command, this.ending);
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "S";
 	}
@@ -49,17 +64,32 @@ public final class ExchangeOperation extends StoreOperation<ReleaseReply> {
 	 */
 	@Override
 	protected void unacknowledged(StoreException failure) {
-		complete(new ReleaseReply.Queued(false));
+		released(new ReleaseReply.Queued(false));
 	}
 
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'S' -> complete(new ReleaseReply.Succeeded(answer.number(0), (int) answer.number(1)));
-			case 'Q' -> complete(new ReleaseReply.Queued(answer.number(0) == 1));
-			case 'N' -> complete(new ReleaseReply.NotOwner());
+			case 'S' -> {
+				int tokens = (int) answer.number(1);
+				hold(HeldRecord.EXCLUSIVE, this.successor.attempt(), answer.number(0), tokens, sentAt,
+						this.successor.ttl());
+				released(new ReleaseReply.Succeeded(answer.number(0), tokens));
+			}
+			case 'Q' -> released(new ReleaseReply.Queued(answer.number(0) == 1));
+			case 'N' -> missing(this.ending.record(), new ReleaseReply.NotOwner());
 			default -> fail(context().failure(answer));
 		}
+	}
+
+	@Override
+	protected void beforeFailure(boolean mayHaveExecuted) {
+		this.ending.failed();
+	}
+
+	private void released(ReleaseReply reply) {
+		this.ending.released();
+		complete(reply);
 	}
 
 }

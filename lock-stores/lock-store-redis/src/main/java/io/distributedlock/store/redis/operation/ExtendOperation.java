@@ -37,9 +37,15 @@ public final class ExtendOperation extends StoreOperation<ExtendReply> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'X' -> complete(new ExtendReply.Extended(answer.number(0), (int) answer.number(1)));
+			case 'X' -> {
+				HeldRecord record = prolong(this.command.attempt(), sentAt, this.command.ttl());
+				if (record != null) {
+					record.lastToken = answer.number(0) + answer.number(1) - 1;
+				}
+				complete(new ExtendReply.Extended(answer.number(0), (int) answer.number(1)));
+			}
 			case 'Y' -> complete(new ExtendReply.Yield());
-			case 'N' -> complete(new ExtendReply.NotOwner());
+			case 'N' -> missing(context().records().get(this.command.attempt()), new ExtendReply.NotOwner());
 			default -> fail(context().failure(answer));
 		}
 	}

@@ -45,6 +45,11 @@ public final class FairAcquireOperation extends StoreOperation<List<AcquireReply
 	}
 
 	@Override
+	protected boolean createsHolder() {
+		return true;
+	}
+
+	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		String text = answer.toString();
 		if (Character.isDigit(text.charAt(0))) {
@@ -52,7 +57,12 @@ public final class FairAcquireOperation extends StoreOperation<List<AcquireReply
 			context().clock(bucket()).observe(Long.parseLong(lines[0]), sentAt, receivedAt);
 			List<AcquireReply> replies = new ArrayList<>(this.commands.size());
 			for (int i = 1; i < lines.length; i++) {
-				replies.add(reply(lines[i]));
+				AcquireReply reply = reply(lines[i]);
+				if (reply instanceof AcquireReply.Granted granted) {
+					AcquireCommand command = this.commands.get(i - 1);
+					hold(HeldRecord.EXCLUSIVE, command.attempt(), granted.firstToken(), 1, sentAt, command.ttl());
+				}
+				replies.add(reply);
 			}
 			complete(replies);
 		}

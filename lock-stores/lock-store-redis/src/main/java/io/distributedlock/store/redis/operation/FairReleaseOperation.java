@@ -7,6 +7,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -19,11 +20,14 @@ public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 
 	private final ReleaseCommand command;
 
+	private final EndingRecord ending;
+
 	private final Duration ttl;
 
 	public FairReleaseOperation(StoreContext context, ReleaseCommand command, Duration ttl, long deadline) {
 		super(context, LockScript.FAIR_RELEASE, command.key(), deadline);
 		this.command = command;
+		this.ending = EndingRecord.begin(context, command.attempt(), Duration.ZERO);
 		this.ttl = ttl;
 	}
 
@@ -39,6 +43,16 @@ public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 	}
 
 	@Override
+	protected boolean createsHolder() {
+		return true;
+	}
+
+	@Override
+	protected void paused(StorePausedException pause) {
+		ReleaseOperation.replace(this, this.command, this.ending);
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "P";
 	}
@@ -49,18 +63,32 @@ public final class FairReleaseOperation extends StoreOperation<ReleaseReply> {
 	 */
 	@Override
 	protected void unacknowledged(StoreException failure) {
-		complete(new ReleaseReply.Released(true));
+		released(new ReleaseReply.Released(true));
 	}
 
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'P' -> complete(new ReleaseReply.Passed(AttemptId.parse(answer.text(0)), answer.number(1)));
-			case 'F' -> complete(new ReleaseReply.Released(false));
-			case 'R' -> complete(new ReleaseReply.Released(true));
-			case 'N' -> complete(new ReleaseReply.NotOwner());
+			case 'P' -> {
+				AttemptId next = AttemptId.parse(answer.text(0));
+				hold(HeldRecord.EXCLUSIVE, next, answer.number(1), 1, sentAt, this.ttl);
+				released(new ReleaseReply.Passed(next, answer.number(1)));
+			}
+			case 'F' -> released(new ReleaseReply.Released(false));
+			case 'R' -> released(new ReleaseReply.Released(true));
+			case 'N' -> missing(this.ending.record(), new ReleaseReply.NotOwner());
 			default -> fail(context().failure(answer));
 		}
+	}
+
+	@Override
+	protected void beforeFailure(boolean mayHaveExecuted) {
+		this.ending.failed();
+	}
+
+	private void released(ReleaseReply reply) {
+		this.ending.released();
+		complete(reply);
 	}
 
 }

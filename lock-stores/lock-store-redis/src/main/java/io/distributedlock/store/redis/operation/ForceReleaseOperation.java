@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.operation;
 import java.util.List;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -24,6 +25,19 @@ public final class ForceReleaseOperation extends StoreOperation<Boolean> {
 		context().addPassing(bucket(), arguments);
 		context().addKeys(id(), keys);
 		arguments.add(Ascii.bytes(this.token));
+	}
+
+	/**
+	 * The holder may have crashed, and then cannot repeat the release after a failover.
+	 */
+	@Override
+	protected String grantKinds() {
+		return "FR";
+	}
+
+	@Override
+	protected void unacknowledged(StoreException failure) {
+		complete(true);
 	}
 
 	@Override

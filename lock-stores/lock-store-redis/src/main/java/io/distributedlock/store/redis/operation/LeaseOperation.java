@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Ascii;
@@ -37,8 +36,8 @@ abstract sealed class LeaseOperation<R> extends StoreOperation<R> permits Acquir
 
 	private static final byte[] ONLY_RELEASES = Ascii.bytes("0");
 
-	LeaseOperation(StoreContext context, LockKey key, long deadline) {
-		super(context, LockScript.LEASE, key, deadline);
+	LeaseOperation(StoreContext context, String id, long deadline) {
+		super(context, LockScript.LEASE, id, deadline);
 	}
 
 	/**

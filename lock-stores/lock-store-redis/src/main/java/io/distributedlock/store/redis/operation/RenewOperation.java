@@ -50,8 +50,11 @@ public final class RenewOperation extends StoreOperation<RenewReply> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'Y' -> complete(RenewReply.RENEWED);
-			case 'N' -> complete(RenewReply.NOT_OWNER);
+			case 'Y' -> {
+				prolong(this.command.attempt(), sentAt, this.command.ttl());
+				complete(RenewReply.RENEWED);
+			}
+			case 'N' -> missing(context().records().get(this.command.attempt()), RenewReply.NOT_OWNER);
 			default -> fail(context().failure(answer));
 		}
 	}

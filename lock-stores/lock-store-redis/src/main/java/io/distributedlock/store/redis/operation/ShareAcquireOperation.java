@@ -17,7 +17,7 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 	private final SharedAcquireCommand command;
 
 	public ShareAcquireOperation(StoreContext context, SharedAcquireCommand command, long deadline) {
-		super(context, LockScript.SHARE, command.key(), deadline);
+		super(context, LockScript.SHARE, command.key().id(), deadline);
 		this.command = command;
 	}
 
@@ -33,6 +33,11 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 	}
 
 	@Override
+	protected boolean createsHolder() {
+		return true;
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "g";
 	}
@@ -42,6 +47,8 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 		switch (answer.kind()) {
 			case 'g' -> {
 				context().clock(bucket()).observe(answer.number(2), sentAt, receivedAt);
+				char kind = (this.command.share() instanceof Share.Permits) ? HeldRecord.PERMIT : HeldRecord.READER;
+				hold(kind, this.command.attempt(), answer.number(0), 1, sentAt, this.command.ttl());
 				complete(new AcquireReply.Granted(answer.number(0), 1));
 			}
 			case 'R' -> {

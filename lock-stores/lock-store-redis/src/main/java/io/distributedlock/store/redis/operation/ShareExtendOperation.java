@@ -16,7 +16,7 @@ public final class ShareExtendOperation extends ShareOperation<ExtendReply> {
 	private final ExtendCommand command;
 
 	public ShareExtendOperation(StoreContext context, ExtendCommand command, long deadline) {
-		super(context, LockScript.SHARE_EXTEND, command.key(), deadline);
+		super(context, LockScript.SHARE_EXTEND, command.key().id(), deadline);
 		this.command = command;
 	}
 
@@ -34,9 +34,12 @@ public final class ShareExtendOperation extends ShareOperation<ExtendReply> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'X' -> complete(new ExtendReply.Extended(answer.number(0), 1));
+			case 'X' -> {
+				prolong(this.command.attempt(), sentAt, this.command.ttl());
+				complete(new ExtendReply.Extended(answer.number(0), 1));
+			}
 			case 'Y' -> complete(new ExtendReply.Yield());
-			case 'N' -> complete(new ExtendReply.NotOwner());
+			case 'N' -> missing(context().records().get(this.command.attempt()), new ExtendReply.NotOwner());
 			default -> fail(context().failure(answer));
 		}
 	}

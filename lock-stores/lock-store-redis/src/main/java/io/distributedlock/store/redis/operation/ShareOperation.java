@@ -2,7 +2,6 @@ package io.distributedlock.store.redis.operation;
 
 import java.util.List;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.LockScript;
 
@@ -14,8 +13,8 @@ import io.distributedlock.store.redis.protocol.LockScript;
  */
 abstract class ShareOperation<R> extends StoreOperation<R> {
 
-	ShareOperation(StoreContext context, LockScript script, LockKey key, long deadline) {
-		super(context, script, key, deadline);
+	ShareOperation(StoreContext context, LockScript script, String id, long deadline) {
+		super(context, script, id, deadline);
 	}
 
 	@Override

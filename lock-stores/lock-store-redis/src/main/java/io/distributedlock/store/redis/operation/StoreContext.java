@@ -3,7 +3,6 @@ package io.distributedlock.store.redis.operation;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,7 +12,9 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.support.ServerClock;
+import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
@@ -51,14 +52,27 @@ public final class StoreContext {
 
 	private final BooleanSupplier subscribed;
 
-	private final Consumer<Operation<?>> resend;
+	private final Dispatcher dispatcher;
+
+	private final Primaries primaries;
+
+	private final HeldRecords records = new HeldRecords();
+
+	private final boolean keepsRecords;
 
 	private final AtomicReferenceArray<@Nullable ServerClock> clocks;
 
 	private volatile boolean warnedOfMark;
 
-	public StoreContext(RedisDialect dialect, String address, StoreOptions options, BooleanSupplier subscribed,
-			Consumer<Operation<?>> resend) {
+	/**
+	 * Creates the context.
+	 * @param keepsRecords whether a {@link RecordKeeper} needs the records of held locks
+	 */
+	public StoreContext(Primaries primaries, String address, StoreOptions options, BooleanSupplier subscribed,
+			Dispatcher dispatcher, boolean keepsRecords) {
+		RedisDialect dialect = primaries.dialect();
+		this.primaries = primaries;
+		this.keepsRecords = keepsRecords;
 		this.dialect = dialect;
 		this.layout = dialect.layout();
 		this.address = address;
@@ -67,7 +81,7 @@ public final class StoreContext {
 		this.reservation = Ascii.bytes(options.reservation().toMillis());
 		this.channels = Ascii.bytes(this.layout.channels());
 		this.subscribed = subscribed;
-		this.resend = resend;
+		this.dispatcher = dispatcher;
 		this.leaseSettings = new AtomicReferenceArray<>(this.layout.buckets());
 		this.clocks = new AtomicReferenceArray<>(this.layout.buckets());
 	}
@@ -163,7 +177,37 @@ public final class StoreContext {
 	}
 
 	void resend(Operation<?> operation) {
-		this.resend.accept(operation);
+		this.dispatcher.sendAlone(operation);
+	}
+
+	void submit(Operation<?> operation) {
+		this.dispatcher.submit(operation);
+	}
+
+	Primaries primaries() {
+		return this.primaries;
+	}
+
+	HeldRecords records() {
+		return this.records;
+	}
+
+	boolean keepsRecords() {
+		return this.keepsRecords;
+	}
+
+	boolean mayRestore(HeldRecord record) {
+		return record.primary != null && this.primaries.areIdentifiable();
+	}
+
+	void addRecordKeys(String id, List<byte[]> keys) {
+		this.dialect.addRecordKeys(id, keys);
+	}
+
+	void addRecoveryHeader(int bucket, List<byte[]> keys, List<byte[]> arguments) {
+		keys.add(this.layout.mark(bucket));
+		arguments.add(this.layout.idOffset(bucket));
+		arguments.add(this.instance);
 	}
 
 	/**

@@ -1,9 +1,14 @@
 package io.distributedlock.store.redis.operation;
 
+import java.time.Duration;
+
 import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An operation of a store, of which it knows what its script has to be told.
@@ -19,13 +24,86 @@ abstract class StoreOperation<R> extends Operation<R> {
 	/** Used by one thread at a time: an operation is in one call at a time. */
 	private int resends;
 
+	private boolean restored;
+
 	StoreOperation(StoreContext context, LockScript script, LockKey key, long deadline) {
-		super(script, key, context.layout().bucket(key.id()), deadline);
+		this(context, script, key.id(), deadline);
+	}
+
+	StoreOperation(StoreContext context, LockScript script, String id, long deadline) {
+		this(context, script, id, context.layout().bucket(id), deadline);
+	}
+
+	StoreOperation(StoreContext context, LockScript script, String id, int bucket, long deadline) {
+		super(script, id, bucket, deadline);
 		this.context = context;
 	}
 
 	final StoreContext context() {
 		return this.context;
+	}
+
+	@Override
+	protected final void serverTime(long micros, long sentAt, long receivedAt) {
+		this.context.clock(bucket()).observe(micros, sentAt, receivedAt);
+	}
+
+	/**
+	 * Remembers a record that the script has written, before the caller learns of it.
+	 */
+	final void hold(char kind, AttemptId attempt, long firstToken, int tokens, long sentAt, Duration ttl) {
+		if (this.context.keepsRecords()) {
+			HeldRecord record = new HeldRecord(id(), kind, attempt, firstToken, sentAt);
+			record.lastToken = firstToken + tokens - 1;
+			this.context.records().add(record, primary(), sentAt, ttl);
+		}
+	}
+
+	/**
+	 * Remembers that the script has renewed a record.
+	 * @return the record, or null if this instance does not keep it
+	 */
+	final @Nullable HeldRecord prolong(AttemptId attempt, long sentAt, Duration ttl) {
+		HeldRecord record = this.context.records().get(attempt);
+		if (record != null) {
+			record.prolong(sentAt, ttl);
+		}
+		return record;
+	}
+
+	/**
+	 * Handles the reply that the holder has no record. On a new primary, the record is
+	 * restored once, and this operation is repeated.
+	 * @param record what this instance knows of the record
+	 * @param notOwner the result if the lock is lost
+	 */
+	final void missing(@Nullable HeldRecord record, R notOwner) {
+		if (record == null || this.restored || !this.context.mayRestore(record)
+				|| record.remaining(System.nanoTime()) <= 0) {
+			lost(record, notOwner);
+			return;
+		}
+		this.restored = true;
+		RecoverOperation recovery = new RecoverOperation(this.context, record, deadline());
+		recovery.whenComplete((found, failure) -> {
+			if (failure instanceof StoreException known) {
+				fail(known);
+			}
+			else if (found) {
+				this.context.submit(this);
+			}
+			else {
+				lost(record, notOwner);
+			}
+		});
+		this.context.submit(recovery);
+	}
+
+	private void lost(@Nullable HeldRecord record, R notOwner) {
+		if (record != null) {
+			this.context.records().remove(record);
+		}
+		complete(notOwner);
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.protocol;
 
 import java.util.List;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,24 @@ public final class Answer {
 			return List.of(string);
 		}
 		return (reply instanceof List<?> list) ? (List<byte[]>) list : List.of();
+	}
+
+	/**
+	 * Returns the first line of a reply if it describes the server, and otherwise null.
+	 */
+	public static @Nullable Answer aboutServer(List<byte[]> reply) {
+		byte[] bytes = reply.isEmpty() ? null : reply.get(0);
+		if (bytes == null || bytes.length == 0 || "!#?".indexOf(bytes[0]) < 0) {
+			return null;
+		}
+		return new Answer(reply, bytes, 0, Reader.endOfLine(bytes, 0), 0);
+	}
+
+	/**
+	 * Returns the line about the server with which the reply begins.
+	 */
+	public Answer report() {
+		return Objects.requireNonNull(aboutServer(this.all), "The reply has no report");
 	}
 
 	/**
@@ -149,12 +168,13 @@ public final class Answer {
 			this.bytes = all.get(0);
 			this.lines = script.answersInLines();
 			if (script == LockScript.LEASE) {
-				int end = endOfLine(0);
+				int end = endOfLine(this.bytes, 0);
 				this.time = Ascii.number(this.bytes, 0, end);
 				this.next = end + 1;
 			}
 			else {
 				this.time = 0;
+				this.next = (script == LockScript.RECOVER) ? endOfLine(this.bytes, 0) + 1 : 0;
 			}
 		}
 
@@ -163,14 +183,14 @@ public final class Answer {
 			if (start > this.bytes.length) {
 				throw new IllegalArgumentException("The reply is too short: '" + Ascii.text(this.bytes) + "'");
 			}
-			int end = this.lines ? endOfLine(start) : this.bytes.length;
+			int end = this.lines ? endOfLine(this.bytes, start) : this.bytes.length;
 			this.next = end + 1;
 			return new Answer(this.all, this.bytes, start, end, this.time);
 		}
 
-		private int endOfLine(int start) {
+		private static int endOfLine(byte[] bytes, int start) {
 			int at = start;
-			while (at < this.bytes.length && this.bytes[at] != '\n') {
+			while (at < bytes.length && bytes[at] != '\n') {
 				at++;
 			}
 			return at;

@@ -22,6 +22,8 @@ public final class KeyLayout {
 	/** The mark of each bucket. Every acquisition sends it. */
 	private final byte[][] marks;
 
+	private final byte[][] servers;
+
 	/**
 	 * Makes the layout.
 	 * @param prefix what all keys and channels begin with
@@ -36,6 +38,8 @@ public final class KeyLayout {
 		this.cluster = cluster;
 		this.marks = new byte[buckets()][];
 		Arrays.setAll(this.marks, (bucket) -> key(bucket, "mark", ""));
+		this.servers = new byte[buckets()][];
+		Arrays.setAll(this.servers, (bucket) -> key(bucket, "server", ""));
 	}
 
 	public boolean isCluster() {
@@ -112,6 +116,20 @@ public final class KeyLayout {
 	 */
 	public byte[] mark(int bucket) {
 		return this.marks[bucket];
+	}
+
+	/**
+	 * Returns the key that identifies the primary. The array must not be modified.
+	 */
+	public byte[] server(int bucket) {
+		return this.servers[bucket];
+	}
+
+	/**
+	 * Returns a key that belongs to a bucket as a whole.
+	 */
+	byte[] ofBucket(int bucket, String name) {
+		return key(bucket, name, "");
 	}
 
 	/**

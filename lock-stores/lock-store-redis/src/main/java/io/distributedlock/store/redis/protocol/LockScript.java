@@ -4,9 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Lua scripts. Each file says what its keys, arguments and answers are.
@@ -14,10 +15,10 @@ import java.util.Objects;
 public enum LockScript {
 
 	/** Asks for grants, and gives grants back. */
-	LEASE("lease-plain", "record", "time", "tokens", "enqueue", "next", "lease"),
+	LEASE("lease-start", "?server", "?guard", "lease-plain", "record", "time", "tokens", "enqueue", "next", "lease"),
 
 	/** Gives a grant back and asks for the next. */
-	EXCHANGE("record", "clock", "mark", "tokens", "next", "enqueue", "exchange"),
+	EXCHANGE("record", "clock", "mark", "?server", "?guard-input", "?guard", "tokens", "next", "enqueue", "exchange"),
 
 	/** Keeps grants alive. */
 	RENEW("renew-plain", "record", "renew"),
@@ -34,11 +35,21 @@ public enum LockScript {
 	/** Replaces placeholders with the records of the holders. */
 	RESTORE("record", "restore"),
 
+	/** Checks whether holders still have their records. */
+	CHECK("record", "clock", "next", "held", "check"),
+
+	/** Identifies the primary, and restores the records that a new one lacks. */
+	RECOVER("record", "clock", "next", "held", "server", "recover"),
+
+	/** Gives the replicas a write to acknowledge. */
+	REPLICATE("replicate"),
+
 	/** Takes away what an attempt has. */
 	ABANDON("record", "clock", "next", "abandon"),
 
 	/** Asks for a share of a lock. */
-	SHARE("record", "clock", "mark", "tokens", "next", "enqueue", "share", "share"),
+	SHARE("record", "clock", "mark", "?server", "?guard-input", "?guard", "tokens", "next", "enqueue", "share",
+			"share"),
 
 	/** Keeps shares alive. */
 	SHARE_RENEW("record", "clock", "next", "share-renew"),
@@ -53,10 +64,10 @@ public enum LockScript {
 	DOWNGRADE("record", "clock", "next", "share", "downgrade"),
 
 	/** Asks for a lock for callers in strict order. */
-	FAIR("record", "clock", "mark", "tokens", "next", "enqueue", "fair"),
+	FAIR("record", "clock", "mark", "?server", "?guard-input", "?guard", "tokens", "next", "enqueue", "fair"),
 
 	/** Gives a grant back to the next caller in strict order. */
-	FAIR_RELEASE("record", "clock", "mark", "tokens", "next", "fair-release"),
+	FAIR_RELEASE("record", "clock", "mark", "?server", "?guard-input", "?guard", "tokens", "next", "fair-release"),
 
 	/** Tells what is known of a lock. */
 	INSPECT("record", "clock", "inspect"),
@@ -79,17 +90,32 @@ public enum LockScript {
 	/** Here native images look for them, too. */
 	private static final String FOLDER = "/io/distributedlock/store/redis/";
 
-	private final Map<ScriptClock, ScriptText> texts = new EnumMap<>(ScriptClock.class);
+	/** Marks the parts that only the guarded text has. */
+	private static final String GUARDED = "?";
+
+	private final List<String> parts;
+
+	/** For each clock: plain, guarded, with copies, and guarded with copies. */
+	private final AtomicReferenceArray<@Nullable ScriptText> texts = new AtomicReferenceArray<>(
+			4 * ScriptClock.values().length);
 
 	LockScript(String... parts) {
+		this.parts = List.of(parts);
+	}
+
+	private String source(boolean guarded, boolean copies) {
 		StringBuilder text = new StringBuilder();
-		for (int i = 0; i < parts.length; i++) {
-			text.append(read((i < parts.length - 1) ? "part-" + parts[i] : parts[i]));
+		for (String part : this.parts.subList(0, this.parts.size() - 1)) {
+			if (guarded || !part.startsWith(GUARDED)) {
+				text.append(read("part-" + part.replace(GUARDED, "")));
+			}
 		}
-		for (ScriptClock clock : ScriptClock.values()) {
-			this.texts.put(clock,
-					new ScriptText(this, clock.translate(text.toString()), clock.needsKey(text.toString())));
+		String source = text + read(this.parts.get(this.parts.size() - 1));
+		if (!copies) {
+			return source;
 		}
+		return "local function script()\n" + source.replace("local evicting = false", "local evicting = true") + "end\n"
+				+ read("copies");
 	}
 
 	static String read(String name) {
@@ -111,7 +137,7 @@ public enum LockScript {
 	 * line for each.
 	 */
 	boolean answersInLines() {
-		return this == LEASE || this == VERIFY || this == RESTORE || renews();
+		return this == LEASE || this == VERIFY || this == RESTORE || this == CHECK || this == RECOVER || renews();
 	}
 
 	/**
@@ -131,21 +157,38 @@ public enum LockScript {
 	 * held lock.
 	 */
 	public boolean toleratesDuplicates() {
-		return this == LEASE || this == FAIR || this == SHARE || this == RAISE || this == INSPECT;
+		return this == LEASE || this == FAIR || this == SHARE || this == RAISE || this == INSPECT || this == CHECK
+				|| this == RECOVER;
 	}
 
 	/**
 	 * Tells whether it only keeps alive what is there.
 	 */
 	public boolean renews() {
-		return this == RENEW || this == SHARE_RENEW;
+		return this == RENEW || this == SHARE_RENEW || this == REPLICATE;
 	}
 
 	/**
 	 * Returns the text that asks for the time in a certain way.
 	 */
 	public ScriptText text(ScriptClock clock) {
-		return Objects.requireNonNull(this.texts.get(clock));
+		return text(clock, false, false);
+	}
+
+	/**
+	 * Returns a variant of the text.
+	 * @param guarded whether it first verifies the server ({@code part-guard.lua})
+	 * @param copies whether it protects records from eviction ({@code copies.lua})
+	 */
+	public ScriptText text(ScriptClock clock, boolean guarded, boolean copies) {
+		int index = 4 * clock.ordinal() + (guarded ? 1 : 0) + (copies ? 2 : 0);
+		ScriptText text = this.texts.get(index);
+		if (text == null) {
+			String source = source(guarded, copies);
+			text = new ScriptText(this, clock.translate(source), clock.needsKey(source));
+			this.texts.set(index, text);
+		}
+		return text;
 	}
 
 }

@@ -86,6 +86,30 @@ public record RedisDialect(KeyLayout layout, boolean declaresKeys, ScriptClock c
 	}
 
 	/**
+	 * Adds the record of a lock, and the keys of its shares only if they must be
+	 * declared.
+	 */
+	public void addRecordKeys(String id, List<byte[]> keys) {
+		keys.add(this.layout.record(id));
+		if (this.declaresKeys) {
+			keys.add(this.layout.shares(id));
+			keys.add(this.layout.owners(id));
+		}
+	}
+
+	/**
+	 * Adds what {@code copies.lua} needs. In a Cluster, a renewal declares no further
+	 * keys, so that it succeeds while its slot migrates.
+	 */
+	public void addCopies(LockScript script, int bucket, String instanceId, List<byte[]> keys, List<byte[]> arguments) {
+		if (this.declaresKeys || !this.layout.isCluster() || !(script.renews() || script == LockScript.CHECK)) {
+			keys.add(this.layout.ofBucket(bucket, "copies"));
+			keys.add(this.layout.ofBucket(bucket, "expiries"));
+		}
+		arguments.add(this.layout.ofBucket(bucket, " " + instanceId));
+	}
+
+	/**
 	 * Adds what a script needs besides the keys that it knows of.
 	 */
 	public void complete(LockScript script, int bucket, List<byte[]> keys) {

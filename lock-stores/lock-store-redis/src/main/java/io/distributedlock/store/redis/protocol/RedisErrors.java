@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.protocol;
 
 import java.net.ConnectException;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.spi.internal.StorePausedException;
 
 /**
  * What can go wrong in Redis or on the way there, and what to tell the person who has to
@@ -86,8 +88,9 @@ public enum RedisErrors {
 					+ " Use Redis 6.0 or later, or Valkey 7.2 or later. If the command was renamed, restore its"
 					+ " original name. Also check that the address is not that of a Sentinel."),
 
-	NO_WAIT(true, false, "Redis does not support WAIT, which distributed-lock.redis.wait-replicas requires: %s. Enable"
-			+ " the command, or remove that property. A failover can then lose a lock, so validate the fencing token."),
+	NO_WAIT(true, false,
+			"Redis does not support WAIT, which distributed-lock.redis.wait-replicas requires: %s. Enable"
+					+ " the command, or remove that property."),
 
 	/** Only {@link #atStartup} reports this error. */
 	MISMATCH(false, false, "The server does not accept the connection settings: %s. Check the type of the"
@@ -377,6 +380,14 @@ public enum RedisErrors {
 		return StoreFailures.notExecutedRetryable("Redis received the command too late and did not execute it."
 				+ " Check whether the server's clock was adjusted or the network is overloaded. [server " + address
 				+ "]", null);
+	}
+
+	/**
+	 * Creates the exception for a command that met the pause of a new primary.
+	 */
+	public static StorePausedException paused(Duration remaining, String address) {
+		return new StorePausedException("Redis has just restarted or failed over, and holders are restoring their"
+				+ " locks. Retry in " + (remaining.toMillis() + 1) + " ms. [server " + address + "]", remaining);
 	}
 
 	private StoreException exception(String detail, String address, @Nullable Throwable cause) {

@@ -43,9 +43,9 @@ import io.distributedlock.store.redis.operation.RaiseOperation;
 import io.distributedlock.store.redis.operation.ReleaseOperation;
 import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
@@ -136,10 +136,11 @@ final class RedlockNode implements AutoCloseable {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));
 			throw StoreFailures.reworded(ex, this.trouble, ex);
 		}
-		Dispatcher dispatcher = new Dispatcher(transport, dialect, ReplicaRule.NONE,
+		Primaries primaries = Primaries.unverified(transport, dialect);
+		Dispatcher dispatcher = new Dispatcher(transport, primaries,
 				new Heartbeat(transport, this.settings.options().commandTimeout()));
-		StoreContext context = new StoreContext(dialect, transport.address(), this.settings.options(), () -> false,
-				dispatcher::sendAlone);
+		StoreContext context = new StoreContext(primaries, transport.address(), this.settings.options(), () -> false,
+				dispatcher, false);
 		Link opened = new Link(transport, dispatcher, context, dialect);
 		try {
 			examiner.accept(opened.info(this.retry));
@@ -255,7 +256,7 @@ final class RedlockNode implements AutoCloseable {
 		StartupChecks checks = new StartupChecks(opened.transport, opened.dialect, this.settings.options().instanceId(),
 				this.settings.options().commandTimeout());
 		try {
-			return this.retry.run(() -> checks.run(ReplicaRule.NONE));
+			return this.retry.run(() -> checks.runForRedlock());
 		}
 		catch (StoreException ex) {
 			throw StoreFailures.reworded(ex, inOwnWords(String.valueOf(ex.getMessage())), ex.getCause());

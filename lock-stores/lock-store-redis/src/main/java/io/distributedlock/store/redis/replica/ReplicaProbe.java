@@ -6,76 +6,48 @@ import java.util.concurrent.CompletableFuture;
 
 import org.jspecify.annotations.Nullable;
 
-import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
 
 /**
- * Finds out whether enough replicas have what a script has written.
+ * Finds out how many replicas have what a script has written.
+ *
+ * @param demanded the number of replicas to wait for
+ * @param patience how long they may take
+ * @param deadline the {@link System#nanoTime()} at which the probe times out
+ * @param acknowledged receives the number, or the reason why it is unknown
  */
-public final class ReplicaProbe implements RedisTransport.ReplicatedAnswer {
+public record ReplicaProbe(int demanded, Duration patience, long deadline,
+		CompletableFuture<Integer> acknowledged) implements RedisTransport.ReplicatedAnswer {
 
-	private final ReplicaRule rule;
-
-	private final String address;
-
-	private final long deadline;
-
-	private final CompletableFuture<@Nullable StoreException> outcome = new CompletableFuture<>();
-
-	public ReplicaProbe(ReplicaRule rule, String address, long deadline) {
-		this.rule = rule;
-		this.address = address;
-		this.deadline = deadline;
-	}
-
-	/**
-	 * Returns what becomes null if enough replicas have it, the exception that a grant
-	 * would end with if not, and fails if that cannot be found out.
-	 */
-	public CompletableFuture<@Nullable StoreException> outcome() {
-		return this.outcome;
+	public ReplicaProbe(int demanded, Duration patience, long deadline) {
+		this(demanded, patience, deadline, new CompletableFuture<>());
 	}
 
 	@Override
 	public boolean wanted() {
-		return !this.outcome.isDone();
-	}
-
-	@Override
-	public int demanded() {
-		return this.rule.replicas();
+		return !this.acknowledged.isDone();
 	}
 
 	@Override
 	public long waitUntil() {
-		return ReplicaRule.waitUntil(deadline());
-	}
-
-	@Override
-	public Duration patience() {
-		return this.rule.timeout();
-	}
-
-	@Override
-	public long deadline() {
-		return this.deadline;
+		return ReplicaRule.lastMoment(this.deadline);
 	}
 
 	@Override
 	public void script(@Nullable List<byte[]> answer, @Nullable Throwable error) {
 		if (error != null) {
-			this.outcome.completeExceptionally(error);
+			unknown(error);
 		}
 	}
 
 	@Override
-	public void replicas(int acknowledged) {
-		this.outcome.complete((acknowledged < demanded()) ? this.rule.tooFew(acknowledged, this.address) : null);
+	public void replicas(int number) {
+		this.acknowledged.complete(number);
 	}
 
 	@Override
 	public void unknown(Throwable error) {
-		this.outcome.completeExceptionally(error);
+		this.acknowledged.completeExceptionally(error);
 	}
 
 }

@@ -8,7 +8,7 @@ import io.distributedlock.spi.internal.StoreFailures;
 /**
  * How many replicas must have a grant before it counts (rule R9).
  *
- * @param replicas how many, 0 for none
+ * @param replicas how many, 0 for none, or {@link #ONLINE}
  * @param timeout how long they may take to say so
  */
 public record ReplicaRule(int replicas, Duration timeout) {
@@ -16,18 +16,30 @@ public record ReplicaRule(int replicas, Duration timeout) {
 	/** No replica is waited for. */
 	public static final ReplicaRule NONE = new ReplicaRule(0, Duration.ZERO);
 
-	/**
-	 * Tells whether any replica is waited for.
-	 */
-	public boolean isOn() {
-		return this.replicas != 0;
+	/** The replicas that are online and acknowledge, which may be none. */
+	public static final int ONLINE = -1;
+
+	public boolean followsOnlineReplicas() {
+		return this.replicas == ONLINE;
 	}
 
 	/**
-	 * Returns when WAIT must give up, so that its reply arrives before a deadline.
+	 * Returns whether a grant fails without a certain number of replicas.
+	 */
+	public boolean isStrict() {
+		return this.replicas > 0;
+	}
+
+	/**
+	 * Returns when WAIT must give up. By default, a grant counts after that, so the reply
+	 * must arrive in time even from a distant server.
 	 * @param deadline the {@link System#nanoTime()} at which the call times out
 	 */
-	public static long waitUntil(long deadline) {
+	public long waitUntil(long deadline) {
+		return isStrict() ? lastMoment(deadline) : deadline - (deadline - System.nanoTime()) * 2 / 5;
+	}
+
+	static long lastMoment(long deadline) {
 		return deadline - Math.max(10_000_000, (deadline - System.nanoTime()) / 10);
 	}
 

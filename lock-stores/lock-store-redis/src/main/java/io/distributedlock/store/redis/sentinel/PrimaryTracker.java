@@ -1,8 +1,11 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
@@ -31,6 +34,9 @@ public final class PrimaryTracker {
 	/** Sentinels exchange their configuration every two seconds. */
 	static final Duration LONGEST_DISAGREEMENT = Duration.ofSeconds(5);
 
+	/** Shorter than the pause of a new primary, which begins after it has been named. */
+	static final Duration CONFIRMATION_VALIDITY = Duration.ofMillis(1250);
+
 	private final ReentrantLock mutex = new ReentrantLock();
 
 	/** The last report of each Sentinel that responds. */
@@ -44,6 +50,16 @@ public final class PrimaryTracker {
 	 * a Sentinel that stops responding remains, because the promotion may continue.
 	 */
 	private final Map<String, Long> promotions = new HashMap<>();
+
+	/** When the last report of each Sentinel arrived. */
+	private final Map<String, Long> reportedAt = new HashMap<>();
+
+	/** The latest time at which a majority had named the primary, or null. */
+	private volatile @Nullable Long majorityAt;
+
+	private volatile int replicas;
+
+	private volatile boolean monitored;
 
 	private long epoch = SentinelReport.NO_EPOCH;
 
@@ -66,6 +82,22 @@ public final class PrimaryTracker {
 	}
 
 	/**
+	 * Returns the highest number of replicas that a Sentinel knows of the primary.
+	 */
+	public int replicas() {
+		return this.replicas;
+	}
+
+	/**
+	 * Returns whether a majority of the Sentinels has just named the primary. Without
+	 * Sentinels, that is always the case.
+	 */
+	public boolean isConfirmed(long now) {
+		Long at = this.majorityAt;
+		return !this.monitored || (at != null && now - at < CONFIRMATION_VALIDITY.toNanos());
+	}
+
+	/**
 	 * Processes the outcome of a query.
 	 * @param sentinel which Sentinel was queried
 	 * @param report its report, or null if it has none
@@ -82,6 +114,7 @@ public final class PrimaryTracker {
 			if (report != null) {
 				SentinelReport previous = this.history.put(sentinel, report);
 				this.reports.put(sentinel, report);
+				this.reportedAt.put(sentinel, now);
 				if (previous != null && !previous.primary().equals(report.primary())) {
 					this.switchedAt = now;
 				}
@@ -99,6 +132,7 @@ public final class PrimaryTracker {
 			if (primary == null) {
 				return null;
 			}
+			countConfirmations(primary, sentinels, now);
 			boolean paused = this.promotions.values()
 				.stream()
 				.anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
@@ -111,6 +145,21 @@ public final class PrimaryTracker {
 		finally {
 			this.mutex.unlock();
 		}
+	}
+
+	private void countConfirmations(RedisNode primary, int sentinels, long now) {
+		List<Long> ages = new ArrayList<>();
+		int mostReplicas = 0;
+		for (Map.Entry<String, SentinelReport> last : this.history.entrySet()) {
+			if (last.getValue().primary().equals(primary)) {
+				ages.add(now - this.reportedAt.getOrDefault(last.getKey(), now));
+				mostReplicas = Math.max(mostReplicas, last.getValue().replicas());
+			}
+		}
+		Collections.sort(ages);
+		this.majorityAt = (ages.size() > sentinels / 2) ? now - ages.get(sentinels / 2) : null;
+		this.replicas = mostReplicas;
+		this.monitored = true;
 	}
 
 	/**

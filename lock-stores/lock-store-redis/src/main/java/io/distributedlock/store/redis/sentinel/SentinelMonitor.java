@@ -31,7 +31,8 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 		.map(Ascii::bytes)
 		.toArray(byte[][]::new);
 
-	private static final Duration INTERVAL = Duration.ofSeconds(1);
+	/** Less than half of {@link PrimaryTracker#CONFIRMATION_VALIDITY}. */
+	private static final Duration INTERVAL = Duration.ofMillis(500);
 
 	/** Used during a promotion, and while events do not arrive. */
 	private static final Duration SHORT_INTERVAL = Duration.ofMillis(200);

@@ -14,8 +14,9 @@ import org.springframework.data.redis.connection.RedisNode;
  * {@link #NO_EPOCH}
  * @param promoting whether this Sentinel leads a failover and has not yet seen the
  * replica become the primary
+ * @param replicas how many replicas it knows, including those that are down
  */
-record SentinelReport(RedisNode primary, long epoch, boolean promoting) {
+record SentinelReport(RedisNode primary, long epoch, boolean promoting, int replicas) {
 
 	/** The epoch if the user may not run {@code SENTINEL MASTER}. */
 	static final long NO_EPOCH = -1;
@@ -35,7 +36,8 @@ record SentinelReport(RedisNode primary, long epoch, boolean promoting) {
 		boolean promoting = PROMOTING.contains(description.getOrDefault("failover-state", "none"))
 				&& address.get(0).equals(description.get("ip")) && address.get(1).equals(description.get("port"));
 		return new SentinelReport(new RedisNode(address.get(0), Integer.parseInt(address.get(1))),
-				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH, promoting);
+				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH, promoting,
+				Integer.parseInt(description.getOrDefault("num-slaves", "0")));
 	}
 
 	boolean disputes(SentinelReport other) {

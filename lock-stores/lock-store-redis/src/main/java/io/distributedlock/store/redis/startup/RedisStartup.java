@@ -15,12 +15,16 @@ import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Signals;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.operation.RecordKeeper;
 import io.distributedlock.store.redis.operation.StoreContext;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.Replication;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,20 +50,45 @@ public record RedisStartup(RedisConnectionFactory application, int database, Pri
 	/** Opens the connections and probes the server. */
 	public StoreConnection connect() {
 		TransportSupervisor transport = open();
+		StoreConnection connection = null;
 		try {
-			RedisDialect dialect = findDialect(transport);
-			Heartbeat heartbeat = new Heartbeat(transport, timeout());
-			Dispatcher dispatcher = new Dispatcher(transport, dialect, this.replicas, heartbeat);
-			StoreContext context = new StoreContext(dialect, transport.address(), this.options,
-					this.signals::areArriving, dispatcher::sendAlone);
-			dispatcher.start();
-			return new StoreConnection(transport, dialect, heartbeat, dispatcher, context,
-					new ServerInfo(transport, dialect.layout(), this.replicas.replicas(), timeout()));
+			connection = assemble(transport, findDialect(transport));
+			new FirstVisit(transport, connection.primaries(), connection.keeper(), timeout()).run();
+			return connection;
 		}
 		catch (RuntimeException ex) {
+			if (connection != null) {
+				connection.dispatcher().close();
+			}
 			transport.close();
 			throw ex;
 		}
+	}
+
+	private StoreConnection assemble(TransportSupervisor transport, RedisDialect dialect) {
+		Replication replication = new Replication(this.replicas, transport, dialect, this.primary,
+				obstacleToWait(transport, dialect));
+		Primaries primaries = new Primaries(dialect, transport.address(), this.options.instanceId(), replication);
+		Heartbeat heartbeat = new Heartbeat(transport, timeout());
+		Dispatcher dispatcher = new Dispatcher(transport, primaries, heartbeat);
+		StoreContext context = new StoreContext(primaries, transport.address(), this.options, this.signals::areArriving,
+				dispatcher, true);
+		RecordKeeper keeper = new RecordKeeper(context, dispatcher, transport::isConnected, timeout());
+		dispatcher.periodicTask(keeper::tick);
+		dispatcher.start();
+		return new StoreConnection(transport, primaries, heartbeat, dispatcher, context, keeper,
+				new ServerInfo(transport, primaries, timeout()));
+	}
+
+	private @Nullable String obstacleToWait(RedisTransport transport, RedisDialect dialect) {
+		if (!Transports.supportsWait(this.application)) {
+			return "WAIT requires a Lettuce or Jedis connection factory";
+		}
+		return hidesShards(transport, dialect) ? "WAIT cannot select one of several shards behind one address" : null;
+	}
+
+	private static boolean hidesShards(RedisTransport transport, RedisDialect dialect) {
+		return dialect.layout().isCluster() && !transport.cluster();
 	}
 
 	/**
@@ -91,7 +120,7 @@ public record RedisStartup(RedisConnectionFactory application, int database, Pri
 	public List<String> check(StoreConnection connection, LockStore store) {
 		StartupChecks checks = new StartupChecks(connection.transport(), connection.dialect(),
 				this.options.instanceId(), timeout());
-		List<String> advice = new ArrayList<>(retry().run(() -> checks.run(this.replicas)));
+		List<String> advice = new ArrayList<>(retry().run(() -> checks.run(connection.primaries())));
 		TrialLock.run(store, timeout());
 		String warning = (this.signals.trouble() != null) ? this.signals.trouble() : checks.notificationWarning();
 		if (warning != null) {
@@ -103,10 +132,12 @@ public record RedisStartup(RedisConnectionFactory application, int database, Pri
 	private TransportSupervisor open() {
 		// Validates the prefix before a connection is opened.
 		new KeyLayout(this.prefix, false);
+		boolean mayWait = this.replicas.isStrict()
+				|| (this.replicas.followsOnlineReplicas() && Transports.supportsWait(this.application));
 		try {
 			// Lettuce sometimes reports a rejected password as a lost connection.
-			return Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, this.database, this.primary,
-					timeout(), this.replicas.isOn()));
+			return Transports.CONNECT_RETRY
+				.run(() -> Transports.open(this.application, this.database, this.primary, timeout(), mayWait));
 		}
 		catch (StoreException ex) {
 			throw RedisErrors.atStartup(ex, Transports.address(this.application));
@@ -116,7 +147,7 @@ public record RedisStartup(RedisConnectionFactory application, int database, Pri
 	private RedisDialect findDialect(RedisTransport transport) {
 		ServerProbe probe = new ServerProbe(transport, this.options.instanceId(), timeout());
 		RedisDialect dialect = retry().run(() -> probe.findDialect(new KeyLayout(this.prefix, transport.cluster())));
-		if (this.replicas.isOn() && dialect.layout().isCluster() && !transport.cluster()) {
+		if (this.replicas.isStrict() && hidesShards(transport, dialect)) {
 			throw StoreFailures.notExecuted("Redis at " + transport.address()
 					+ " has several shards behind one address. distributed-lock.redis.wait-replicas is not"
 					+ " supported there, because the client cannot determine which shard's replicas have a"

@@ -14,6 +14,7 @@ import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -34,16 +35,16 @@ public final class ServerInfo {
 
 	private final KeyLayout layout;
 
-	private final int awaitedReplicas;
+	private final Primaries primaries;
 
 	private final Duration timeout;
 
 	private volatile @Nullable Shards shards;
 
-	public ServerInfo(RedisTransport transport, KeyLayout layout, int awaitedReplicas, Duration timeout) {
+	public ServerInfo(RedisTransport transport, Primaries primaries, Duration timeout) {
 		this.transport = transport;
-		this.layout = layout;
-		this.awaitedReplicas = awaitedReplicas;
+		this.layout = primaries.dialect().layout();
+		this.primaries = primaries;
 		this.timeout = timeout;
 	}
 
@@ -94,15 +95,23 @@ public final class ServerInfo {
 			String micros = field(info, "server_time_usec");
 			return new StoreServer(field(info, "run_id"), Instant.EPOCH.plus(Long.parseLong(micros), ChronoUnit.MICROS),
 					Duration.ofSeconds(Long.parseLong(field(info, "uptime_in_seconds"))),
-					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas, this.awaitedReplicas,
-					field(info, "aof_enabled").equals("1"), policy.equals("noeviction") ? null : policy,
-					Long.parseLong(field(info, "evicted_keys")), calls(info, "flushall") + calls(info, "flushdb"));
+					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas,
+					this.primaries.replication().demandedOf(replicas), field(info, "aof_enabled").equals("1"),
+					evictsLocks(policy, info) ? policy : null, Long.parseLong(field(info, "evicted_keys")),
+					calls(info, "flushall") + calls(info, "flushdb"));
 		}
 		catch (NumberFormatException ex) {
 			throw StoreFailures.notExecuted(
 					"The INFO output of Redis at " + this.transport.address() + " cannot be read: " + ex.getMessage(),
 					ex);
 		}
+	}
+
+	private boolean evictsLocks(String policy, Map<String, String> info) {
+		if (this.primaries.areIdentifiable()) {
+			return policy.startsWith("allkeys-") && !"0".equals(info.get("maxmemory"));
+		}
+		return !policy.equals("noeviction");
 	}
 
 	/** Services leave out fields, and a guess would end as a wrong cause. */

@@ -9,6 +9,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -54,19 +55,27 @@ public final class StartupChecks {
 		this.probe = new ServerProbe(transport, instanceId, timeout);
 	}
 
-	public List<String> run(ReplicaRule replicas) {
+	public List<String> run(Primaries primaries) {
 		List<String> advice = new ArrayList<>();
 		checkPermissions();
-		if (this.dialect.clock() == ScriptClock.KEY) {
-			checkTime(advice);
-		}
 		if (!this.transport.cluster()) {
 			checkOthers(advice);
 		}
-		if (replicas.isOn()) {
+		ReplicaRule replicas = primaries.replication().rule();
+		if (replicas.isStrict()) {
 			checkReplicas(replicas, advice);
 		}
-		checkMemory(info("memory"), advice);
+		if (!primaries.areIdentifiable()) {
+			checkMemory(info("memory"), advice);
+		}
+		return advice;
+	}
+
+	public List<String> runForRedlock() {
+		List<String> advice = new ArrayList<>(run(Primaries.unverified(this.transport, this.dialect)));
+		if (this.dialect.clock() == ScriptClock.KEY) {
+			checkTime(advice);
+		}
 		return advice;
 	}
 
@@ -179,14 +188,15 @@ public final class StartupChecks {
 		List<byte[]> keys = new ArrayList<>(List.of(this.layout.mark(bucket)));
 		this.dialect.addLeaseKeys(id, keys);
 		this.dialect.complete(LockScript.PROBE, bucket, keys);
-		ReplicaProbe probe = new ReplicaProbe(rule, this.transport.address(),
+		ReplicaProbe probe = new ReplicaProbe(rule.replicas(), rule.timeout(),
 				System.nanoTime() + this.timeout.toNanos());
 		this.transport.runAndWait(this.dialect.text(LockScript.PROBE), true, keys,
 				List.of(this.layout.channel(this.instanceId), this.layout.idOffset(bucket)), probe);
 		try {
-			StoreException tooFew = this.transport.await(probe.outcome(), this.timeout);
-			if (tooFew != null) {
-				advice.add("Locks cannot currently be acquired. " + tooFew.getMessage());
+			int acknowledged = this.transport.await(probe.acknowledged(), this.timeout);
+			if (acknowledged < rule.replicas()) {
+				advice.add("Locks cannot currently be acquired. "
+						+ rule.tooFew(acknowledged, this.transport.address()).getMessage());
 			}
 		}
 		catch (StoreException ex) {

@@ -11,9 +11,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -44,8 +44,8 @@ class DispatcherCloseTests {
 		logger.addAppender(log);
 		try {
 			Thread watcher;
-			try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
-					ReplicaRule.NONE, heartbeat)) {
+			try (Dispatcher dispatcher = new Dispatcher(transport,
+					Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))), heartbeat)) {
 				dispatcher.start();
 				watcher = pinging.get(30, TimeUnit.SECONDS);
 			}

@@ -3,15 +3,14 @@ package io.distributedlock.store.redis.dispatch;
 import java.time.Duration;
 import java.util.List;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RecordingTransport;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -73,7 +72,8 @@ class DispatcherFailureTests {
 	}
 
 	private static Dispatcher dispatcher(RecordingTransport transport) {
-		return new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)), ReplicaRule.NONE,
+		return new Dispatcher(transport,
+				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
 				new Heartbeat(transport, LONG));
 	}
 
@@ -88,7 +88,7 @@ class DispatcherFailureTests {
 	private static final class EmptyOperation extends Operation<String> {
 
 		EmptyOperation(Duration timeout) {
-			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + timeout.toNanos());
+			super(LockScript.LEASE, "any", 0, System.nanoTime() + timeout.toNanos());
 		}
 
 		@Override

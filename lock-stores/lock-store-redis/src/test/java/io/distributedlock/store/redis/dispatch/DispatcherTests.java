@@ -11,15 +11,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RecordingTransport;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.replica.ReplicaRule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -31,8 +30,9 @@ class DispatcherTests {
 	@Test
 	void anOperationEndsByItsDeadlineWhileItsCallIsBeingPrepared() throws InterruptedException {
 		RecordingTransport transport = new RecordingTransport();
-		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
-				ReplicaRule.NONE, new Heartbeat(transport, Duration.ofSeconds(1)))) {
+		try (Dispatcher dispatcher = new Dispatcher(transport,
+				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				new Heartbeat(transport, Duration.ofSeconds(1)))) {
 			dispatcher.start();
 			Stub first = new Stub(null);
 			Stub second = new Stub(null);
@@ -62,8 +62,9 @@ class DispatcherTests {
 	@CsvSource({ "OOM command not allowed, true", "LOADING Redis is loading the dataset, false" })
 	void splitBatchHasAnUnknownOutcomeIfItsScriptMayHaveStarted(String error, boolean unknown) {
 		RecordingTransport transport = new RecordingTransport();
-		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
-				ReplicaRule.NONE, new Heartbeat(transport, Duration.ofSeconds(1)))) {
+		try (Dispatcher dispatcher = new Dispatcher(transport,
+				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				new Heartbeat(transport, Duration.ofSeconds(1)))) {
 			Throwable rejection = new IllegalStateException(error);
 			Stub alone = new Stub(null);
 			dispatcher.sendAlone(alone);
@@ -81,8 +82,9 @@ class DispatcherTests {
 	@Test
 	void operationsThatArriveWhileTheWindowIsFullShareOneScriptCall() {
 		RecordingTransport transport = new RecordingTransport();
-		try (Dispatcher dispatcher = new Dispatcher(transport, RedisDialect.common(new KeyLayout("lock:", false)),
-				ReplicaRule.NONE, new Heartbeat(transport, TestTimes.TIMEOUT))) {
+		try (Dispatcher dispatcher = new Dispatcher(transport,
+				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				new Heartbeat(transport, TestTimes.TIMEOUT))) {
 			List<Stub> operations = Stream.generate(() -> new Stub(null)).limit(40).toList();
 			operations.forEach(dispatcher::submit);
 			assertThat(transport.answers()).hasSize(2);
@@ -103,7 +105,7 @@ class DispatcherTests {
 		private final @Nullable Pause pause;
 
 		Stub(@Nullable Pause pause) {
-			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + Duration.ofSeconds(2).toNanos());
+			super(LockScript.LEASE, "any", 0, System.nanoTime() + Duration.ofSeconds(2).toNanos());
 			this.pause = pause;
 		}
 

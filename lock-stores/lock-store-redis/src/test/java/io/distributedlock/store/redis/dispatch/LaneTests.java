@@ -8,7 +8,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.Test;
 
-import io.distributedlock.LockKey;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -130,7 +129,7 @@ class LaneTests {
 	private static final class Nothing extends Operation<String> {
 
 		Nothing() {
-			super(LockScript.LEASE, LockKey.of("any"), 0, System.nanoTime() + Duration.ofSeconds(1).toNanos());
+			super(LockScript.LEASE, "any", 0, System.nanoTime() + Duration.ofSeconds(1).toNanos());
 		}
 
 		@Override

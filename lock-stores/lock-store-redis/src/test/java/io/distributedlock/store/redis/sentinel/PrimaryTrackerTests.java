@@ -29,11 +29,11 @@ class PrimaryTrackerTests {
 	private long now;
 
 	private Term report(int sentinel, RedisNode primary, long epoch) {
-		return update(sentinel, new SentinelReport(primary, epoch, false));
+		return update(sentinel, new SentinelReport(primary, epoch, false, 0));
 	}
 
 	private Term promoting(int sentinel, RedisNode primary, long epoch) {
-		return update(sentinel, new SentinelReport(primary, epoch, true));
+		return update(sentinel, new SentinelReport(primary, epoch, true, 0));
 	}
 
 	private Term update(int sentinel, SentinelReport report) {
@@ -225,7 +225,7 @@ class PrimaryTrackerTests {
 			for (int step = 0; step < 12; step++) {
 				int sentinel = (step < 3) ? step : random.nextInt(3);
 				named[sentinel] = new SentinelReport(new RedisNode("server", 1 + random.nextInt(3)), random.nextInt(3),
-						false);
+						false, 0);
 				update(sentinel, random.nextBoolean() ? named[sentinel] : null);
 			}
 			RedisNode old = settle(named, random, 20);
@@ -269,9 +269,9 @@ class PrimaryTrackerTests {
 
 	@Test
 	void sentinelIsPromotingFromItsElectionUntilItNamesTheReplica() {
-		assertThat(reportOf("wait_start", "a")).isEqualTo(new SentinelReport(A, 3, false));
-		assertThat(reportOf("wait_promotion", "a")).isEqualTo(new SentinelReport(A, 3, true));
-		assertThat(reportOf("wait_promotion", "b")).isEqualTo(new SentinelReport(B, 3, false));
+		assertThat(reportOf("wait_start", "a")).isEqualTo(new SentinelReport(A, 3, false, 0));
+		assertThat(reportOf("wait_promotion", "a")).isEqualTo(new SentinelReport(A, 3, true, 0));
+		assertThat(reportOf("wait_promotion", "b")).isEqualTo(new SentinelReport(B, 3, false, 0));
 	}
 
 	private static SentinelReport reportOf(String state, String locatedHost) {
@@ -304,7 +304,7 @@ class PrimaryTrackerTests {
 					default -> {
 						highest = Math.max(highest, known[sentinel]);
 						Term term = update(sentinel, new SentinelReport(new RedisNode("server", known[sentinel] + 1),
-								known[sentinel], random.nextBoolean()));
+								known[sentinel], random.nextBoolean(), 0));
 						assertThat(term.primary()).as("seed %d", seed).isEqualTo(new RedisNode("server", highest + 1));
 					}
 				}

@@ -1,0 +1,112 @@
+package io.distributedlock.store.redis.operation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+import org.jspecify.annotations.Nullable;
+
+import io.distributedlock.spi.AttemptId;
+
+/**
+ * The records that this instance holds, and those that it has just released (rule R18).
+ * An operation adds a record before its caller learns of the lock, and removes it before
+ * the release is sent. A restoration that has begun earlier can still write the record,
+ * so that release is repeated.
+ */
+final class HeldRecords {
+
+	/** The number of releases that are repeated on a new primary; a power of two. */
+	static final int RECENT_RELEASES = 1024;
+
+	private final Map<AttemptId, HeldRecord> held = new ConcurrentHashMap<>();
+
+	private final AtomicReferenceArray<@Nullable HeldRecord> released = new AtomicReferenceArray<>(RECENT_RELEASES);
+
+	private final AtomicInteger releases = new AtomicInteger();
+
+	private final Queue<HeldRecord> releasedWhileRestored = new ConcurrentLinkedQueue<>();
+
+	/**
+	 * Adds a record, or prolongs it if the attempt was granted before.
+	 */
+	void add(HeldRecord record, @Nullable String primary, long sentAt, Duration ttl) {
+		record.primary = primary;
+		record.prolong(sentAt, ttl);
+		HeldRecord known = this.held.putIfAbsent(record.attempt, record);
+		if (known != null && known.firstToken == record.firstToken) {
+			known.prolong(sentAt, ttl);
+		}
+		else if (known != null) {
+			this.held.put(record.attempt, record);
+		}
+	}
+
+	@Nullable HeldRecord get(AttemptId attempt) {
+		return this.held.get(attempt);
+	}
+
+	@Nullable HeldRecord remove(AttemptId attempt) {
+		return this.held.remove(attempt);
+	}
+
+	boolean remove(HeldRecord record) {
+		return this.held.remove(record.attempt, record);
+	}
+
+	boolean contains(HeldRecord record) {
+		return this.held.get(record.attempt) == record;
+	}
+
+	Collection<HeldRecord> all() {
+		return this.held.values();
+	}
+
+	/**
+	 * Remembers a removed record that must not return.
+	 */
+	void released(@Nullable HeldRecord record) {
+		if (record == null) {
+			return;
+		}
+		this.released.lazySet(this.releases.getAndIncrement() & (RECENT_RELEASES - 1), record);
+		if (record.restorableUntil - System.nanoTime() > 0) {
+			this.releasedWhileRestored.add(record);
+		}
+	}
+
+	/**
+	 * Returns the latest releases, which a new primary may have missed.
+	 */
+	List<HeldRecord> recentReleases(long now) {
+		List<HeldRecord> recent = new ArrayList<>();
+		for (int i = 0; i < RECENT_RELEASES; i++) {
+			HeldRecord record = this.released.get(i);
+			if (record != null && record.remaining(now) > 0) {
+				recent.add(record);
+			}
+		}
+		return recent;
+	}
+
+	/**
+	 * Removes and returns the releases whose concurrent restoration can no longer run.
+	 */
+	List<HeldRecord> takeReleasesToRepeat(long now) {
+		List<HeldRecord> due = new ArrayList<>();
+		this.releasedWhileRestored.removeIf((record) -> record.restorableUntil - now <= 0 && due.add(record));
+		return due;
+	}
+
+	boolean isIdle() {
+		return this.held.isEmpty() && this.releasedWhileRestored.isEmpty();
+	}
+
+}

@@ -1,0 +1,231 @@
+package io.distributedlock.store.redis.operation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.ServerReport;
+
+/**
+ * Keeps the records of this instance's held locks in Redis (rule R18). Four times per
+ * second, it visits each primary and checks some records. It restores all records on a
+ * new primary, and reports those that are lost.
+ * <p>
+ * Only the server decides whether a record may be restored, so a late or duplicate
+ * operation cannot create a second holder. One thread calls {@link #tick}, and only that
+ * thread uses the fields that are not thread-safe.
+ */
+public final class RecordKeeper {
+
+	private static final long PERIOD = Duration.ofMillis(250).toNanos();
+
+	/** Limits the load that many held locks cause. */
+	static final int CHECKS_PER_PERIOD = 512;
+
+	/** As long as a pause, after which a restoration is useless. */
+	private static final long RESTORE_TIMEOUT = Duration.ofMillis(1500).toNanos();
+
+	/** Redis begins with the first slice while the others are prepared. */
+	private static final int SLICE = 1024;
+
+	private final StoreContext context;
+
+	private final HeldRecords records;
+
+	private final Primaries primaries;
+
+	private final Dispatcher dispatcher;
+
+	private final BooleanSupplier connected;
+
+	private final long timeout;
+
+	/** The records whose restoration has no result. */
+	private final Set<HeldRecord> unconfirmed = ConcurrentHashMap.newKeySet();
+
+	private final AtomicInteger missingInSample = new AtomicInteger();
+
+	private volatile BiConsumer<String, AttemptId> lossReceiver = (id, attempt) -> {
+	};
+
+	private Iterator<HeldRecord> cursor = Collections.emptyIterator();
+
+	private int handledChanges;
+
+	private long nextCheck = System.nanoTime();
+
+	private long nextIdleVisit = System.nanoTime() + Heartbeat.PERIOD.toNanos();
+
+	/**
+	 * Creates the keeper.
+	 * @param connected whether the store has connections, which the keeper must not open
+	 * @param timeout the command timeout
+	 */
+	public RecordKeeper(StoreContext context, Dispatcher dispatcher, BooleanSupplier connected, Duration timeout) {
+		this.context = context;
+		this.records = context.records();
+		this.primaries = context.primaries();
+		this.dispatcher = dispatcher;
+		this.connected = connected;
+		this.timeout = timeout.toNanos();
+	}
+
+	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
+		this.lossReceiver = receiver;
+	}
+
+	/**
+	 * Stops keeping a detached lock, which another instance may release.
+	 */
+	public void detach(AttemptId attempt) {
+		this.records.remove(attempt);
+	}
+
+	/**
+	 * Stops keeping a lock that was released by force.
+	 */
+	public void revoked(AttemptId attempt) {
+		this.records.released(this.records.remove(attempt));
+	}
+
+	public CompletableFuture<ServerReport> visit(int bucket, long deadline) {
+		VisitOperation visit = new VisitOperation(this.context, bucket, deadline);
+		this.dispatcher.sendAlone(visit);
+		return visit;
+	}
+
+	/**
+	 * Visits each primary, so that the pause of a new one does not begin with a caller.
+	 */
+	public void visitPrimaries() {
+		if (this.primaries.areIdentifiable() && this.connected.getAsBoolean()) {
+			long now = System.nanoTime();
+			this.primaries.bucketsToVisit(now).forEach((bucket) -> visit(bucket, now + this.timeout));
+		}
+	}
+
+	/**
+	 * Does what is due, without waiting.
+	 * @return the nanoseconds until the next call
+	 */
+	public long tick(long now) {
+		boolean connected = this.connected.getAsBoolean();
+		int changes = this.primaries.changes();
+		if (connected && changes != this.handledChanges) {
+			this.handledChanges = changes;
+			confirm(this.records.all().iterator());
+			release(this.records.recentReleases(now));
+		}
+		if (now - this.nextIdleVisit >= 0) {
+			this.nextIdleVisit = now + Heartbeat.PERIOD.toNanos();
+			visitPrimaries();
+		}
+		if (this.records.isIdle()) {
+			return this.nextIdleVisit - now;
+		}
+		if (now - this.nextCheck >= 0) {
+			this.nextCheck = now + PERIOD;
+			if (connected) {
+				checkPeriodically(now);
+			}
+		}
+		return this.nextCheck - now;
+	}
+
+	private void checkPeriodically(long now) {
+		visitPrimaries();
+		release(this.records.takeReleasesToRepeat(now));
+		List<HeldRecord> again = List.copyOf(this.unconfirmed);
+		again.forEach(this.unconfirmed::remove);
+		// Several missing records indicate that the database was flushed.
+		confirm((this.missingInSample.getAndSet(0) > 1) ? this.records.all().iterator() : again.iterator());
+		checkSample(now);
+	}
+
+	private void checkSample(long now) {
+		if (!this.cursor.hasNext()) {
+			this.cursor = this.records.all().iterator();
+		}
+		List<Operation<?>> checks = new ArrayList<>();
+		for (int i = 0; i < CHECKS_PER_PERIOD && this.cursor.hasNext(); i++) {
+			HeldRecord record = this.cursor.next();
+			if (isHeld(record, now) && now - record.foundAt > PERIOD / 2) {
+				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
+				check.thenAccept((found) -> {
+					if (!found && this.records.contains(record)) {
+						this.missingInSample.incrementAndGet();
+						this.dispatcher.submit(confirmation(record));
+					}
+				});
+				checks.add(check);
+			}
+		}
+		this.dispatcher.submitAll(checks);
+	}
+
+	private boolean isHeld(HeldRecord record, long now) {
+		if (record.remaining(now) <= 0) {
+			this.records.remove(record);
+		}
+		return this.records.contains(record);
+	}
+
+	private void confirm(Iterator<HeldRecord> candidates) {
+		while (candidates.hasNext()) {
+			long now = System.nanoTime();
+			List<Operation<?>> slice = new ArrayList<>();
+			while (slice.size() < SLICE && candidates.hasNext()) {
+				HeldRecord record = candidates.next();
+				if (isHeld(record, now)) {
+					slice.add(confirmation(record));
+				}
+			}
+			this.dispatcher.submitAll(slice);
+		}
+	}
+
+	/**
+	 * Creates the operation whose result is final: the record exists, or it is lost.
+	 */
+	private Operation<Boolean> confirmation(HeldRecord record) {
+		long deadline = System.nanoTime() + RESTORE_TIMEOUT;
+		Operation<Boolean> operation = this.context.mayRestore(record)
+				? new RecoverOperation(this.context, record, deadline)
+				: new CheckOperation(this.context, record, deadline);
+		operation.handle((found, failure) -> {
+			if (found == null && this.records.contains(record)) {
+				this.unconfirmed.add(record);
+			}
+			else if (found != null && !found && !record.downgrading && this.records.remove(record)) {
+				this.lossReceiver.accept(record.id, record.attempt);
+			}
+			return null;
+		});
+		return operation;
+	}
+
+	private void release(List<HeldRecord> released) {
+		long deadline = System.nanoTime() + RESTORE_TIMEOUT;
+		for (HeldRecord record : released) {
+			if (this.records.get(record.attempt) == null) {
+				this.dispatcher.submit(
+						(record.kind == HeldRecord.EXCLUSIVE) ? ReleaseOperation.repeat(this.context, record, deadline)
+								: ShareReleaseOperation.repeat(this.context, record, deadline));
+			}
+		}
+	}
+
+}

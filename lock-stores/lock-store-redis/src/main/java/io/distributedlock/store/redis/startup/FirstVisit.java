@@ -1,0 +1,94 @@
+package io.distributedlock.store.redis.startup;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.store.redis.client.RedisTransport;
+import io.distributedlock.store.redis.operation.RecordKeeper;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.ServerReport;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+
+/**
+ * Identifies the primaries at startup, and waits for the end of their pause, so that the
+ * first caller does not have to (rule R18).
+ *
+ * @param transport the connections
+ * @param primaries receives what the servers report
+ * @param keeper sends the visits
+ * @param timeout the command timeout
+ */
+record FirstVisit(RedisTransport transport, Primaries primaries, RecordKeeper keeper, Duration timeout) {
+
+	/** A shard that has none of these buckets pauses when it is first used. */
+	private static final int SAMPLES = 64;
+
+	/** Other shards may work, but each failure can take a command timeout. */
+	private static final int MOST_FAILURES = 2;
+
+	/** Exceeds every pause, and the time that the trial of WAIT may take. */
+	private static final Duration LIMIT = Duration.ofSeconds(15);
+
+	void run() {
+		if (this.primaries.dialect().clock() == ScriptClock.KEY) {
+			this.primaries.unidentifiable("TIME is not permitted");
+			return;
+		}
+		List<ServerReport> reports = visitSamples();
+		reports.forEach(this::checkEvictionPolicy);
+		reports.stream().map(ServerReport::pause).max(Comparator.naturalOrder()).ifPresent(this::awaitPause);
+		this.transport.await(this.primaries.replication().trial(), LIMIT);
+		this.primaries.started();
+	}
+
+	private List<ServerReport> visitSamples() {
+		List<ServerReport> reports = new ArrayList<>();
+		int samples = Math.min(SAMPLES, this.primaries.dialect().layout().buckets());
+		int failures = 0;
+		for (int bucket = 0; bucket < samples && failures < MOST_FAILURES; bucket++) {
+			try {
+				reports.add(visit(bucket));
+			}
+			catch (StoreException ex) {
+				failures++;
+				if (!ex.isRetryable()) {
+					// Some services end a script that calls a forbidden command.
+					this.primaries.unidentifiable(String.valueOf(ex.getMessage()));
+					return List.of();
+				}
+			}
+		}
+		return reports;
+	}
+
+	private ServerReport visit(int bucket) {
+		long deadline = System.nanoTime() + this.timeout.toNanos();
+		return this.transport.await(this.keeper.visit(bucket, deadline), this.timeout.plus(LIMIT));
+	}
+
+	/** A running instance may lengthen the pause, which callers then wait for. */
+	private void awaitPause(Duration pause) {
+		if (!pause.isZero()) {
+			this.transport.await(
+					new CompletableFuture<Boolean>().completeOnTimeout(true, pause.toNanos(), TimeUnit.NANOSECONDS),
+					LIMIT);
+		}
+	}
+
+	private void checkEvictionPolicy(ServerReport report) {
+		if (report.evictionPolicy().startsWith("allkeys-")) {
+			throw StoreFailures.notExecuted("Redis at " + this.transport.address() + " has maxmemory-policy "
+					+ report.evictionPolicy() + ", so it can evict a held lock and admit a second holder. Set"
+					+ " maxmemory-policy to " + report.evictionPolicy().replace("allkeys", "volatile")
+					+ " or noeviction on every server, or keep the locks on another server with"
+					+ " distributed-lock.redis.url.", null);
+		}
+	}
+
+}

@@ -1,0 +1,60 @@
+-- Identifies the primary. One that has restarted or was promoted may lack the records of live holders, so it grants nothing
+-- for 1.5 s after a script first meets it. The holders restore their records in that pause (recover.lua).
+-- The server key contains the id of the primary that was met last, the end of its pause, and the latest possible end.
+-- 'known' is s if the client is starting, else r, and then "id=end of the pause," for each primary that the client knows.
+-- Returns the report for the client: '!' time, end of the pause, and the view. Then it returns the view (id, online replicas,
+-- eviction policy), the end of the pause, and whether it has written anything. If the server cannot be identified, it returns
+-- only the reply to the client.
+local function meet_server(mark_key, server_key, time, known)
+  local PAUSE, FIRST_PAUSE, YOUNG_SECONDS = 1500000, 500000, 30
+  local info = redis.pcall('INFO')
+  if type(info) ~= 'string' then return '?' .. tostring(info.err) end
+  local function field(name)
+    local _, colon = string.find(info, '\n' .. name .. ':', 1, true)
+    return colon and string.match(info, '^[^\r\n]*', colon + 1)
+  end
+  local run_id, former_id = field('run_id'), field('master_replid2')
+  if not run_id or not former_id then return '?INFO reports no run_id or no master_replid2' end
+  if field('role') == 'slave' then return redis.error_reply('READONLY This server is a replica') end
+  -- A restart changes the first half, and a promotion the second.
+  local id = string.sub(run_id, 1, 12) .. string.sub(former_id, 1, 12)
+
+  local stored = redis.call('GET', server_key)
+  local stored_id, ends, limit = string.match(stored or '', '^(%w+),(%d+),(%d+)$')
+  local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
+  if stored_id == id then
+    ends = tonumber(ends)
+    if time < ends then ends = math.max(ends, known_end or starting and 0 or tonumber(limit)) end
+  elseif known_end then
+    -- The keys were deleted, or the client has met this primary in another bucket.
+    ends, limit = known_end, known_end
+  elseif starting and not stored then
+    -- This is a first start, unless a running instance reconnects and lengthens the pause.
+    local recent = (tonumber(field('uptime_in_seconds')) or 0) < YOUNG_SECONDS or string.find(former_id, '[^0]')
+    ends, limit = recent and time + FIRST_PAUSE or 0, time + PAUSE
+  else
+    ends, limit = time + PAUSE, time + PAUSE
+  end
+  -- The clock may have been set back.
+  ends, limit = math.min(ends, time + PAUSE), math.min(limit, time + PAUSE)
+
+  local state = string.format('%s,%.0f,%.0f', id, ends, limit)
+  if state ~= stored then
+    -- Redis permits this write at maxmemory, and then permits SET.
+    redis.call('DEL', server_key)
+    redis.call('SET', server_key, state)
+    -- A mark that is ahead of the clock makes every client read the server key.
+    local highest = time < ends and tonumber(redis.call('GET', mark_key) or 0)
+    if highest and highest < ends then redis.call('SET', mark_key, string.format('%.0f', ends)) end
+  end
+
+  local replicas = 0
+  for i = 0, (tonumber(field('connected_slaves')) or 0) - 1 do
+    -- A client that only reads the replication stream has no port.
+    if string.find(field('slave' .. i) or '', 'port=[1-9]%d*,state=online') then replicas = replicas + 1 end
+  end
+  local policy = field('maxmemory') ~= '0' and string.match(field('maxmemory_policy') or '', '^%l+%-%l+$') or ''
+  local view = id .. ',' .. replicas .. ',' .. policy
+  return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored
+end
+
