@@ -268,6 +268,13 @@ public final class JedisClient implements BlockingClient {
 	}
 
 	/**
+	 * Returns whether the client uses the token login of the application.
+	 */
+	public boolean sharesLogin() {
+		return this.sharesLogin;
+	}
+
+	/**
 	 * Replaces the socket timeout of the handshake with the command timeout.
 	 */
 	public void applyCommandTimeout(Connection connection) {

@@ -204,6 +204,9 @@ public final class LettuceTransport implements RedisTransport {
 		if (subscribed != null) {
 			subscribed.check();
 		}
+		if (this.replicaCalls != null) {
+			this.replicaCalls.ping();
+		}
 		if (this.connection instanceof StatefulRedisClusterConnection<byte[], byte[]> nodes) {
 			for (RedisClusterNode node : nodes.getPartitions()) {
 				if (node.is(RedisClusterNode.NodeFlag.UPSTREAM) && !node.getSlots().isEmpty()) {

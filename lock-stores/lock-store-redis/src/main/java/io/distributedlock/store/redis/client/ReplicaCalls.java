@@ -22,14 +22,12 @@ public interface ReplicaCalls extends AutoCloseable {
 	/**
 	 * The server has not answered for a while.
 	 */
-	default void suspect() {
-	}
+	void suspect();
 
 	/**
 	 * Checks the idle connections, without blocking.
 	 */
-	default void ping() {
-	}
+	void ping();
 
 	@Override
 	void close();

@@ -1,194 +1,168 @@
 package io.distributedlock.store.redis.replica;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-import io.distributedlock.store.redis.client.Heartbeat;
-import io.distributedlock.store.redis.client.ReplicaCalls;
+import io.distributedlock.store.redis.client.LettuceClient;
+import io.distributedlock.store.redis.client.LettuceTransport;
+import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.codec.ByteArrayCodec;
+import io.lettuce.core.output.IntegerOutput;
+import io.lettuce.core.output.StatusOutput;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.lettuce.core.protocol.Command;
+import io.lettuce.core.protocol.CommandArgs;
+import io.lettuce.core.protocol.CommandType;
+import io.lettuce.core.protocol.RedisCommand;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to one primary for calls that wait for its replicas. WAIT blocks its
- * connection, so each serves one call at a time; calls that find none free stand in line.
- * A few are enough, since the operations of many callers share a call.
+ * Opens the Lettuce connections for calls that wait for replicas.
  */
 final class LettuceReplicaConnections {
 
-	/** Most connections to one primary. */
-	static final int MOST = ReplicaCalls.CONNECTIONS;
+	private static final int ACTIVATION_CHECKS = 100;
 
-	private static final long LONGEST_IDLE = Heartbeat.PERIOD.toNanos();
+	private static final long ACTIVATION_PAUSE = 10_000_000;
 
-	private final @Nullable RedisURI node;
+	private final LazyClient<LettuceClient> client;
 
-	private final Supplier<CompletionStage<StatefulConnection<byte[], byte[]>>> opener;
-
-	private final Sender sender;
-
-	private final ReentrantLock mutex = new ReentrantLock();
-
-	private final Deque<Idle> idle = new ArrayDeque<>();
-
-	private final Deque<ReplicaCall> waiting = new ArrayDeque<>();
-
-	private int open;
-
-	private boolean closed;
-
-	LettuceReplicaConnections(@Nullable RedisURI node,
-			Supplier<CompletionStage<StatefulConnection<byte[], byte[]>>> opener, Sender sender) {
-		this.node = node;
-		this.opener = opener;
-		this.sender = sender;
+	LettuceReplicaConnections(Supplier<LettuceClient> connector) {
+		this.client = new LazyClient<>(connector, LettuceClient::close);
 	}
 
 	/**
-	 * Returns how to reach the node, null outside of a Cluster.
+	 * Opens a connection. May block.
+	 * @param node the node of a Cluster, otherwise null
 	 */
-	@Nullable RedisURI node() {
-		return this.node;
-	}
-
-	/**
-	 * Sends a call on a connection that is free, on a new one, or when one becomes free.
-	 */
-	void submit(ReplicaCall call) {
-		StatefulConnection<byte[], byte[]> free;
-		this.mutex.lock();
-		try {
-			free = pollIdle();
-			if (free == null) {
-				if (this.open >= MOST) {
-					this.waiting.add(call);
-					return;
-				}
-				this.open++;
-			}
-		}
-		finally {
-			this.mutex.unlock();
-		}
-		start(free, call);
-	}
-
-	/**
-	 * One that was idle for long may have been forgotten on the way.
-	 */
-	private @Nullable StatefulConnection<byte[], byte[]> pollIdle() {
-		Idle free = this.idle.pollLast();
-		while (free != null && (!free.connection.isOpen() || System.nanoTime() - free.since > LONGEST_IDLE)) {
-			this.open--;
-			free.connection.closeAsync();
-			free = this.idle.pollLast();
-		}
-		return (free != null) ? free.connection : null;
-	}
-
-	private void start(@Nullable StatefulConnection<byte[], byte[]> free, ReplicaCall call) {
-		if (free != null) {
-			this.sender.send(this, free, call);
-			return;
-		}
-		this.opener.get().whenComplete((opened, error) -> {
-			if (opened != null) {
-				this.sender.send(this, opened, call);
-				return;
-			}
-			this.sender.unreachable(call, (error != null) ? error : new IllegalStateException("no connection"));
-			ended(null);
+	CompletionStage<ReplicaConnection> open(@Nullable RedisURI node) {
+		LettuceClient connector = this.client.get();
+		return ((node != null) ? connector.connectTo(node) : connector.connect()).thenCompose((opened) -> {
+			CompletableFuture<ReplicaConnection> verified = new CompletableFuture<>();
+			verify(connector, new Link(opened), ACTIVATION_CHECKS, verified);
+			return verified;
 		});
 	}
 
 	/**
-	 * A call has ended.
-	 * @param usable its connection, null if that is of no use any more
+	 * With a credentials provider, a new connection can reject commands for a moment. A
+	 * static master/replica connection connects to the primary only for its first
+	 * command.
 	 */
-	void ended(@Nullable StatefulConnection<byte[], byte[]> usable) {
-		ReplicaCall next;
-		boolean superfluous = false;
-		this.mutex.lock();
-		try {
-			next = this.waiting.poll();
-			while (next != null && !next.answer().wanted()) {
-				next = this.waiting.poll();
+	private static void verify(LettuceClient connector, Link link, int checks,
+			CompletableFuture<ReplicaConnection> verified) {
+		link.ping().whenComplete((pong, error) -> {
+			if (error == null) {
+				verified.complete(link);
 			}
-			if (next == null && usable != null && !this.closed) {
-				this.idle.add(new Idle(usable, System.nanoTime()));
+			else if (checks > 1 && link.isOpen() && RedisErrors.of(error) == RedisErrors.REJECTED) {
+				connector.later(() -> verify(connector, link, checks - 1, verified), ACTIVATION_PAUSE);
 			}
-			else if (next == null) {
-				this.open--;
-				superfluous = true;
+			else {
+				link.close();
+				verified.completeExceptionally(error);
 			}
-		}
-		finally {
-			this.mutex.unlock();
-		}
-		if (next != null) {
-			start(usable, next);
-		}
-		else if (superfluous && usable != null) {
-			usable.closeAsync();
-		}
+		});
 	}
 
-	/**
-	 * Closes the connections that nobody uses: where one is dead, the others may be too.
-	 */
-	void closeIdle() {
-		List<Idle> old;
-		this.mutex.lock();
-		try {
-			old = new ArrayList<>(this.idle);
-			this.idle.clear();
-			this.open -= old.size();
-		}
-		finally {
-			this.mutex.unlock();
-		}
-		old.forEach((free) -> free.connection.closeAsync());
-	}
-
-	/**
-	 * Keeps no connection any more. The client closes the idle ones, and would warn if
-	 * they were already closed.
-	 */
 	void close() {
-		this.mutex.lock();
-		try {
-			this.closed = true;
-			this.open -= this.idle.size();
-			this.idle.clear();
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		this.client.close();
 	}
 
-	private record Idle(StatefulConnection<byte[], byte[]> connection, long since) {
+	private static AsyncCommand<byte[], byte[], String> status(CommandType type) {
+		return new AsyncCommand<>(new Command<>(type, new StatusOutput<>(ByteArrayCodec.INSTANCE),
+				new CommandArgs<>(ByteArrayCodec.INSTANCE)));
 	}
 
-	/**
-	 * Sends calls.
-	 */
-	interface Sender {
+	private final class Link implements ReplicaConnection {
+
+		private final StatefulConnection<byte[], byte[]> connection;
+
+		private final AtomicBoolean closed = new AtomicBoolean();
+
+		Link(StatefulConnection<byte[], byte[]> connection) {
+			this.connection = connection;
+		}
+
+		@Override
+		public boolean isOpen() {
+			return this.connection.isOpen();
+		}
+
+		@Override
+		public void send(ReplicaBatch batch) {
+			List<RedisCommand<byte[], byte[], ?>> commands = new ArrayList<>(batch.size() + 2);
+			CompletableFuture<?>[] scripts = new CompletableFuture<?>[batch.size()];
+			for (int i = 0; i < scripts.length; i++) {
+				int index = i;
+				ReplicaCall call = batch.call(i);
+				AsyncCommand<byte[], byte[], List<byte[]>> script = LettuceTransport.command(call.script(),
+						call.withSource(), call.keys(), call.arguments());
+				scripts[i] = script.whenComplete((reply, error) -> batch.scriptReplied(index, reply, error));
+				if (call.asking()) {
+					commands.add(status(CommandType.ASKING));
+				}
+				commands.add(script);
+			}
+			commands.add(waitCommand(batch, CompletableFuture.allOf(scripts)));
+			dispatch(commands);
+		}
 
 		/**
-		 * Sends a call on a connection that nobody else uses, and reports when it has
-		 * ended.
+		 * Lettuce can fail the commands of a lost connection in any order, so the result
+		 * is reported only after those of the scripts.
 		 */
-		void send(LettuceReplicaConnections pool, StatefulConnection<byte[], byte[]> connection, ReplicaCall call);
+		private AsyncCommand<byte[], byte[], Long> waitCommand(ReplicaBatch batch, CompletableFuture<?> scripts) {
+			AsyncCommand<byte[], byte[], Long> wait = new AsyncCommand<>(new Command<>(CommandType.WAIT,
+					new IntegerOutput<>(ByteArrayCodec.INSTANCE),
+					new CommandArgs<>(ByteArrayCodec.INSTANCE).add(batch.replicas()).add(batch.timeoutMillis())));
+			wait.whenComplete((acknowledged, error) -> scripts.whenComplete((done, reported) -> {
+				if (error != null) {
+					batch.failed(error);
+				}
+				else if (batch.waitReplied((acknowledged != null) ? acknowledged.intValue() : 0)) {
+					dispatch(List.of(waitCommand(batch, scripts)));
+				}
+			}));
+			return wait;
+		}
 
-		/**
-		 * No connection could be opened for a call.
-		 */
-		void unreachable(ReplicaCall call, Throwable error);
+		/** A single dispatch, so that all commands use the same channel. */
+		private void dispatch(List<RedisCommand<byte[], byte[], ?>> commands) {
+			try {
+				this.connection.dispatch(commands);
+			}
+			catch (RuntimeException ex) {
+				commands.forEach((command) -> command.completeExceptionally(ex));
+			}
+		}
+
+		@Override
+		public CompletionStage<?> ping() {
+			AsyncCommand<byte[], byte[], String> ping = status(CommandType.PING);
+			dispatch(List.of(ping));
+			return ping.exceptionallyCompose((error) -> ReplicaBatch.leavesConnectionUsable(error)
+					? CompletableFuture.completedFuture("") : CompletableFuture.failedFuture(error));
+		}
+
+		@Override
+		public void abort() {
+			close();
+		}
+
+		/** Lettuce warns if a connection is closed twice, also by its client. */
+		@Override
+		public void close() {
+			if (!LettuceReplicaConnections.this.client.isClosed() && this.closed.compareAndSet(false, true)) {
+				this.connection.closeAsync();
+			}
+		}
 
 	}
 

@@ -13,7 +13,7 @@ import io.distributedlock.store.redis.protocol.ScriptText;
  * @param keys its keys
  * @param arguments its arguments
  * @param asking whether its slot is just arriving at the node that it goes to
- * @param redirects how often a Cluster has sent it on
+ * @param redirects how often it has been redirected or repeated
  * @param answer takes what the script and the replicas say
  */
 record ReplicaCall(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments, boolean asking,
@@ -28,18 +28,13 @@ record ReplicaCall(ScriptText script, boolean withSource, List<byte[]> keys, Lis
 		return this.script.script().renews();
 	}
 
+	byte[] key() {
+		return this.keys.get(0);
+	}
+
 	ReplicaCall redirected(boolean ask) {
 		return new ReplicaCall(this.script, this.withSource, this.keys, this.arguments, ask, this.redirects + 1,
 				this.answer);
-	}
-
-	/**
-	 * Returns the timeout of a WAIT that is written now. Zero would be unlimited.
-	 * @return milliseconds, one or more
-	 */
-	long patience() {
-		long left = (this.answer.waitUntil() - System.nanoTime()) / 1_000_000;
-		return Math.max(1, Math.min(this.answer.patience().toMillis(), left));
 	}
 
 }

@@ -191,16 +191,10 @@ public final class Transports {
 		private static RedisTransport connect(RedisConnectionFactory application,
 				@Nullable RedisStandaloneConfiguration server, int database, Duration timeout, boolean mayWait) {
 			JedisClient client = new JedisClient(application, server, database, timeout);
-			JedisReplicaCalls replicaCalls;
-			try {
-				replicaCalls = mayWait
-						? new JedisReplicaCalls(JedisClient.ofSingleConnections(application, server, database, timeout))
-						: null;
-			}
-			catch (RuntimeException ex) {
-				client.close();
-				throw ex;
-			}
+			JedisReplicaCalls replicaCalls = mayWait
+					? new JedisReplicaCalls(client,
+							() -> JedisClient.ofSingleConnections(application, server, database, timeout), timeout)
+					: null;
 			return new BlockingTransport(client, timeout, replicaCalls);
 		}
 
@@ -240,7 +234,7 @@ public final class Transports {
 			LettuceConnectionFactory factory = (LettuceConnectionFactory) application;
 			LettuceClient client = new LettuceClient(factory, primary, database, timeout);
 			LettuceReplicaCalls replicaCalls = mayWait ? new LettuceReplicaCalls(client,
-					LettuceClient.withoutReconnect(factory, primary, database, timeout)) : null;
+					() -> LettuceClient.withoutReconnect(factory, primary, database, timeout), timeout) : null;
 			return new LettuceTransport(client, timeout, replicaCalls);
 		}
 
