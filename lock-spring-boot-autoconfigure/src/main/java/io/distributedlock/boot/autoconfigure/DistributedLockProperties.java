@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -504,10 +505,13 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * are configured, it is enabled by default only if distributed-lock.store is "redis"
 	 * or a URL is set.
 	 * @param prefix Prefix of all Redis keys and channels.
-	 * @param waitReplicas Number of replicas that must acknowledge an acquisition, or
-	 * "all". The acquisition fails if fewer replicas acknowledge it.
+	 * @param waitReplicas Replicas that an acquisition waits for. With "online", it waits
+	 * for the replicas that are online, and succeeds without a replica that does not
+	 * respond. With a number, it fails if fewer replicas acknowledge it. With 0, it does
+	 * not wait.
 	 * @param replicaTimeout Maximum time to wait for replicas to acknowledge an
-	 * acquisition. Must be shorter than the command timeout.
+	 * acquisition. Must be shorter than the command timeout if wait-replicas is a
+	 * positive number.
 	 * @param url URL of a standalone Redis server that is used only for locks, for
 	 * example "redis://locks.example.com:6379/0". The "rediss" scheme enables TLS. If not
 	 * set, locks use the Redis of the application.
@@ -521,11 +525,11 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * other outage until it has connected.
 	 */
 	public record Redis(@Nullable Boolean enabled, @DefaultValue("lock:") String prefix,
-			@DefaultValue("0") String waitReplicas, @DefaultValue("500ms") Duration replicaTimeout,
+			@DefaultValue("online") String waitReplicas, @DefaultValue("500ms") Duration replicaTimeout,
 			@Nullable String url, @Nullable String username, @Nullable String password, @DefaultValue Ssl ssl,
 			@DefaultValue("false") boolean startWhenUnavailable) {
 
-		private static final String ALL = "all";
+		private static final String ONLINE = "online";
 
 		/**
 		 * Checks the properties.
@@ -538,10 +542,11 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 			password = StringUtils.hasLength(password) ? password : null;
 			RedisPrefix.check("distributed-lock.redis.prefix", prefix);
 			waitReplicas = waitReplicas.trim().toLowerCase(Locale.ROOT);
-			if (!waitReplicas.equals(ALL) && !waitReplicas.matches("\\d{1,3}")) {
+			if (!waitReplicas.equals(ONLINE) && !waitReplicas.matches("\\d{1,3}")) {
 				throw new IllegalArgumentException("distributed-lock.redis.wait-replicas is '" + waitReplicas
-						+ "'. Use a number of replicas from 0 to 999, or 'all'."
-						+ " With 0, the store does not wait for replicas.");
+						+ "', which is not supported. Use 'online' (the default) to wait for the replicas that are"
+						+ " online, a number from 1 to 999 to fail an acquisition that fewer replicas acknowledge,"
+						+ " or 0 to never wait, which is fastest.");
 			}
 			Times.requirePositive("distributed-lock.redis.replica-timeout", replicaTimeout);
 		}
@@ -574,19 +579,12 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 		}
 
 		/**
-		 * Tells whether all replicas must have a grant.
-		 * @return true for {@code all}
+		 * Returns the number of replicas that must acknowledge an acquisition.
+		 * @return the number, or empty for {@code online}
 		 */
-		public boolean waitForAllReplicas() {
-			return this.waitReplicas.equals(ALL);
-		}
-
-		/**
-		 * Returns how many replicas must have a grant.
-		 * @return the number, 0 for none and for all
-		 */
-		public int replicas() {
-			return waitForAllReplicas() ? 0 : Integer.parseInt(this.waitReplicas);
+		public OptionalInt replicas() {
+			return this.waitReplicas.equals(ONLINE) ? OptionalInt.empty()
+					: OptionalInt.of(Integer.parseInt(this.waitReplicas));
 		}
 
 		// Omits the connection settings, which contain credentials.

@@ -162,7 +162,7 @@ class DistributedLockPropertiesTests {
 		assertRefused("distributed-lock.leak-detection-threshold", "-1s", "must be between 0 and 3650 days");
 		assertRefused("distributed-lock.locks.stock.leak-detection-threshold", "3651d",
 				"must be between 0 and 3650 days");
-		assertRefused("distributed-lock.redis.wait-replicas", "1000", "from 0 to 999");
+		assertRefused("distributed-lock.redis.wait-replicas", "1000", "from 1 to 999");
 	}
 
 	@Test

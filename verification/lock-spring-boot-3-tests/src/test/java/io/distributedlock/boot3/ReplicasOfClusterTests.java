@@ -22,7 +22,7 @@ class ReplicasOfClusterTests {
 	void locksAreGrantedAndReleased(String client) {
 		try (RedisClusterGroup cluster = RedisClusterGroup.start();
 				LockEngine locks = LockEngine.builder()
-					.store(RedisLockStore.builder(cluster.connections(client)).waitForAllReplicas().build())
+					.store(RedisLockStore.builder(cluster.connections(client)).waitReplicas(1).build())
 					.build()) {
 			for (int i = 0; i < 20; i++) {
 				LockRequest request = LockRequest.of("stock", i);

@@ -105,13 +105,14 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		LoadRules load = new LoadRules(this.properties, this.usage, findings);
 		Remedies remedies = new Remedies(this.properties, this.beans);
 		boolean singleInstance = "memory".equalsIgnoreCase(this.properties.store());
+		boolean fixedReplicas = this.properties.redis().replicas().isPresent();
 		names.forEach((name, settings) -> {
 			Remedies.OfLock lock = remedies.of(name, settings);
 			load.checkLoad(name, settings, lock);
 			load.checkTtl(name, settings, lock, this.pauses.longest());
 			this.properties.entryFor(name)
 				.ifPresent((entry) -> new NeedRules(name, entry, settings, lock, findings)
-					.check(servers.getOrDefault(settings.store(), List.of()), singleInstance));
+					.check(servers.getOrDefault(settings.store(), List.of()), singleInstance, fixedReplicas));
 		});
 		this.properties.locks()
 			.keySet()

@@ -37,11 +37,11 @@ final class NeedRules {
 		this.findings = findings;
 	}
 
-	void check(List<StoreServer> servers, boolean singleInstance) {
+	void check(List<StoreServer> servers, boolean singleInstance, boolean fixedReplicas) {
 		checkSettings();
 		boolean critical = this.entry.needs().critical() && !(singleInstance && "memory".equals(this.settings.store()));
 		if (critical || mustSurvive(StoreFailure.RESTART) || mustSurvive(StoreFailure.FAILOVER)) {
-			checkServers(servers);
+			checkServers(servers, fixedReplicas);
 		}
 	}
 
@@ -76,7 +76,7 @@ final class NeedRules {
 		}
 	}
 
-	private void checkServers(List<StoreServer> servers) {
+	private void checkServers(List<StoreServer> servers, boolean fixedReplicas) {
 		if ("memory".equals(this.settings.store())) {
 			notMet("The lock is stored in this JVM only, and a restart discards it.",
 					"Specify another store in " + LockNames.property(this.name, "store")
@@ -86,23 +86,33 @@ final class NeedRules {
 			this.findings.couldNotCheck("Whether store '" + this.settings.store() + "' retains lock '" + this.name
 					+ "' after a restart or failover. See docs/reference/stores.md.");
 		}
-		if (mustSurvive(StoreFailure.RESTART) && !servers.stream().allMatch(StoreServer::persistent)) {
-			notMet("The lock must survive a restart, but its server has no append-only file.",
+		if (mustSurvive(StoreFailure.RESTART) && outlivesItsHolder()
+				&& !servers.stream().allMatch(StoreServer::persistent)) {
+			notMet("The lock must survive a restart, but its key is kept after the release, and its server has no"
+					+ " append-only file.",
 					"Set appendonly yes and appendfsync always in redis.conf, or store the lock in a database.");
 		}
 		if (mustSurvive(StoreFailure.FAILOVER) && servers.stream().anyMatch((server) -> server.replicas() == 0)) {
-			notMet("The lock must survive a failover, but its server has no replica.", "Add a replica and set"
-					+ " distributed-lock.redis.wait-replicas=all, or store the lock in etcd or ZooKeeper.");
+			notMet("The lock must survive a failover, but its server has no replica.",
+					"Add a replica, or store the lock in etcd or ZooKeeper.");
 		}
 		if (this.entry.needs().critical() || mustSurvive(StoreFailure.FAILOVER)) {
 			servers.stream()
 				.filter((server) -> server.awaitedReplicas() < server.replicas())
 				.findFirst()
-				.ifPresent((server) -> this.findings.add(
-						Rule.REPLICAS_NOT_AWAITED, this.name, "An acquisition waits for " + server.awaitedReplicas()
-								+ " of " + server.replicas() + " replicas.",
-						"Set distributed-lock.redis.wait-replicas=all."));
+				.ifPresent((server) -> this.findings.add(Rule.REPLICAS_NOT_AWAITED, this.name,
+						"An acquisition waits for " + server.awaitedReplicas() + " of " + server.replicas()
+								+ " replicas.",
+						fixedReplicas ? "Set distributed-lock.redis.wait-replicas=online."
+								: "Waiting requires a Lettuce or Jedis connection factory, and a server that permits WAIT, INFO and TIME."
+										+ " The warning that the store has logged names what is missing. A custom RedisLockStore bean"
+										+ " must not call waitReplicas."));
 		}
+	}
+
+	// After a restart, only a running holder restores its lock.
+	private boolean outlivesItsHolder() {
+		return Boolean.TRUE.equals(this.settings.keep()) || !Duration.ZERO.equals(this.settings.minHold());
 	}
 
 	private boolean needsStore() {

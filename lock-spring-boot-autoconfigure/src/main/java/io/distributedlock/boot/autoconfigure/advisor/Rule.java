@@ -9,7 +9,9 @@ public enum Rule {
 
 	KEYS_EVICTED("critical", "If a held lock was evicted, two holders may have run concurrently."),
 
-	REPLICAS_NOT_AWAITED("critical", "A failover can lose a lock record, so two holders can run concurrently."),
+	REPLICAS_NOT_AWAITED("critical",
+			"A failover can lose kept keys, detached locks, and the locks of a holder that is paused or cut off."
+					+ " Two holders can then run concurrently."),
 
 	SENTINELS_DISAGREE("critical", "Instances that reach different Sentinels can hold the same lock."),
 
@@ -48,8 +50,8 @@ public enum Rule {
 			"When its memory is full, the server can evict held locks, so two holders can run concurrently."),
 
 	SERVER_RESTARTED("warning",
-			"Locks that the server had not written to disk became"
-					+ " available while their holders were still running."),
+			"Running holders restored their locks. Kept keys, detached locks, and the locks of a holder that was"
+					+ " paused or cut off were lost unless the server had written them to disk."),
 
 	NEED_NOT_MET("warning", "The lock does not meet the requirements that are declared in its 'needs' properties."),
 
@@ -57,7 +59,8 @@ public enum Rule {
 			"Additional lock names share the metrics of the name 'other', so alerts cannot distinguish them."),
 
 	NO_PERSISTENCE("info",
-			"A restart of the server loses all locks. Only fencing tokens can then stop the previous holders."),
+			"A restart of the server loses kept keys, detached locks, and the locks of a holder that is paused or"
+					+ " cut off. Running holders restore their locks."),
 
 	NEVER_CONTENDED("info",
 			"Either calls rarely overlap, or each call uses a different key and the lock protects nothing.");

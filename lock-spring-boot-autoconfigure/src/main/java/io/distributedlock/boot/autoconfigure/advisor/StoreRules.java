@@ -94,22 +94,26 @@ final class StoreRules {
 		if (servers.stream().anyMatch((server) -> !server.persistent() && server.replicas() == 0)) {
 			this.findings.add(Rule.NO_PERSISTENCE, store,
 					"The store's server has neither an append-only file nor a replica.",
-					"Set appendonly yes and appendfsync always in redis.conf, or validate the fencing token.");
+					"If the application uses kept keys or detached locks, set appendonly yes and appendfsync always"
+							+ " in redis.conf.");
 		}
 	}
 
 	private void checkEvents(String store, List<StoreServer> servers, ServerHistory.Reading before) {
 		long evicted = 0;
 		for (StoreServer server : servers) {
-			if (before.precedesStartOf(server)) {
-				evicted += server.evictedKeys();
+			boolean restarted = before.precedesStartOf(server);
+			if (restarted) {
 				this.findings.add(Rule.SERVER_RESTARTED, store,
 						"The store's server was restarted " + server.uptime().toSeconds()
 								+ "s ago, while this instance was running.",
-						"Check the server log for the cause, and 'breaches' in /actuator/locks for the"
-								+ " locks that were lost. Set appendonly yes and appendfsync always in redis.conf.");
+						"Check the server log for the cause, and 'breaches' in /actuator/locks for locks that were lost."
+								+ (server.persistent() ? "" : " To retain kept keys and detached locks, set appendonly"
+										+ " yes and appendfsync always in redis.conf."));
 			}
-			evicted += server.evictedKeys() - before.of(server).orElse(server).evictedKeys();
+			if (server.evictionPolicy() != null) {
+				evicted += server.evictedKeys() - (restarted ? 0 : before.of(server).orElse(server).evictedKeys());
+			}
 		}
 		if (evicted > 0) {
 			this.findings.add(Rule.KEYS_EVICTED, store,

@@ -18,6 +18,10 @@ import io.distributedlock.spring.event.LockBreachEvent.Cause;
  */
 record Diagnosis(Cause cause, String explanation) {
 
+	private static final String NOT_RESTORED = " A holder restores its lock only during the short pause that follows."
+			+ " That fails if its instance is paused or cut off from Redis, if the lock is detached, or if scripts"
+			+ " cannot call TIME. Check the network, and /actuator/locks/advice for pauses of this JVM.";
+
 	/**
 	 * As far as the engine knows it without the server.
 	 * @param held the time from the acquisition to the loss
@@ -66,11 +70,12 @@ record Diagnosis(Cause cause, String explanation) {
 		StoreServer then = before.of(now).orElse(null);
 		if (then == null && now.uptime().compareTo(sinceKnown.plusSeconds(1)) <= 0) {
 			return new Diagnosis(Cause.RESTART, "The server was restarted " + now.uptime().toSeconds()
-					+ "s earlier and lost the lock. Set appendonly yes and appendfsync always in redis.conf.");
+					+ "s earlier and lost the lock." + NOT_RESTORED + (now.persistent() ? ""
+							: " To retain locks on the server, set appendonly yes and appendfsync always in redis.conf."));
 		}
 		if (then == null && now.promoted()) {
-			return new Diagnosis(Cause.FAILOVER, "A replica that had not received the lock was promoted to primary."
-					+ " Set distributed-lock.redis.wait-replicas=all.");
+			return new Diagnosis(Cause.FAILOVER,
+					"A replica that had not received the lock was promoted to primary." + NOT_RESTORED);
 		}
 		if (then == null) {
 			return new Diagnosis(Cause.UNKNOWN,
@@ -83,14 +88,14 @@ record Diagnosis(Cause cause, String explanation) {
 			return new Diagnosis(Cause.FLUSH, "FLUSHALL or FLUSHDB was executed" + within
 					+ ". Deny these commands to the users of the server with ACL SETUSER <user> -flushall -flushdb.");
 		}
-		if (now.evictedKeys() > then.evictedKeys()) {
+		if (now.evictionPolicy() != null && now.evictedKeys() > then.evictedKeys()) {
 			return new Diagnosis(Cause.EVICTION,
 					"The server's memory was full, and it evicted " + (now.evictedKeys() - then.evictedKeys()) + " keys"
 							+ within
 							+ ". Run CONFIG SET maxmemory-policy noeviction, or use a dedicated server for locks.");
 		}
 		return new Diagnosis(Cause.DELETED,
-				"The server had no restart, failover, flush or eviction" + within
+				"The server had no restart, failover, flush or eviction of locks" + within
 						+ ", so the lock's key was deleted or the server's clock jumped forward."
 						+ " Check for jobs that delete keys by pattern.");
 	}

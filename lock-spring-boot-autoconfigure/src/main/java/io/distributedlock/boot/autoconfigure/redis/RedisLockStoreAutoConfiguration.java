@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.redis;
 
+import java.time.Duration;
 import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
@@ -78,6 +79,12 @@ public final class RedisLockStoreAutoConfiguration {
 	}
 
 	@Bean
+	static CacheClearingCheck distributedLockCacheClearingCheck(ConfigurableListableBeanFactory beanFactory,
+			DistributedLockProperties properties) {
+		return new CacheClearingCheck(beanFactory, properties);
+	}
+
+	@Bean
 	@Lazy
 	DedicatedRedis distributedLockDedicatedRedis(DistributedLockProperties properties) {
 		return new DedicatedRedis(properties);
@@ -89,7 +96,7 @@ public final class RedisLockStoreAutoConfiguration {
 	@ConditionalOnMissingBean
 	RedisLockStore redisLockStore(@LockRedisConnectionFactory ObjectProvider<RedisConnectionFactory> marked,
 			ObjectProvider<RedisConnectionFactory> all, DedicatedRedis dedicated, ObjectProvider<SslBundles> sslBundles,
-			DistributedLockProperties properties, LockInstanceId instanceId,
+			DistributedLockProperties properties, LockInstanceId instanceId, CacheClearingCheck caches,
 			ConfigurableListableBeanFactory beanFactory) {
 		RedisConnectionFactory bean = marked.getIfAvailable();
 		if (dedicated.isConfigured()) {
@@ -97,7 +104,7 @@ public final class RedisLockStoreAutoConfiguration {
 				return start(
 						dedicated.hasCredentialsInUrl() ? ConnectionSource.URL_WITH_CREDENTIALS : ConnectionSource.URL,
 						dedicated.connectionFactory(sslBundles.getIfAvailable(), beanFactory.getBeanClassLoader()),
-						properties, instanceId);
+						properties, instanceId, caches);
 			}
 			// Not an error, because an application can read these names for its bean.
 			logger.warn("Locks use the @LockRedisConnectionFactory bean, so distributed-lock.redis.url, .username,"
@@ -108,11 +115,12 @@ public final class RedisLockStoreAutoConfiguration {
 		StoreClients.register(beanFactory, "redisLockStore", RedisConnectionFactory.class,
 				LockRedisConnectionFactory.class);
 		return start((bean != null) ? ConnectionSource.BEAN : ConnectionSource.APPLICATION, factory, properties,
-				instanceId);
+				instanceId, caches);
 	}
 
 	private static RedisLockStore start(ConnectionSource source, RedisConnectionFactory connectionFactory,
-			DistributedLockProperties properties, LockInstanceId instanceId) {
+			DistributedLockProperties properties, LockInstanceId instanceId, CacheClearingCheck caches) {
+		caches.setLockConnection(source, connectionFactory);
 		return source.start(() -> {
 			RedisLockStore.Builder builder = RedisLockStore.builder(connectionFactory)
 				.prefix(properties.redis().prefix())
@@ -120,13 +128,19 @@ public final class RedisLockStoreAutoConfiguration {
 				.reservation(properties.reservation())
 				.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
 				.commandTimeout(properties.commandTimeout())
-				.waitReplicas(properties.redis().replicas())
-				.replicaTimeout(properties.redis().replicaTimeout());
-			if (properties.redis().waitForAllReplicas()) {
-				builder.waitForAllReplicas();
-			}
+				.replicaTimeout(replicaTimeout(properties));
+			properties.redis().replicas().ifPresent(builder::waitReplicas);
 			return builder;
 		}, properties.redis().startWhenUnavailable());
+	}
+
+	// An application with a short command timeout must start without replica settings.
+	private static Duration replicaTimeout(DistributedLockProperties properties) {
+		Duration configured = properties.redis().replicaTimeout();
+		if (properties.redis().replicas().isPresent() || configured.compareTo(properties.commandTimeout()) < 0) {
+			return configured;
+		}
+		return Duration.ofMillis(Math.max(1, properties.commandTimeout().toMillis() / 2));
 	}
 
 	private static RedisConnectionFactory applicationFactory(ObjectProvider<RedisConnectionFactory> all) {
@@ -151,6 +165,9 @@ public final class RedisLockStoreAutoConfiguration {
 			hints.resources().registerPattern("io/distributedlock/store/redis/*.lua");
 			if (ClassUtils.isPresent("redis.clients.jedis.Jedis", classLoader)) {
 				hints.proxies().registerJdkProxy(TypeReference.of(JEDIS_SETTINGS));
+			}
+			if (CacheClearingCheck.isCacheSupportPresent(classLoader)) {
+				CacheClearing.registerHints(hints.reflection());
 			}
 		}
 

@@ -147,12 +147,10 @@ class RedisLockStoreAutoConfigurationTests {
 		});
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "1", "all" })
-	void aLockThatTooFewReplicasHaveCannotBeTaken(String replicas) {
+	@Test
+	void aLockThatTooFewReplicasHaveCannotBeTaken() {
 		this.runner
-			.withPropertyValues("distributed-lock.redis.wait-replicas=" + replicas,
-					"distributed-lock.redis.replica-timeout=50ms")
+			.withPropertyValues("distributed-lock.redis.wait-replicas=1", "distributed-lock.redis.replica-timeout=50ms")
 			.run((context) -> {
 				LockTemplate locks = context.getBean(LockTemplate.class);
 				assertThatExceptionOfType(LockStoreException.class)
@@ -160,13 +158,34 @@ class RedisLockStoreAutoConfigurationTests {
 			});
 	}
 
-	@Test
-	void unusableReplicaSettingsAreErrorsThatNameTheProperty() {
-		this.runner.withPropertyValues("distributed-lock.redis.wait-replicas=some")
+	@ParameterizedTest
+	@ValueSource(strings = { "redis.wait-replicas=online", "redis.wait-replicas=0", "redis.replica-timeout=1h" })
+	void locksWorkWithoutReplicasUnlessANumberIsRequired(String property) {
+		this.runner.withPropertyValues("distributed-lock." + property)
+			.run((context) -> assertThat(
+					context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", 1)).release())
+				.isTrue());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "400ms", "500ms" })
+	void commandTimeoutNeedNotExceedTheReplicaTimeoutByDefault(String timeout) {
+		this.runner.withPropertyValues("distributed-lock.command-timeout=" + timeout)
+			.run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "all", "some" })
+	void unsupportedWaitReplicasFailsStartupWithTheChoices(String value) {
+		this.runner.withPropertyValues("distributed-lock.redis.wait-replicas=" + value)
 			.run((context) -> assertThat(
 					NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()).getMessage())
-				.isEqualTo("distributed-lock.redis.wait-replicas is 'some'. Use a number of replicas from 0 to 999,"
-						+ " or 'all'. With 0, the store does not wait for replicas."));
+				.contains("distributed-lock.redis.wait-replicas is '" + value + "'", "'online' (the default)",
+						"a number from 1 to 999", "0 to never wait"));
+	}
+
+	@Test
+	void unusableReplicaSettingsAreErrorsThatNameTheProperty() {
 		this.runner
 			.withPropertyValues("distributed-lock.redis.wait-replicas=1", "distributed-lock.redis.replica-timeout=20s")
 			.run((context) -> assertThat(FailureAnalyses.of(context.getStartupFailure()).getDescription())
@@ -257,15 +276,30 @@ class RedisLockStoreAutoConfigurationTests {
 	}
 
 	@Test
-	void adviceOfTheStoreIsLogged(CapturedOutput output) {
+	void serverThatCanEvictAnyKeyFailsStartupUntilItsPolicyIsChanged() {
 		redis.command("CONFIG", "SET", "maxmemory", "100mb");
+		redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+		try {
+			this.runner.run((context) -> assertThat(context).getFailure()
+				.hasStackTraceContaining("allkeys-lru")
+				.hasStackTraceContaining("volatile-lru"));
+			redis.command("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+			this.runner.run((context) -> assertThat(context).hasNotFailed());
+		}
+		finally {
+			redis.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
+			redis.command("CONFIG", "SET", "maxmemory", "0");
+		}
+	}
+
+	@Test
+	void adviceOfTheStoreIsLogged(CapturedOutput output) {
 		redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
 		try {
 			this.runner.run((context) -> assertThat(context).hasNotFailed());
 		}
 		finally {
 			redis.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
-			redis.command("CONFIG", "SET", "maxmemory", "0");
 		}
 		assertThat(output).contains("Redis lock store: ").contains("allkeys-lru");
 	}

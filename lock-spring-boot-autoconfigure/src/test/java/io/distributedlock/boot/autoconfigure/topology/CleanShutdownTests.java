@@ -52,7 +52,7 @@ class CleanShutdownTests {
 				warnings.addAll(warningsAtShutdown(client, application));
 				if (topology != RedisTopology.REDLOCK) {
 					warnings.addAll(warningsAtShutdown(client + " with wait-replicas",
-							application.withPropertyValues("distributed-lock.redis.wait-replicas=all")));
+							application.withPropertyValues("distributed-lock.redis.wait-replicas=1")));
 				}
 			}
 		}

@@ -54,7 +54,7 @@ class DocumentedRedisUserTests {
 			if (topology != RedisTopology.REDLOCK) {
 				permit(servers, WAIT_REPLICAS);
 				RedisTopology.CLIENTS.forEach((client) -> verify(topology, servers,
-						application(servers, client).withPropertyValues("distributed-lock.redis.wait-replicas=all")));
+						application(servers, client).withPropertyValues("distributed-lock.redis.wait-replicas=1")));
 			}
 		}
 	}

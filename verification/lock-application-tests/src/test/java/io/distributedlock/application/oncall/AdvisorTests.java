@@ -38,10 +38,10 @@ class AdvisorTests {
 	static void start() {
 		redis = RedisServerProcess.start();
 		shop = new Instance(redis.port(), LOCKS + "hourly.min-hold=61m", LOCKS + "hourly.max-hold=2h",
-				LOCKS + "often.min-hold=15m", LOCKS + "money.needs.critical=true",
-				LOCKS + "money.needs.survive=restart,failover", LOCKS + "money.needs.max-wait=200ms",
-				LOCKS + "money.on-outage=local", LOCKS + "money.renew=false", LOCKS + "mail.needs.survive=outage",
-				"distributed-lock.metrics.max-names=20");
+				LOCKS + "often.min-hold=15m", LOCKS + "often.needs.survive=restart",
+				LOCKS + "money.needs.critical=true", LOCKS + "money.needs.survive=restart,failover",
+				LOCKS + "money.needs.max-wait=200ms", LOCKS + "money.on-outage=local", LOCKS + "money.renew=false",
+				LOCKS + "mail.needs.survive=outage", "distributed-lock.metrics.max-names=20");
 	}
 
 	@AfterAll
@@ -140,17 +140,38 @@ class AdvisorTests {
 		shop.hold(LockRequest.of("mail")).close();
 		assertThat(shop.findings("NO_PERSISTENCE")).contains("appendonly yes");
 		assertThat(shop.findings("NEED_NOT_MET")).contains("money.on-outage=fail", "money.renew=true",
-				"money.wait-time=200ms", "survive a restart", "survive a failover", "mail.on-outage=local");
+				"money.wait-time=200ms", "survive a failover", "mail.on-outage=local");
+	}
+
+	@Test
+	void onlyAKeptKeyNeedsPersistenceToSurviveARestart() {
+		shop.hold(LockRequest.of("money")).close();
+		assertThat(shop.json("locks/advice", "findings[?(@.subject == 'money')].seen")).contains("survive a failover")
+			.doesNotContain("survive a restart");
+		assertThat(shop.json("locks/advice", "findings[?(@.subject == 'often')].seen")).contains("survive a restart");
+	}
+
+	@Test
+	void settingThatIsInEffectIsNotAdvisedIfWaitIsForbidden() {
+		try (RedisGroup group = RedisGroup.start(1)) {
+			RedisServerProcess primary = group.servers().get(0);
+			primary.command("ACL", "SETUSER", "default", "-wait");
+			try (Instance bank = new Instance(primary.port(), LOCKS + "hourly.needs.critical=true")) {
+				assertThat(bank.findings("REPLICAS_NOT_AWAITED")).contains("permits WAIT")
+					.doesNotContain("wait-replicas");
+			}
+		}
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "0, true", "all, false" })
+	@CsvSource({ "0, true", "1, false", "online, false" })
 	void replicasMustBeAwaitedWhereALockIsCritical(String awaited, boolean found) {
 		try (RedisGroup group = RedisGroup.start(1);
 				Instance bank = new Instance(group.servers().get(0).port(), LOCKS + "hourly.needs.critical=true",
 						"distributed-lock.redis.wait-replicas=" + awaited)) {
 			assertThat(bank.findings("REPLICAS_NOT_AWAITED").contains("hourly")).isEqualTo(found);
 			assertThat(bank.findings("REPLICAS_NOT_AWAITED")).doesNotContain("often");
+			assertThat(bank.findings("REPLICAS_NOT_AWAITED").contains("wait-replicas=online")).isEqualTo(found);
 		}
 	}
 

@@ -7,11 +7,13 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.spring.event.LockBreachEvent;
 import io.distributedlock.spring.event.LockBreachEvent.Cause;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +33,9 @@ import static org.awaitility.Awaitility.await;
 class BreachTests {
 
 	private static final LockRequest STOCK = LockRequest.of("stock", 42).withTtl(Duration.ofSeconds(6));
+
+	/** Does not expire while its holder is cut off. */
+	private static final LockRequest LONG_STOCK = STOCK.withTtl(Duration.ofSeconds(30));
 
 	private final RedisServerProcess redis = RedisServerProcess.start();
 
@@ -91,12 +96,54 @@ class BreachTests {
 
 	@Test
 	void aRestartIsToldAsOne() {
-		try (Instance instance = new Instance(this.redis.port())) {
-			hold(instance, STOCK);
+		try (TcpProxy network = new TcpProxy(this.redis.port());
+				Instance instance = new Instance(network.port());
+				Instance other = new Instance(this.redis.port())) {
+			hold(instance, LONG_STOCK);
+			network.disconnect();
 			this.redis.kill();
 			this.redis.restart();
-			assertThat(reportOf(instance, Cause.RESTART).otherHolders()).isEmpty();
+			takeOver(other);
+			network.restore();
+			assertThat(reportOf(instance, Cause.RESTART).explanation()).contains("cut off", "appendonly");
 			assertThat(instance.findings("SERVER_RESTARTED")).contains("appendonly");
+		}
+	}
+
+	private static void takeOver(Instance other) {
+		await().atMost(Duration.ofSeconds(20))
+			.ignoreException(LockStoreException.class)
+			.until(() -> other.hold(LONG_STOCK).isHeld());
+	}
+
+	@Test
+	void persistenceIsNotAdvisedAfterTheRestartOfAPersistentServer() {
+		try (RedisServerProcess durable = RedisServerProcess.start("--appendonly", "yes");
+				Instance instance = new Instance(durable.port())) {
+			Lease lease = hold(instance, LONG_STOCK);
+			durable.kill();
+			durable.restart();
+			await().atMost(Duration.ofSeconds(20)).until(() -> !instance.findings("SERVER_RESTARTED").isEmpty());
+			assertThat(instance.findings("SERVER_RESTARTED")).doesNotContain("appendonly");
+			assertThat(lease.release()).isTrue();
+			assertThat(instance.bean(Instance.Heard.class).breaches).isEmpty();
+		}
+	}
+
+	@Test
+	void evictionsOfAProtectedServerAreNeitherAFindingNorTheCauseOfALoss() {
+		this.redis.command("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+		this.redis.command("CONFIG", "SET", "maxmemory", "100mb");
+		try (Instance instance = new Instance(this.redis.port())) {
+			Lease lease = hold(instance, LONG_STOCK);
+			this.redis.command("SET", "cached", "page", "EX", "600");
+			this.redis.command("CONFIG", "SET", "maxmemory", "1");
+			await().until(() -> this.redis.command("EXISTS", "cached").matches(":?0"));
+			this.redis.command("CONFIG", "SET", "maxmemory", "100mb");
+			assertThat(instance.findings("KEYS_EVICTED") + instance.findings("EVICTION_POLICY")).isEmpty();
+			this.redis.command("EVAL", "return redis.call('DEL', unpack(redis.call('KEYS', 'lock:*')))", "0");
+			assertThat(lease.release()).isFalse();
+			reportOf(instance, Cause.DELETED);
 		}
 	}
 
@@ -115,7 +162,7 @@ class BreachTests {
 		this.redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
 		this.redis.command("CONFIG", "SET", "maxmemory", "1");
 		await().until(() -> this.redis.command("DBSIZE").matches(":?0"));
-		this.redis.command("CONFIG", "SET", "maxmemory", "0");
+		this.redis.command("CONFIG", "SET", "maxmemory", "100mb");
 	}
 
 	@Test
@@ -123,7 +170,10 @@ class BreachTests {
 		this.redis.command("SET", "cached", "page");
 		evictAll();
 		this.redis.command("FLUSHALL");
+		this.redis.command("CONFIG", "SET", "maxmemory", "0");
 		try (Instance instance = new Instance(this.redis.port())) {
+			// With a limit, this policy would have failed the startup.
+			this.redis.command("CONFIG", "SET", "maxmemory", "100mb");
 			Lease lease = hold(instance, LockRequest.of("account", "DE-4711"));
 			this.redis.command("EVAL", "return redis.call('DEL', unpack(redis.call('KEYS', '*DE-4711')))", "0");
 			assertThat(lease.release()).isFalse();
@@ -136,18 +186,24 @@ class BreachTests {
 	@Test
 	void aReplicaThatTookOverWithoutTheLockIsToldAsOne() {
 		try (RedisServerProcess replica = RedisServerProcess.start();
-				Instance instance = new Instance(this.redis.port())) {
+				TcpProxy network = new TcpProxy(this.redis.port());
+				Instance instance = new Instance(network.port());
+				Instance other = new Instance(this.redis.port())) {
 			this.redis.command("CONFIG", "SET", "repl-diskless-sync-delay", "0");
 			replica.command("REPLICAOF", "127.0.0.1", String.valueOf(this.redis.port()));
 			RedisGroup.awaitFollowers(this.redis, 1);
 			replica.command("REPLICAOF", "NO", "ONE");
 			// A server that is as young as the lock would be taken for a restarted one.
 			await().until(() -> !replica.command("INFO", "server").matches("(?s).*uptime_in_seconds:[0-2]\\s.*"));
-			hold(instance, STOCK);
+			hold(instance, LONG_STOCK);
+			network.disconnect();
 			this.redis.kill();
 			// As with a managed service: the address stays, and leads to the other one.
 			replica.command("CONFIG", "SET", "port", String.valueOf(this.redis.port()));
-			assertThat(reportOf(instance, Cause.FAILOVER).explanation()).contains("wait-replicas=all");
+			takeOver(other);
+			network.restore();
+			assertThat(reportOf(instance, Cause.FAILOVER).explanation()).contains("cut off")
+				.doesNotContain("wait-replicas");
 		}
 	}
 

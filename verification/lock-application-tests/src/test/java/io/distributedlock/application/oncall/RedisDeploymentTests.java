@@ -25,8 +25,7 @@ class RedisDeploymentTests {
 	@Test
 	void missingReplicaIsNamedWithoutTheKey() {
 		try (RedisGroup redis = RedisGroup.start(1);
-				Instance shop = new Instance(redis.servers().get(0).port(),
-						"distributed-lock.redis.wait-replicas=all")) {
+				Instance shop = new Instance(redis.servers().get(0).port(), "distributed-lock.redis.wait-replicas=1")) {
 			redis.servers().get(1).kill();
 			assertThatExceptionOfType(LockStoreException.class)
 				.isThrownBy(() -> shop.hold(LockRequest.of("account", "secret").withWaitTime(Duration.ZERO)));

@@ -1,0 +1,125 @@
+package io.distributedlock.boot.autoconfigure.redis;
+
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockInspector;
+import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.store.redis.startup.Transports;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.PatternMatchUtils;
+
+/**
+ * Fails startup if clearing a Redis cache would delete the locks. The check runs in the
+ * first lifecycle phase, when the annotated locks are known and no request is served yet.
+ */
+final class CacheClearingCheck implements SmartLifecycle {
+
+	private static final String STORE = "redis";
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private final DistributedLockProperties properties;
+
+	private volatile @Nullable LockConnection locks;
+
+	CacheClearingCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties) {
+		this.beans = beans;
+		this.properties = properties;
+	}
+
+	static boolean isCacheSupportPresent(@Nullable ClassLoader classLoader) {
+		return ClassUtils.isPresent("org.springframework.cache.transaction.TransactionAwareCacheDecorator", classLoader)
+				&& ClassUtils.isPresent("org.springframework.data.redis.cache.RedisCacheManager", classLoader);
+	}
+
+	void setLockConnection(ConnectionSource source, RedisConnectionFactory factory) {
+		this.locks = new LockConnection(source, factory);
+	}
+
+	@Override
+	public void start() {
+		LockConnection locks = this.locks;
+		if (locks == null || !isCacheSupportPresent(this.beans.getBeanClassLoader()) || !isStoreUsed()) {
+			return;
+		}
+		for (CacheClearing clearing : CacheClearing.findAll(this.beans)) {
+			if (matchesAllLocks(clearing.pattern()) && locks.sharesDatabaseWith(clearing.connectionFactory())) {
+				throw failure(clearing, locks.source());
+			}
+		}
+	}
+
+	// The store also exists if the application has Redis only for its caches.
+	private boolean isStoreUsed() {
+		LockInspector inspector = this.beans.getBeanProvider(LockInspector.class).getIfUnique();
+		if (inspector == null) {
+			return false;
+		}
+		return inspector.stores().indexOf(STORE) == 0
+				|| this.properties.locks().values().stream().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.store()))
+				|| inspector.settingsInForce().values().stream().anyMatch((lock) -> STORE.equals(lock.store()));
+	}
+
+	private boolean matchesAllLocks(String pattern) {
+		return pattern.endsWith("*") && PatternMatchUtils.simpleMatch(pattern, this.properties.redis().prefix());
+	}
+
+	private LockStoreSetupException failure(CacheClearing clearing, ConnectionSource source) {
+		String cache = (clearing.cache() != null) ? "the cache '" + clearing.cache() + "'" : "a cache";
+		String prefixes = clearing.pattern().equals("*")
+				? "Enable cache key prefixes: remove spring.cache.redis.use-key-prefix=false, disableKeyPrefix(), or"
+						+ " the computePrefixWith(...) that returns an empty prefix."
+				: "Change the key prefix of the cache, so that '" + this.properties.redis().prefix()
+						+ "' does not start with it.";
+		String location = (source == ConnectionSource.BEAN) ? "in the @LockRedisConnectionFactory bean"
+				: "with " + DedicatedRedis.URL + "=redis://host:port/database";
+		return new LockStoreSetupException(
+				"Clearing " + cache + " of the cache manager '" + clearing.manager() + "' would delete all locks, so"
+						+ " two callers could hold the same lock. The cache uses the Redis database of the locks, and"
+						+ " clearing it deletes all keys that match '" + clearing.pattern() + "'.",
+				prefixes + " Alternatively, create the cache manager with a connection factory for another database"
+						+ " or server, or move the locks to one " + location
+						+ ". Stop all instances before you move the locks.");
+	}
+
+	@Override
+	public void stop() {
+	}
+
+	@Override
+	public boolean isRunning() {
+		return false;
+	}
+
+	@Override
+	public int getPhase() {
+		return Integer.MIN_VALUE;
+	}
+
+	private record LockConnection(ConnectionSource source, RedisConnectionFactory factory) {
+
+		// Compares the configurations, because Redis may be unavailable at startup.
+		boolean sharesDatabaseWith(RedisConnectionFactory other) {
+			return this.factory == other || (Transports.database(this.factory) == Transports.database(other)
+					&& servers(this.factory).equals(servers(other)));
+		}
+
+		private static Set<String> servers(RedisConnectionFactory factory) {
+			return Stream.of(Transports.address(factory).split("[, ]"))
+				.map((server) -> server.contains(":") ? server.toLowerCase(Locale.ROOT) : server)
+				.map((server) -> server.replaceFirst("^localhost:", "127.0.0.1:"))
+				.collect(Collectors.toSet());
+		}
+
+	}
+
+}
