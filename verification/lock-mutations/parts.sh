@@ -1,7 +1,7 @@
 # The code and the tests of each part, for .ci/steps/mutations.sh. Java code is a class, or Class.method with a regular
 # expression for the method. A survivor runs every test that covers it, so list only fast and deterministic tests.
 
-readonly PARTS=(engine handoff spring redlock rows transactions sql lua lua-queues lua-redlock)
+readonly PARTS=(engine handoff spring redlock rows transactions sql lua lua-queues lua-redlock lua-recovery lua-eviction)
 readonly JDBC=lock-stores/lock-store-jdbc MARIADB=verification/lock-store-jdbc-mariadb
 
 part_engine() {
@@ -61,7 +61,7 @@ part_sql() {
 }
 
 part_lua() {
-  local code=({part-lease-plain,lease,part-renew-plain,renew,extend,exchange,part-tokens,part-record}.lua)
+  local code=({part-lease-start,part-lease-plain,lease,part-renew-plain,renew,extend,exchange,part-tokens,part-record}.lua)
   local tests=(ExclusiveScriptTests)
   mutate_lua
 }
@@ -75,5 +75,17 @@ part_lua-queues() {
 part_lua-redlock() {
   local code=({raise,verify,restore}.lua)
   local tests=(RedlockScriptTests)
+  mutate_lua
+}
+
+part_lua-recovery() {
+  local code=({part-server,part-guard,part-held,check,recover}.lua)
+  local tests=(RecoveryScriptTests)
+  mutate_lua
+}
+
+part_lua-eviction() {
+  local code=(copies.lua 'part-next.lua:keep_record')
+  local tests=(EvictionScriptTests)
   mutate_lua
 }

@@ -15,7 +15,8 @@
  *   1. The lock never has two holders, and no holder is told that it lost the lock.
  *   2. No check succeeds after another instance has acquired the lock, even if that instance has released it since.
  *   3. Tokens increase. With SKEW, the new primary's clock is far behind, and tokens exceed those of the confirmed holders.
- *   4. When all instances have met the primary and repeated their releases, no released lock has a record.
+ *   4. When all instances have met the primary and repeated their releases, no released lock has a record. With
+ *      UNNOTICED, that includes a forced release of which the holder was not notified before the primary changed.
  *   5. A flush starts no full pause, and the records that it removed from their holders are not restored on that primary.
  *
  * SENTINEL selects a separate model with a clock, which is described at the end of this file.
@@ -24,8 +25,8 @@
  *   BUG_NOPAUSE        a new id starts no pause
  *   BUG_NOSHORT        a starting instance starts no pause
  *   BUG_NOPAUSEMARK    the pause does not move the mark ahead of the clock, so a recent verification bypasses it
- *   BUG_CACHE          a recent verification remains valid on a new connection
- *   BUG_BUCKET         an id that was learned from another bucket counts as known
+ *   BUG_CACHE          a recent verification remains valid on a new primary, although that lacks the script
+ *   BUG_BUCKET         an id from another bucket is adopted without the end of its pause
  *   BUG_FLUSHPAUSE     a missing server key always starts a pause
  *   BUG_LENGTHEN       an instance that already knows the id lengthens a short pause
  *   BUG_AFTERPAUSE     a record is restored after the pause
@@ -36,8 +37,7 @@
  *   BUG_NODEADLINE     a restoration is executed after its deadline
  *   BUG_NOREPEAT       a release is not repeated after a concurrent restoration
  *   BUG_NOREPLAY       a release is not repeated on a new primary
- *   BUG_FORCEINPAUSE   a forced release does not wait for the end of the pause
- *   BUG_NOFORCEREPLAY  a forced release is not repeated on a new primary
+ *   BUG_FORCEINPAUSE   a forced release is executed during the pause
  */
 #ifndef PROP
 #define PROP 1
@@ -161,10 +161,10 @@ hidden byte k;
 #else
 #define MAY_FORCE (pause == NONE)
 #endif
-#ifdef BUG_NOFORCEREPLAY
-#define FORCE_REPLAY_DUE false
+#ifdef UNNOTICED
+#define FORCE_STANDS true
 #else
-#define FORCE_REPLAY_DUE (forced && releasedOn[OPERATOR] != known[OPERATOR])
+#define FORCE_STANDS (releasedOn[OPERATOR] == id)
 #endif
 
 /* The server's part of a verification. The instance learns the id only from the reply. */
@@ -255,6 +255,10 @@ end:
        repeat[i] = (inFlight[i] != 0)
 #endif
      }
+  :: d_step {  /* the holder is notified of a forced release */
+       forced == i + 1 && state[i] == HOLDING ->
+       state[i] = RELEASED; confirmedOn[i] = 0; releasedOn[i] = releasedOn[OPERATOR]; repeat[i] = (inFlight[i] != 0)
+     }
   :: d_step { repeat[i] && DEADLINE_PASSED(i) -> release(i); repeat[i] = false }
   :: d_step { REPLAY_DUE(i) -> release(i) }
   :: d_step { record == i + 1 && state[i] != HOLDING -> record = 0 }  /* a record without a holder expires */
@@ -272,13 +276,6 @@ end:
        !forced -> visit(OPERATOR);
        if
        :: record && MAY_FORCE -> forced = record; revoked[record - 1] = true; record = 0; releasedOn[OPERATOR] = id
-       :: else
-       fi
-     }
-  :: d_step {
-       FORCE_REPLAY_DUE -> visit(OPERATOR);
-       if
-       :: pause == NONE -> releasedOn[OPERATOR] = id; if :: record == forced -> record = 0 :: else fi
        :: else
        fi
      }
@@ -317,8 +314,8 @@ end:
      }
 #endif
   :: d_step {
-       PROP == 4 && record && pause == NONE && ALL(SETTLED) && (!forced || known[OPERATOR] == id) && !FORCE_REPLAY_DUE ->
-       assert(state[record - 1] != RELEASED && record != forced)
+       PROP == 4 && record && pause == NONE && ALL(SETTLED) ->
+       assert(state[record - 1] != RELEASED && !(record == forced && FORCE_STANDS))
      }
   od
 }
@@ -330,22 +327,17 @@ end:
  *
  * The former primary has lost its replica, so the instance acquires there only for VALID ticks after it sent a query that a
  * majority of the Sentinels answered with that primary. A majority can still name it for LAG ticks after the promotion. The
- * new primary's pause starts at any time after the promotion. A holder reaches the new primary at most REACH ticks after
- * both its acquisition and the end of the lag.
- *   1. No acquisition succeeds on the former primary once the new primary has ended its pause.
- *   2. A lock that was acquired on the former primary is restored before the end of the pause.
+ * new primary's pause starts at any time after the promotion. No acquisition may succeed on the former primary once
+ * that pause has ended.
  *
  * Injected bugs: BUG_NOCONFIRM (the Sentinels are not queried), BUG_FROMREPLY (the validity starts with the reply).
  */
 #define PAUSE 6
 #ifndef VALID
-#define VALID 3
+#define VALID 5
 #endif
 #ifndef LAG
 #define LAG 1
-#endif
-#ifndef REACH
-#define REACH 2
 #endif
 
 #ifdef BUG_NOCONFIRM
@@ -357,8 +349,8 @@ end:
 #define OPEN (paused && pause == 0)
 #define COUNT_DOWN(t) t = (t > 0 -> t - 1 : 0)
 
-bool promoted, paused, replying, unrestored;
-byte lag, pause, valid, replyValid, reach;  /* remaining ticks */
+bool promoted, paused, replying;
+byte lag, pause, valid, replyValid;  /* remaining ticks */
 
 init {
   do
@@ -372,13 +364,8 @@ init {
 #endif
        valid = replyValid; replyValid = 0
      }
-  :: d_step { CONFIRMED && !unrestored -> assert(PROP != 1 || !OPEN); unrestored = true; reach = REACH }
-  :: d_step { unrestored && paused -> assert(PROP != 2 || !OPEN); unrestored = false; reach = 0 }
-  :: d_step {
-       !unrestored || NAMES_FORMER || reach > 0 ->
-       if :: !NAMES_FORMER -> COUNT_DOWN(reach) :: else fi;
-       COUNT_DOWN(lag); COUNT_DOWN(pause); COUNT_DOWN(valid); COUNT_DOWN(replyValid)
-     }
+  :: d_step { CONFIRMED -> assert(!OPEN) }
+  :: d_step { COUNT_DOWN(lag); COUNT_DOWN(pause); COUNT_DOWN(valid); COUNT_DOWN(replyValid) }
   od
 }
 

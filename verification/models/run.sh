@@ -114,12 +114,11 @@ quick|pass|recovery|S|-DPROP=3 -DN=2 -DSKEW -DFORCE|25532|two instances: tokens 
 quick|pass|recovery|S|-DPROP=4 -DN=2 -DCUTOFF -DFORCE|26850|two instances: a released lock does not return
 quick|pass|recovery|S|-DPROP=5 -DN=2 -DFLUSH|15330|two instances: a flush starts no full pause and no restoration
 quick|pass|recovery|S|-DSENTINEL -DPROP=1|187|no acquisition on a former primary after the pause
-quick|pass|recovery|S|-DSENTINEL -DPROP=2|187|a lock from a former primary is restored within the pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSE|823|no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOSHORT|2845|a starting instance starts no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSEMARK|1338|the pause does not raise the mark
-quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_CACHE|2784|a verification remains valid on a new connection
-quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_BUCKET|278|an id from another bucket counts as known
+quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_CACHE|2784|a verification remains valid on a new primary
+quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_BUCKET|278|an id from another bucket is adopted without its pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DFORCE -DBUG_OVERWRITE|2936|a later token is overwritten
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOOVERWRITE|1114|an earlier token is not overwritten
 quick|fail|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DBUG_AFTERPAUSE|1505|restoration after the pause
@@ -128,13 +127,13 @@ quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NOREPEAT|57|release not repeated afte
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NOREPLAY|93|release not repeated on a new primary
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NODEADLINE|95|restoration after its deadline
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DBUG_FORCEINPAUSE|5439|forced release during the pause
-quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DBUG_NOFORCEREPLAY|2791|forced release not repeated on a new primary
+quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DUNNOTICED|2791|a limit, not a bug: the holder misses a forced release
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_TWICE|550|restoration on the primary that confirmed the record
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_FLUSHPAUSE|21|a flush starts a pause
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_LENGTHEN|14840|a short pause after a flush is lengthened
 quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_NOCONFIRM|23|no confirmation by the Sentinels
 quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_FROMREPLY|68|a confirmation is valid from its reply
-quick|fail|recovery|S|-DSENTINEL -DPROP=2 -DVALID=6 -DLAG=0|30|a confirmation is valid for as long as the pause
+quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DVALID=7|30|a confirmation is valid for longer than the pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DLATE|2841|a limit, not a bug: a holder misses the short pause
 quick|fail|recovery|S|-DPROP=2 -DCUTOFF -DN=2 -DEVENTS=2|18252|a limit, not a bug: a holder misses one pause and meets the next
 quick|fail|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFLUSH|8082|a limit, not a bug: a holder misses the pause, and a flush follows

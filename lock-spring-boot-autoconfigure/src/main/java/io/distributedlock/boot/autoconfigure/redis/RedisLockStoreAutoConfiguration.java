@@ -1,6 +1,5 @@
 package io.distributedlock.boot.autoconfigure.redis;
 
-import java.time.Duration;
 import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
@@ -128,19 +127,10 @@ public final class RedisLockStoreAutoConfiguration {
 				.reservation(properties.reservation())
 				.queueEntryTtl(properties.recheck().multipliedBy(RE_CHECKS_OF_QUEUE_ENTRY))
 				.commandTimeout(properties.commandTimeout())
-				.replicaTimeout(replicaTimeout(properties));
+				.replicaTimeout(properties.redis().replicaTimeout());
 			properties.redis().replicas().ifPresent(builder::waitReplicas);
 			return builder;
 		}, properties.redis().startWhenUnavailable());
-	}
-
-	// An application with a short command timeout must start without replica settings.
-	private static Duration replicaTimeout(DistributedLockProperties properties) {
-		Duration configured = properties.redis().replicaTimeout();
-		if (properties.redis().replicas().isPresent() || configured.compareTo(properties.commandTimeout()) < 0) {
-			return configured;
-		}
-		return Duration.ofMillis(Math.max(1, properties.commandTimeout().toMillis() / 2));
 	}
 
 	private static RedisConnectionFactory applicationFactory(ObjectProvider<RedisConnectionFactory> all) {

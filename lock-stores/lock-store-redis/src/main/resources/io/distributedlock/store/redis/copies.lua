@@ -53,6 +53,11 @@ local function update(key, copy)
     return false
   end
   if not copy and not may_create then return false end
+  if not copy and sub(record, 2, 2) == 's' and pcall('PTTL', key_of('h:', key)) ~= -1 then
+    -- The shares were created before the server began to evict.
+    pcall('PERSIST', key_of('h:', key))
+    pcall('PERSIST', key_of('o:', key))
+  end
   local expiry = millis + call('PTTL', key)
   -- TIME and PTTL do not read the clock at the same moment.
   if copy and sub(copy, 14) == record and math.abs(expiry - sub(copy, 1, 13)) <= 2 then return false end

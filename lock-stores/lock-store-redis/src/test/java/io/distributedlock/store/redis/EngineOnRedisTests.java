@@ -96,8 +96,7 @@ class EngineOnRedisTests {
 				KEYS, KEYS / seconds, grown / 1024, this.redis.command("DBSIZE"), channels);
 		assertThat(engine.held()).isEmpty();
 		assertThat(engine.waiting()).isEmpty();
-		assertThat(this.redis.command("DBSIZE")).contains("1");
-		assertThat(this.redis.command("KEYS", "*")).contains("lock:mark");
+		assertThat(this.redis.command("KEYS", "*").lines()).containsExactlyInAnyOrder("lock:mark", "lock:server");
 		assertThat(grown).isLessThan(8 * 1024 * 1024);
 	}
 
@@ -161,7 +160,7 @@ class EngineOnRedisTests {
 				longest.get() / 1_000_000);
 		assertThat(unexpected).isEmpty();
 		assertThat(Duration.ofNanos(longest.get())).isLessThan(TestTimes.TIMEOUT.dividedBy(2));
-		await().atMost(Duration.ofSeconds(10)).until(() -> this.redis.command("KEYS", "lock:[^m]*").isBlank());
+		await().atMost(Duration.ofSeconds(10)).until(() -> this.redis.command("KEYS", "lock:[^ms]*").isBlank());
 	}
 
 	@Test

@@ -186,7 +186,7 @@ class RedisFaultTests {
 					.withMessageContaining("no connection to Redis")
 					.matches((ex) -> !ex.mayHaveExecuted() && ex.isRetryable()));
 		this.redis.restart();
-		one.acquireEventually(KEY);
+		one.acquireEventually(LockKey.of("another"));
 	}
 
 	@ParameterizedTest

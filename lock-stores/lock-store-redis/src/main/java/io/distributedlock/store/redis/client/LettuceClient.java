@@ -57,7 +57,8 @@ public final class LettuceClient implements AutoCloseable {
 
 	private static final Duration FIRST_RECONNECT = Duration.ofMillis(20);
 
-	private static final Duration SLOWEST_RECONNECT = Duration.ofMillis(500);
+	/** A holder must reach a restarted server before its pause ends. */
+	private static final Duration SLOWEST_RECONNECT = Duration.ofMillis(200);
 
 	private static final Duration RETRY_SUBSCRIPTION = Duration.ofSeconds(1);
 

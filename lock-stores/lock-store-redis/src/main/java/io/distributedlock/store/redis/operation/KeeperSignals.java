@@ -27,7 +27,7 @@ public record KeeperSignals(SignalReceiver engine,
 
 	@Override
 	public void resumed() {
-		this.withKeeper.accept(RecordKeeper::visitPrimaries);
+		this.withKeeper.accept(RecordKeeper::reconnected);
 		this.engine.resumed();
 	}
 

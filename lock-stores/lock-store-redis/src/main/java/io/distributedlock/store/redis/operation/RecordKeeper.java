@@ -32,6 +32,9 @@ public final class RecordKeeper {
 
 	private static final long PERIOD = Duration.ofMillis(250).toNanos();
 
+	/** Each record is checked in every second period. */
+	private static final long CHECK_AGE = PERIOD * 3 / 2;
+
 	/** Limits the load that many held locks cause. */
 	static final int CHECKS_PER_PERIOD = 512;
 
@@ -67,7 +70,7 @@ public final class RecordKeeper {
 
 	private long nextCheck = System.nanoTime();
 
-	private long nextIdleVisit = System.nanoTime() + Heartbeat.PERIOD.toNanos();
+	private volatile long nextIdleVisit = System.nanoTime() + Heartbeat.PERIOD.toNanos();
 
 	/**
 	 * Creates the keeper.
@@ -97,7 +100,7 @@ public final class RecordKeeper {
 	/**
 	 * Stops keeping a lock that was released by force.
 	 */
-	public void revoked(AttemptId attempt) {
+	void revoked(AttemptId attempt) {
 		this.records.released(this.records.remove(attempt));
 	}
 
@@ -109,8 +112,14 @@ public final class RecordKeeper {
 
 	/**
 	 * Visits each primary, so that the pause of a new one does not begin with a caller.
+	 * The visit is repeated, because the connection for commands may return later.
 	 */
-	public void visitPrimaries() {
+	void reconnected() {
+		this.nextIdleVisit = System.nanoTime() + 2 * PERIOD;
+		visitPrimaries();
+	}
+
+	private void visitPrimaries() {
 		if (this.primaries.areIdentifiable() && this.connected.getAsBoolean()) {
 			long now = System.nanoTime();
 			this.primaries.bucketsToVisit(now).forEach((bucket) -> visit(bucket, now + this.timeout));
@@ -162,7 +171,7 @@ public final class RecordKeeper {
 		List<Operation<?>> checks = new ArrayList<>();
 		for (int i = 0; i < CHECKS_PER_PERIOD && this.cursor.hasNext(); i++) {
 			HeldRecord record = this.cursor.next();
-			if (isHeld(record, now) && now - record.foundAt > PERIOD / 2) {
+			if (isHeld(record, now) && now - record.foundAt > CHECK_AGE) {
 				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
 				check.thenAccept((found) -> {
 					if (!found && this.records.contains(record)) {

@@ -106,6 +106,13 @@ public final class Primaries {
 	}
 
 	/**
+	 * Returns whether a {@code maxmemory-policy} can evict locks despite their copies.
+	 */
+	public boolean evictsLocks(String policy) {
+		return areIdentifiable() ? policy.startsWith("allkeys-") : !policy.equals("noeviction");
+	}
+
+	/**
 	 * Ends the startup. From now on, an unknown primary may have lost locks.
 	 */
 	public void started() {
@@ -255,7 +262,7 @@ public final class Primaries {
 		}
 		boolean beginsToEvict = !this.evicting && !report.evictionPolicy().isEmpty();
 		this.evicting |= beginsToEvict;
-		if (isNew || beginsToEvict) {
+		if ((isNew || beginsToEvict) && !this.starting) {
 			this.changes.incrementAndGet();
 		}
 		if (isNew && !this.starting && !report.pause().isZero()) {

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
@@ -51,7 +52,10 @@ public final class PrimaryTracker {
 	 */
 	private final Map<String, Long> promotions = new HashMap<>();
 
-	/** When the last report of each Sentinel arrived. */
+	/** When each Sentinel was last queried. */
+	private final Map<String, Long> queriedAt = new ConcurrentHashMap<>();
+
+	/** When the query was sent that the last report of each Sentinel answers. */
 	private final Map<String, Long> reportedAt = new HashMap<>();
 
 	/** The latest time at which a majority had named the primary, or null. */
@@ -98,6 +102,13 @@ public final class PrimaryTracker {
 	}
 
 	/**
+	 * Records the start of a query, because its reply may be delayed.
+	 */
+	void querying(String sentinel, long now) {
+		this.queriedAt.put(sentinel, now);
+	}
+
+	/**
 	 * Processes the outcome of a query.
 	 * @param sentinel which Sentinel was queried
 	 * @param report its report, or null if it has none
@@ -114,7 +125,7 @@ public final class PrimaryTracker {
 			if (report != null) {
 				SentinelReport previous = this.history.put(sentinel, report);
 				this.reports.put(sentinel, report);
-				this.reportedAt.put(sentinel, now);
+				this.reportedAt.put(sentinel, this.queriedAt.getOrDefault(sentinel, now));
 				if (previous != null && !previous.primary().equals(report.primary())) {
 					this.switchedAt = now;
 				}

@@ -83,6 +83,7 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 	 */
 	private Duration check() {
 		try {
+			this.listener.querying(this.sentinel);
 			SentinelReport report = query();
 			if (!this.stopped) {
 				this.listener.reported(this.sentinel, report);
@@ -177,6 +178,8 @@ final class SentinelMonitor implements Runnable, RedisTransport.Subscriber {
 	 * Receives the outcome of each query, on the thread of the monitor.
 	 */
 	interface Listener {
+
+		void querying(Sentinel sentinel);
 
 		void reported(Sentinel sentinel, SentinelReport report);
 

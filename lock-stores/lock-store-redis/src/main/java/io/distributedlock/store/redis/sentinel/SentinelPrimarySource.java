@@ -194,6 +194,11 @@ public final class SentinelPrimarySource implements PrimarySource {
 	private final class Outcomes implements SentinelMonitor.Listener {
 
 		@Override
+		public void querying(Sentinel sentinel) {
+			SentinelPrimarySource.this.tracker.querying(sentinel.address(), System.nanoTime());
+		}
+
+		@Override
 		public void reported(Sentinel sentinel, SentinelReport report) {
 			SentinelPrimarySource.this.failures.remove(sentinel);
 			update(sentinel, report);

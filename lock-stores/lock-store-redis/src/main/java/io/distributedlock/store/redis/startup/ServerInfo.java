@@ -97,7 +97,7 @@ public final class ServerInfo {
 					Duration.ofSeconds(Long.parseLong(field(info, "uptime_in_seconds"))),
 					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas,
 					this.primaries.replication().demandedOf(replicas), field(info, "aof_enabled").equals("1"),
-					evictsLocks(policy, info) ? policy : null, Long.parseLong(field(info, "evicted_keys")),
+					this.primaries.evictsLocks(policy) ? policy : null, Long.parseLong(field(info, "evicted_keys")),
 					calls(info, "flushall") + calls(info, "flushdb"));
 		}
 		catch (NumberFormatException ex) {
@@ -105,13 +105,6 @@ public final class ServerInfo {
 					"The INFO output of Redis at " + this.transport.address() + " cannot be read: " + ex.getMessage(),
 					ex);
 		}
-	}
-
-	private boolean evictsLocks(String policy, Map<String, String> info) {
-		if (this.primaries.areIdentifiable()) {
-			return policy.startsWith("allkeys-") && !"0".equals(info.get("maxmemory"));
-		}
-		return !policy.equals("noeviction");
 	}
 
 	/** Services leave out fields, and a guess would end as a wrong cause. */

@@ -65,9 +65,7 @@ public final class StartupChecks {
 		if (replicas.isStrict()) {
 			checkReplicas(replicas, advice);
 		}
-		if (!primaries.areIdentifiable()) {
-			checkMemory(info("memory"), advice);
-		}
+		checkMemory(info("memory"), primaries, advice);
 		return advice;
 	}
 
@@ -208,9 +206,9 @@ public final class StartupChecks {
 		}
 	}
 
-	private void checkMemory(Map<String, String> memory, List<String> advice) {
+	private void checkMemory(Map<String, String> memory, Primaries primaries, List<String> advice) {
 		String policy = memory.get("maxmemory_policy");
-		if (policy == null || policy.equals("noeviction")) {
+		if (policy == null || !primaries.evictsLocks(policy)) {
 			return;
 		}
 		String limit = memory.get("maxmemory");

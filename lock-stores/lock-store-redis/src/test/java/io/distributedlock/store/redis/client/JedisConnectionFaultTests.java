@@ -103,6 +103,8 @@ class JedisConnectionFaultTests {
 			AttemptId attempt = AttemptId.random();
 			StoreFixture.get(store.acquire(new AcquireCommand(key, attempt, Duration.ofMinutes(2), 1, false, TIMEOUT)));
 			assertThat(redis.command("EVAL", "return #redis.call('KEYS', '*nightly*')", "0")).isEqualTo(":1");
+			// Loads the script for releases.
+			StoreFixture.get(store.release(new ReleaseCommand(key, AttemptId.random(), Duration.ZERO, TIMEOUT)));
 			inner.discardReplies();
 			CompletionStage<ReleaseReply> reply = store
 				.release(new ReleaseCommand(key, attempt, Duration.ZERO, TIMEOUT));

@@ -32,6 +32,9 @@ class DispatcherCloseTests {
 		CompletableFuture<Void> closed = new CompletableFuture<>();
 		RedisTransport transport = (RedisTransport) Proxy.newProxyInstance(getClass().getClassLoader(),
 				new Class<?>[] { RedisTransport.class }, (proxy, method, arguments) -> {
+					if (method.getName().equals("address")) {
+						return "nowhere";
+					}
 					pinging.complete(Thread.currentThread());
 					closed.get(30, TimeUnit.SECONDS);
 					throw new IllegalStateException("The connection is closed");

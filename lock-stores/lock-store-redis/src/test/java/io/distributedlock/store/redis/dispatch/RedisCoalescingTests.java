@@ -117,7 +117,7 @@ class RedisCoalescingTests {
 			}
 		});
 		assertThat(this.redis.command("KEYS", "*").lines()).contains("lock:mark")
-			.isSubsetOf("lock:mark", "lock:l:warm");
+			.isSubsetOf("lock:mark", "lock:server", "lock:l:warm");
 	}
 
 	@Test
@@ -211,7 +211,7 @@ class RedisCoalescingTests {
 	@Test
 	void operationThatBreaksTheScriptIsFoundBySendingEachAlone() {
 		// All keys but those of lock 7; Redis refuses a whole script for one of them.
-		this.redis.command("ACL", "SETUSER", "default", "resetkeys", "~lock:mark", "~lock:?:mixed:[0-6]",
+		this.redis.command("ACL", "SETUSER", "default", "resetkeys", "~lock:mark", "~lock:server", "~lock:?:mixed:[0-6]",
 				"~lock:?:mixed:[89]", "~lock:?:mixed:1?");
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 		whileRedisIsHeld(() -> {

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.lettuce.core.resource.ClientResources;
@@ -94,7 +95,7 @@ class MovedHostNameTests {
 		}
 
 		private static void awaitLocksOn(RedisServerProcess server, List<StoreFixture> stores) {
-			await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+			await().atMost(Duration.ofSeconds(20)).ignoreException(StorePausedException.class).untilAsserted(() -> {
 				List<LockKey> keys = stores.stream().map((store) -> {
 					AttemptId attempt = AttemptId.random();
 					LockKey key = LockKey.of("stock", attempt.toString());

@@ -122,7 +122,7 @@ class QueueScriptTests {
 		assertHolder(this.third);
 		assertThat(release(two, this.third)).isEqualTo(new ReleaseReply.Released(false));
 		assertThat(release(two, this.third)).isInstanceOf(ReleaseReply.NotOwner.class);
-		assertThat(redis.command("KEYS", "*")).isEqualTo(MARK);
+		assertThat(redis.command("KEYS", "*").lines()).contains(MARK).isSubsetOf(MARK, "lock:server");
 	}
 
 	@Test
@@ -222,7 +222,7 @@ class QueueScriptTests {
 		fair(one.store(), this.first);
 		queueUnusableWaiters();
 		assertThat(release(one, this.first)).isEqualTo(new ReleaseReply.Released(false));
-		assertThat(redis.command("KEYS", "*")).isEqualTo(MARK);
+		assertThat(redis.command("KEYS", "*").lines()).contains(MARK).isSubsetOf(MARK, "lock:server");
 		queueUnusableWaiters();
 		assertRefused(fair(polling, this.second).get(0), false);
 		assertThat(fair(polling, this.second)).singleElement().isInstanceOf(Granted.class);

@@ -100,7 +100,7 @@ class RedisLockProtocolTests {
 	void releaseLeavesNothingButTheMark() {
 		one.acquire(this.key, this.a);
 		one.release(this.key, this.a);
-		assertThat(redis.command("KEYS", "*")).isEqualTo("lock:mark");
+		assertThat(redis.command("KEYS", "*").lines()).contains("lock:mark").isSubsetOf("lock:mark", "lock:server");
 	}
 
 	@Test

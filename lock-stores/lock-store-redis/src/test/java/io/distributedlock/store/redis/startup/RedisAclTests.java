@@ -163,7 +163,12 @@ class RedisAclTests {
 				assertThat(((Refused) fixture.enqueue(KEY, this.b)).queued()).isFalse();
 				return;
 			}
-			if (command.equals("time") || command.equals("publish")) {
+			if (command.equals("time")) {
+				assertThat(store.check()).isEmpty();
+				assertThat(fixture.acquire(KEY, this.a)).isInstanceOf(Granted.class);
+				return;
+			}
+			if (command.equals("publish")) {
 				assertThat(store.check()).singleElement()
 					.asString()
 					.contains(command.toUpperCase(java.util.Locale.ROOT), "docs/reference/stores/redis.md");

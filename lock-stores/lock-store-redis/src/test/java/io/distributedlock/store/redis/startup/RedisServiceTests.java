@@ -164,7 +164,7 @@ class RedisServiceTests {
 			.commandTimeout(Duration.ofSeconds(5))
 			.build()) {
 			assertThat(store.check()).isEmpty();
-			assertThat(this.redis.command("KEYS", "*")).isEqualTo("lock:mark");
+			assertThat(this.redis.command("KEYS", "*").lines()).containsExactlyInAnyOrder("lock:mark", "lock:server");
 		}
 	}
 

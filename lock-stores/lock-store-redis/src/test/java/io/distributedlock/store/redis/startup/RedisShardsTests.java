@@ -179,6 +179,7 @@ class RedisShardsTests {
 				ServiceProxy service = new ServiceProxy(List.of(server, server), UnaryOperator.identity());
 				StoreFixture before = StoreFixture.lettuce(server.port());
 				StoreFixture after = StoreFixture.lettuce(service.port())) {
+			server.command("FLUSHALL");
 			assertThat(after.store().check()).isEmpty();
 			before.acquire(LockKey.of("old"), AttemptId.random());
 			assertThat(after.store().check()).singleElement()
@@ -204,7 +205,7 @@ class RedisShardsTests {
 		cluster.setPassword("secret");
 		for (int start = 0; start < 10; start++) {
 			try (StoreFixture fixture = StoreFixture.of(new LettuceConnectionFactory(cluster))) {
-				assertThat(fixture.store().check()).singleElement().asString().contains("may not run TIME");
+				assertThat(fixture.store().check()).isEmpty();
 				for (int i = 0; i < 20; i++) {
 					LockKey key = LockKey.of("start" + start, i);
 					assertThat(fixture.acquire(key, AttemptId.random())).isInstanceOf(Granted.class);

@@ -1,0 +1,242 @@
+package io.distributedlock.store.redis.operation;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AcquireReply;
+import io.distributedlock.spi.AcquireReply.Granted;
+import io.distributedlock.spi.AcquireReply.Refused;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ReleaseCommand;
+import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.spi.RenewReply;
+import io.distributedlock.spi.Share;
+import io.distributedlock.spi.SharedAcquireCommand;
+import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.server.RedisServerProcess;
+
+import static io.distributedlock.store.redis.StoreFixture.TIMEOUT;
+import static io.distributedlock.store.redis.StoreFixture.TTL;
+import static io.distributedlock.store.redis.StoreFixture.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests the copies of lock records on a server that evicts keys (rule R19).
+ */
+class EvictionScriptTests {
+
+	private static final LockKey KEY = LockKey.of("stock");
+
+	private static final String RECORD = "lock:l:stock";
+
+	private static final String COPIES = "lock:copies";
+
+	private static final String EXPIRIES = "lock:expiries";
+
+	@AutoClose
+	private static RedisServerProcess redis;
+
+	@AutoClose
+	private static StoreFixture store;
+
+	private final AttemptId holder = AttemptId.random();
+
+	private final AttemptId other = AttemptId.random();
+
+	@BeforeAll
+	static void start() {
+		redis = RedisServerProcess.start("--maxmemory", "1gb", "--maxmemory-policy", "volatile-lru");
+		store = StoreFixture.lettuce(redis.port());
+	}
+
+	@BeforeEach
+	void reset() {
+		redis.command("CONFIG", "SET", "maxmemory", "1gb");
+		redis.command("FLUSHALL");
+	}
+
+	@Test
+	void evictedLockIsPutBackWithItsTtl() {
+		store.acquire(KEY, this.holder);
+		String record = redis.command("GET", RECORD);
+		evictAll();
+		assertThat(store.acquire(KEY, this.other)).isInstanceOfSatisfying(Refused.class,
+				(refused) -> assertThat(refused.freeIn()).isBetween(TTL.dividedBy(2), TTL.plusSeconds(1)));
+		assertThat(redis.command("GET", RECORD)).isEqualTo(record);
+		evictAll();
+		assertThat(store.release(KEY, this.holder)).isInstanceOf(ReleaseReply.Released.class);
+		assertNothingLeft();
+	}
+
+	@Test
+	void evictedLockIsRenewedOnAFullServerAndTheCopyFollows() {
+		store.acquire(KEY, this.holder);
+		redis.command("CONFIG", "SET", "maxmemory", "1");
+		assertThat(store.renew(KEY, this.holder, TTL.multipliedBy(10))).isEqualTo(RenewReply.RENEWED);
+		evictAll();
+		assertThat(((Refused) store.acquire(KEY, this.other)).freeIn()).isGreaterThan(TTL.multipliedBy(5));
+		assertThat(redis.command("ZSCORE", EXPIRIES, RECORD)).isEqualTo(copy().substring(0, 13));
+	}
+
+	@Test
+	void copyFollowsNewTokens() {
+		store.acquire(KEY, this.holder, TTL.multipliedBy(2), TIMEOUT, false);
+		store.extend(KEY, this.holder, 5);
+		assertThat(copy().substring(13)).isEqualTo(redis.command("GET", RECORD));
+	}
+
+	@Test
+	void evictedKeptKeyIsPutBack() {
+		store.acquire(KEY, this.holder);
+		store.release(KEY, this.holder, TTL);
+		evictAll();
+		assertThat(((Refused) store.acquire(KEY, this.other)).kept()).isTrue();
+	}
+
+	@Test
+	void evictedPermitIsPutBack() {
+		assertThat(acquirePermit(this.holder)).isInstanceOf(Granted.class);
+		evictAll();
+		assertThat(acquirePermit(this.other)).isInstanceOf(Refused.class);
+		evictAll();
+		assertThat(get(store.store().releaseShared(new ReleaseCommand(KEY, this.holder, Duration.ZERO, TIMEOUT))))
+			.isInstanceOf(ReleaseReply.Released.class);
+		assertNothingLeft();
+	}
+
+	@Test
+	void sharesThatHaveATtlAreStillRenewed() {
+		acquirePermit(this.holder);
+		redis.command("PEXPIRE", "lock:h:stock", "10000");
+		acquirePermit(this.holder);
+		assertThat(Long.parseLong(redis.command("PTTL", "lock:h:stock").substring(1))).isGreaterThan(30_000);
+	}
+
+	@Test
+	void sharesFromBeforeTheServerBeganToEvictLoseTheirTtl() {
+		acquirePermit(this.holder);
+		redis.command("DEL", COPIES, EXPIRIES);
+		redis.command("PEXPIRE", "lock:h:stock", "60000");
+		redis.command("PEXPIRE", "lock:o:stock", "60000");
+		acquirePermit(this.other);
+		evictAll();
+		assertThat(redis.command("EXISTS", "lock:h:stock", "lock:o:stock")).isEqualTo(":2");
+	}
+
+	@Test
+	void existingRecordIsNotReplacedByItsCopy() {
+		store.acquire(KEY, this.holder);
+		String foreign = recordOfAnotherInstance();
+		redis.command("SET", RECORD, foreign, "PX", "60000");
+		assertThat(store.renew(KEY, this.holder)).isEqualTo(RenewReply.NOT_OWNER);
+		assertThat(redis.command("GET", RECORD)).isEqualTo(foreign);
+		assertThat(copy()).as("the copy of a lock that is no longer held").isEmpty();
+	}
+
+	@Test
+	void lockOfAnotherInstanceHasACopyOnlyIfThatInstanceCreatedOne() {
+		String foreign = recordOfAnotherInstance();
+		redis.command("SET", RECORD, foreign, "PX", "60000");
+		store.acquire(KEY, this.holder);
+		assertThat(copy()).isEmpty();
+		redis.command("HSET", COPIES, RECORD, "0000000000001" + foreign);
+		store.acquire(KEY, this.holder);
+		evictAll();
+		assertThat(store.acquire(KEY, this.holder)).isInstanceOf(Refused.class);
+	}
+
+	@Test
+	void readLockThatWasReleasedWithoutRemovingItsCopyDoesNotReturn() {
+		acquirePermit(this.holder);
+		redis.command("DEL", RECORD, "lock:h:stock", "lock:o:stock");
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+	}
+
+	@Test
+	void expiredPermitIsNotPutBackAndLeavesNothing() {
+		acquirePermit(this.holder);
+		expire(RECORD);
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+		store.release(KEY, this.other);
+		assertNothingLeft();
+	}
+
+	@Test
+	void acquisitionDiscardsWhatCrashedHoldersLeftButNotLiveCopies() {
+		acquirePermit(this.holder);
+		LockKey live = LockKey.of("live");
+		store.acquire(live, this.holder);
+		expire(RECORD);
+		LockKey next = LockKey.of("next");
+		store.acquire(next, this.other);
+		assertThat(redis.command("HKEYS", COPIES).lines()).containsExactlyInAnyOrder("lock:l:live", "lock:l:next");
+		store.release(next, this.other);
+		store.release(live, this.holder);
+		assertNothingLeft();
+	}
+
+	@Test
+	void oneScriptDiscardsALimitedNumberOfCopies() {
+		redis.command("EVAL", "for i = 1, 2560 do redis.call('ZADD', KEYS[1], 1, 'lock:l:' .. i) end", "1", EXPIRIES);
+		store.acquire(KEY, this.holder);
+		assertThat(Integer.parseInt(redis.command("ZCARD", EXPIRIES).substring(1))).isBetween(1000, 2560 - 255);
+		IntStream.range(0, 10).forEach((i) -> store.acquire(LockKey.of("next", i), AttemptId.random()));
+		assertThat(redis.command("ZCARD", EXPIRIES)).isEqualTo(":11");
+	}
+
+	@Test
+	void scriptThatDoesNotDeclareTheCopiesCreatesNoKey() {
+		redis.command("SET", RECORD, recordOfAnotherInstance(), "PX", "10000");
+		renewWithoutDeclaring();
+		assertThat(redis.command("EXISTS", COPIES, EXPIRIES)).isEqualTo(":0");
+		redis.command("HSET", COPIES, RECORD, "0000000000001" + recordOfAnotherInstance());
+		renewWithoutDeclaring();
+		assertThat(copy()).doesNotStartWith("0");
+		assertThat(redis.command("EXISTS", EXPIRIES)).isEqualTo(":0");
+	}
+
+	private void renewWithoutDeclaring() {
+		String script = Ascii.text(LockScript.RENEW.text(ScriptClock.TIME, false, true).source());
+		assertThat(redis.command("EVAL", script, "1", RECORD, this.other + "60000", "lock: another")).isEqualTo("Y");
+	}
+
+	private String recordOfAnotherInstance() {
+		return "1h" + this.other + "1".repeat(32) + "another";
+	}
+
+	private static AcquireReply acquirePermit(AttemptId attempt) {
+		return get(store.store()
+			.acquireShared(new SharedAcquireCommand(KEY, attempt, new Share.Permits(1), TTL, false, TIMEOUT)));
+	}
+
+	private static String copy() {
+		return redis.command("HGET", COPIES, RECORD);
+	}
+
+	private static void expire(String record) {
+		redis.command("HSET", COPIES, record, "0000000000001" + redis.command("GET", record));
+		redis.command("ZADD", EXPIRIES, "1", record);
+		redis.command("DEL", record);
+	}
+
+	private static void evictAll() {
+		redis.command("CONFIG", "SET", "maxmemory", "1");
+		assertThat(redis.command("EXISTS", RECORD)).isEqualTo(":0");
+		redis.command("CONFIG", "SET", "maxmemory", "1gb");
+	}
+
+	private static void assertNothingLeft() {
+		assertThat(redis.command("KEYS", "*").lines()).isSubsetOf(List.of("lock:mark", "lock:server"));
+	}
+
+}

@@ -1,0 +1,389 @@
+package io.distributedlock.store.redis.operation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.server.RedisServerProcess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Runs the scripts of the recovery directly (rule R18). The server key imitates a former
+ * primary, so that no test has to restart the server or wait for a pause.
+ */
+class RecoveryScriptTests {
+
+	private static final String MARK = "lock:mark";
+
+	private static final String SERVER = "lock:server";
+
+	private static final String RECORD = "lock:l:stock";
+
+	private static final String SHARES = "lock:h:stock";
+
+	private static final String OWNERS = "lock:o:stock";
+
+	private static final String FORMER = "f".repeat(24);
+
+	private static final long PAUSE = 1_500_000;
+
+	private static final long FUTURE = 8_000_000_000_000_000L;
+
+	private static final long TOKEN = 1_000_000_000_000_000L;
+
+	private static final int TTL = 60_000;
+
+	@AutoClose
+	private static RedisServerProcess redis;
+
+	private static String id;
+
+	private final String holder = AttemptId.random().toString();
+
+	private final String other = AttemptId.random().toString();
+
+	@BeforeAll
+	static void start() {
+		redis = RedisServerProcess.start();
+		id = visit("s").id();
+	}
+
+	@BeforeEach
+	void reset() {
+		redis.command("CONFIG", "SET", "maxmemory", "0", "maxmemory-policy", "noeviction");
+		redis.command("ACL", "SETUSER", "default", "+info");
+		redis.command("FLUSHALL");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "r", "s" })
+	void serverWithTheDataOfAnotherPrimaryPausesOnce(String client) {
+		redis.command("SET", SERVER, FORMER + ",0,0");
+		Report first = visit(client);
+		assertThat(first.pause()).isEqualTo(PAUSE);
+		assertThat(redis.command("GET", MARK)).isEqualTo(String.valueOf(first.pauseEnd()));
+		assertThat(visit(client).pauseEnd()).isEqualTo(first.pauseEnd());
+	}
+
+	@Test
+	void emptyServerPausesForARunningClientThatKnowsAnotherPrimary() {
+		assertThat(visit("r" + FORMER + "=0,").pause()).isEqualTo(PAUSE);
+	}
+
+	@Test
+	void flushStartsNoPauseAndDoesNotEndOne() {
+		assertThat(visit("r" + id + "=0,").pauseEnd()).isZero();
+		assertThat(redis.command("EXISTS", MARK)).isEqualTo(":0");
+		redis.command("FLUSHALL");
+		long end = now() + PAUSE;
+		assertThat(visit("r" + id + "=" + end + ",").pauseEnd()).isEqualTo(end);
+	}
+
+	@Test
+	void onlyARunningClientThatDoesNotKnowTheServerLengthensTheFirstPause() {
+		long end = now() + PAUSE - 2;
+		redis.command("SET", SERVER, id + "," + end + "," + (end + 2));
+		assertThat(visit("s").pauseEnd()).isEqualTo(end);
+		assertThat(visit("r" + id + "=0,").pauseEnd()).isEqualTo(end);
+		assertThat(visit("r" + id + "=" + (end + 1) + ",").pauseEnd()).isEqualTo(end + 1);
+		assertThat(visit("r").pauseEnd()).isEqualTo(end + 2);
+	}
+
+	@Test
+	void firstStartOnAYoungServerLeavesTimeForRunningClients() {
+		try (RedisServerProcess young = RedisServerProcess.start()) {
+			Report report = Report.of(eval(young, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", "s"));
+			assertThat(report.pause()).isEqualTo(PAUSE / 3);
+			assertThat(young.command("GET", SERVER)).endsWith("," + (report.time() + PAUSE));
+			assertThat(report.id()).isNotEqualTo(id);
+		}
+	}
+
+	@Test
+	void pauseThatHasEndedIsNotLengthened() {
+		redis.command("SET", SERVER, id + ",1," + (now() + PAUSE));
+		assertThat(visit("r").pauseEnd()).isEqualTo(1);
+	}
+
+	@Test
+	void clockThatWasSetBackDoesNotLengthenThePause() {
+		redis.command("SET", SERVER, id + "," + FUTURE + "," + FUTURE);
+		Report report = visit("r");
+		assertThat(report.pause()).isEqualTo(PAUSE);
+		assertThat(visit("r").pauseEnd()).isEqualTo(report.pauseEnd());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "8000000000000000", "foreign" })
+	void pauseDoesNotLowerOrReplaceTheMark(String mark) {
+		redis.command("SET", MARK, mark);
+		assertThat(visit("r").pause()).isEqualTo(PAUSE);
+		assertThat(redis.command("GET", MARK)).isEqualTo(mark);
+	}
+
+	@Test
+	void promotionChangesTheIdAndAReplicaIsRejected() {
+		try (RedisServerProcess server = RedisServerProcess.start()) {
+			List<String> keys = List.of(MARK, SERVER);
+			Report before = Report.of(eval(server, LockScript.RECOVER, false, keys, "8", "one", "", "s"));
+			server.command("REPLICAOF", "127.0.0.1", "0");
+			assertThat(eval(server, LockScript.RECOVER, false, keys, "8", "one", "", "s")).startsWith("-READONLY");
+			server.command("REPLICAOF", "NO", "ONE");
+			Report after = Report.of(eval(server, LockScript.RECOVER, false, keys, "8", "one", "", "s"));
+			assertThat(after.id()).isNotEqualTo(before.id());
+			assertThat(after.pause()).isEqualTo(PAUSE);
+		}
+	}
+
+	@Test
+	void evictionPolicyIsReportedOnlyIfTheServerCanEvict() {
+		redis.command("CONFIG", "SET", "maxmemory", "1gb");
+		assertThat(visit("s").view()).isEqualTo(id + ",0,");
+		redis.command("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+		assertThat(visit("s").view()).isEqualTo(id + ",0,volatile-lru");
+		redis.command("CONFIG", "SET", "maxmemory", "0");
+		assertThat(visit("s").view()).isEqualTo(id + ",0,");
+	}
+
+	@Test
+	void serverWithoutInfoIsReported() {
+		redis.command("ACL", "SETUSER", "default", "-info");
+		assertThat(acquire("0 r")).startsWith("?");
+		assertThat(recover('w', FORMER, FUTURE)).startsWith("?").doesNotContain("\n");
+		assertThat(redis.command("DBSIZE")).isEqualTo(":0");
+	}
+
+	@Test
+	void acquisitionNeedsTheCurrentViewOfAServerThatIsNotPaused() {
+		String known = " r" + id + "=0,";
+		assertThat(acquire("0" + id + ",0," + known)).as("the server key was written").startsWith("!");
+		assertThat(acquire("0" + id + ",1," + known)).as("another number of replicas").startsWith("!");
+		assertThat(redis.command("EXISTS", RECORD)).isEqualTo(":0");
+		assertThat(acquire("0" + id + ",0," + known)).endsWith("\nG");
+		pause();
+		assertThat(acquire("0" + id + ",0," + known)).startsWith("!");
+		assertThat(redis.command("EXISTS", RECORD)).isEqualTo(":0");
+	}
+
+	@Test
+	void trustEndsAtItsTimeAndDoesNotBypassAPause() {
+		assertThat(acquire(FUTURE + id)).as("an empty server").startsWith("#");
+		redis.command("SET", SERVER, FORMER + ",0,0");
+		assertThat(acquire(FUTURE + id)).as("another primary").startsWith("#");
+		redis.command("SET", SERVER, id + ",0,0");
+		redis.command("SET", MARK, String.valueOf(TOKEN));
+		assertThat(acquire(TOKEN + id)).as("expired trust").startsWith("#");
+		redis.command("DEL", MARK);
+		assertThat(acquire(FUTURE + id)).endsWith("\nG");
+		pause();
+		assertThat(acquire(FUTURE + id)).as("a pause").startsWith("#");
+	}
+
+	@Test
+	void trustedAcquisitionReadsNothingButTheMark() {
+		redis.command("SET", MARK, String.valueOf(TOKEN));
+		redis.command("CONFIG", "RESETSTAT");
+		assertThat(acquire(FUTURE + id)).endsWith("\nG");
+		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,").doesNotContain("cmdstat_info");
+	}
+
+	@ParameterizedTest
+	@ValueSource(chars = { 'w', '*', '+' })
+	void missingRecordIsRestoredOnlyDuringThePauseOfAnotherPrimary(char kind) {
+		redis.command("SET", SERVER, id + ",0,0");
+		assertThat(recover(kind, FORMER, FUTURE)).as("after the pause").endsWith("\nM");
+		pause();
+		assertThat(recover(kind, id, FUTURE)).as("the same primary").endsWith("\nM");
+		assertThat(recover(kind, FORMER, TOKEN)).as("after the deadline").endsWith("\nL");
+		assertThat(check(kind, this.holder)).isEqualTo("M");
+		redis.command("CONFIG", "SET", "maxmemory", "1");
+		assertThat(recover(kind, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(check(kind, this.holder)).isEqualTo("Y");
+		assertThat(check(kind, this.other)).isEqualTo("M");
+		assertThat(recover(kind, id, FUTURE)).endsWith("\nY");
+		assertThat(ttl()).isBetween(TTL / 2L, TTL + 1L);
+	}
+
+	@Test
+	void restoredRecordHasItsTokensAndRaisesTheMark() {
+		pause();
+		String mark = redis.command("GET", MARK);
+		recover('w', FORMER, FUTURE);
+		assertThat(redis.command("GET", RECORD)).isEqualTo("1w" + this.holder + TOKEN + (TOKEN + 9) + "one");
+		assertThat(redis.command("GET", MARK)).isEqualTo(mark);
+		redis.command("SET", MARK, String.valueOf(TOKEN));
+		recover('w', FORMER, FUTURE);
+		assertThat(redis.command("GET", MARK)).isEqualTo(String.valueOf(TOKEN + 9));
+		redis.command("SET", MARK, "foreign");
+		assertThat(recover('w', FORMER, FUTURE)).endsWith("\nY");
+	}
+
+	@ParameterizedTest
+	@ValueSource(chars = { 'w', '*', '+' })
+	void lostRenewalIsRepairedEvenAfterThePauseAndNoTtlIsShortened(char kind) {
+		redis.command("SET", SERVER, id + ",0,0");
+		store(kind, this.holder, TOKEN, TTL / 6);
+		assertThat(recover(kind, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(ttl()).isGreaterThan(TTL / 2);
+		store(kind, this.holder, TOKEN, 10 * TTL);
+		recover(kind, FORMER, FUTURE);
+		assertThat(ttl()).isGreaterThan(5 * TTL);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "ww", "w*", "w+", "*w", "+w", "*+", "+*" })
+	void earlierHolderIsReplacedAndALaterOneIsNot(String kinds) {
+		char restored = kinds.charAt(0);
+		char stored = kinds.charAt(1);
+		pause();
+		store(stored, this.other, TOKEN + 1, TTL);
+		assertThat(recover(restored, FORMER, FUTURE)).endsWith("\nM");
+		assertThat(check(stored, this.other)).isEqualTo("Y");
+		store(stored, this.other, TOKEN - 1, TTL);
+		assertThat(recover(restored, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(check(restored, this.holder)).isEqualTo("Y");
+		assertThat(check(stored, this.other)).isEqualTo("M");
+	}
+
+	@Test
+	void readerWithTheTokenOfAWriterCameAfterIt() {
+		pause();
+		store('*', this.other, TOKEN, TTL);
+		redis.command("HSET", OWNERS, "earlier", "h" + digits(TOKEN - 1) + "two");
+		assertThat(recover('w', FORMER, FUTURE)).endsWith("\nM");
+		store('w', this.other, TOKEN, TTL);
+		assertThat(recover('*', FORMER, FUTURE)).endsWith("\nY");
+	}
+
+	@ParameterizedTest
+	@ValueSource(chars = { '*', '+' })
+	void restoredShareJoinsLaterSharesOfItsKind(char kind) {
+		pause();
+		store(kind, this.other, TOKEN + 1, TTL);
+		assertThat(recover(kind, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(check(kind, this.other)).isEqualTo("Y");
+	}
+
+	@Test
+	void keptKeyAndForeignValueAreNotReplaced() {
+		pause();
+		String kept = "1c" + ".".repeat(22) + "0".repeat(32);
+		redis.command("SET", RECORD, kept);
+		assertThat(recover('w', FORMER, FUTURE)).endsWith("\nM");
+		assertThat(redis.command("GET", RECORD)).isEqualTo(kept);
+		redis.command("SET", RECORD, "foreign");
+		assertThat(recover('w', FORMER, FUTURE)).endsWith("\nC");
+		assertThat(check('w', this.holder)).isEqualTo("C");
+	}
+
+	@Test
+	void shareThatHasExpiredOrIsOnlyReservedOrHasNoRecordIsMissing() {
+		store('*', this.holder, TOKEN, TTL);
+		redis.command("ZADD", SHARES, "1", this.holder);
+		assertThat(check('*', this.holder)).isEqualTo("M");
+		store('*', this.holder, TOKEN, TTL);
+		redis.command("HSET", OWNERS, this.holder, "r" + digits(0) + "one");
+		assertThat(check('*', this.holder)).isEqualTo("M");
+		store('*', this.holder, TOKEN, TTL);
+		redis.command("SET", RECORD, "1h" + this.other + TOKEN + TOKEN + "two");
+		assertThat(check('*', this.holder)).isEqualTo("M");
+	}
+
+	@Test
+	void severalLocksAreCheckedWithOrWithoutTheKeysOfTheirShares() {
+		store('w', this.holder, TOKEN, TTL);
+		String asked = 'w' + this.holder;
+		assertThat(eval(redis, LockScript.CHECK, false, List.of("lock:l:free", RECORD), "8", asked, asked))
+			.isEqualTo("M\nY");
+		assertThat(eval(redis, LockScript.CHECK, false,
+				List.of("lock:l:free", "lock:h:free", "lock:o:free", RECORD, SHARES, OWNERS), "8", asked, asked))
+			.isEqualTo("M\nY");
+	}
+
+	private static void pause() {
+		redis.command("FLUSHALL");
+		visit("r");
+	}
+
+	private static void store(char kind, String attempt, long token, int ttl) {
+		redis.command("DEL", SHARES, OWNERS);
+		String head = (kind == 'w') ? "1h" + attempt + digits(token) + digits(token)
+				: "1s" + kind + ".".repeat(21) + "0".repeat(32);
+		redis.command("SET", RECORD, head + "two", "PX", String.valueOf(ttl));
+		if (kind != 'w') {
+			redis.command("ZADD", SHARES, String.valueOf(now() / 1000 + ttl), attempt);
+			redis.command("HSET", OWNERS, attempt, "h" + digits(token) + "two");
+		}
+	}
+
+	private String acquire(String view) {
+		return eval(redis, LockScript.LEASE, true, List.of(MARK, RECORD, SERVER), "one", "1000,1000,8,lock:i:",
+				"00010001" + FUTURE + "n" + TTL, "1h" + this.holder, view);
+	}
+
+	private String recover(char kind, String primary, long notAfter) {
+		return eval(redis, LockScript.RECOVER, false, List.of(MARK, RECORD, SERVER), "8", "one",
+				kind + this.holder + TOKEN + (TOKEN + 9) + primary + notAfter + TTL, "r");
+	}
+
+	private static String check(char kind, String attempt) {
+		return eval(redis, LockScript.CHECK, false, List.of(RECORD), "8", kind + attempt);
+	}
+
+	private static Report visit(String known) {
+		return Report.of(eval(redis, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", known));
+	}
+
+	private static String eval(RedisServerProcess server, LockScript script, boolean guarded, List<String> keys,
+			String... arguments) {
+		List<String> words = new ArrayList<>(List.of("EVAL",
+				Ascii.text(script.text(ScriptClock.TIME, guarded, false).source()), String.valueOf(keys.size())));
+		words.addAll(keys);
+		words.addAll(List.of(arguments));
+		return server.command(words.toArray(String[]::new));
+	}
+
+	private static long now() {
+		String[] time = redis.command("TIME").split("\n");
+		return TimeUnit.SECONDS.toMicros(Long.parseLong(time[0])) + Long.parseLong(time[1]);
+	}
+
+	private static long ttl() {
+		return Long.parseLong(redis.command("PTTL", RECORD).substring(1));
+	}
+
+	private static String digits(long token) {
+		return "%016d".formatted(token);
+	}
+
+	private record Report(long time, long pauseEnd, String view) {
+
+		static Report of(String reply) {
+			assertThat(reply).startsWith("!").endsWith("\nY");
+			String[] fields = reply.substring(1, reply.indexOf('\n')).split(",", 3);
+			return new Report(Long.parseLong(fields[0]), Long.parseLong(fields[1]), fields[2]);
+		}
+
+		long pause() {
+			return this.pauseEnd - this.time;
+		}
+
+		String id() {
+			return this.view.substring(0, this.view.indexOf(','));
+		}
+
+	}
+
+}

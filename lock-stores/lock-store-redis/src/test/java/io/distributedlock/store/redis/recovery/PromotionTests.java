@@ -1,0 +1,152 @@
+package io.distributedlock.store.redis.recovery;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.store.redis.recovery.Deployment.Replica;
+import io.distributedlock.store.redis.server.RedisClusterGroup;
+import io.distributedlock.store.redis.server.RedisGroup;
+import io.distributedlock.store.redis.server.RedisServerProcess;
+import io.distributedlock.testsupport.TcpProxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * A replica lags, stalls or is promoted while locks are held (rules R9 and R18).
+ */
+@Tag("all")
+@Execution(ExecutionMode.CONCURRENT)
+class PromotionTests {
+
+	@AutoClose
+	private final Deployment deployment = new Deployment();
+
+	@BothClients
+	@Tag("gate")
+	void everyKindOfLeaseSurvivesWhenAnAddressMovesToAStalledReplica(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		TcpProxy address = this.deployment.linkTo(primary);
+		LockEngine holder = this.deployment.instance(client, address.port());
+		LockEngine rival = this.deployment.instance(client, address.port());
+		replica.link().holdTraffic();
+		List<Lease> leases = Deployment.holdEachKind(holder);
+		replica.replace(primary, address);
+		Deployment.assertExcludeUntilReleased(leases, rival);
+	}
+
+	@BothClients
+	@Tag("gate")
+	void detachedLocksAndKeptKeysWaitForAReplicaAndOrdinaryReleasesDoNot(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		TcpProxy address = this.deployment.linkTo(primary);
+		LockEngine holder = this.deployment.instance(client, address.port());
+		LockEngine rival = this.deployment.instance(client, address.port());
+		primary.command("CONFIG", "RESETSTAT");
+		Deployment.lockOnce(holder);
+		assertThat(waits(primary)).isEqualTo(1);
+		holder.detachedLocks().acquire(LockRequest.of("detached", 7));
+		holder.acquire(Deployment.request("kept").withMinHold(Duration.ofMinutes(1))).release();
+		assertThat(waits(primary)).isEqualTo(4);
+		replica.replace(primary, address);
+		assertThat(Deployment.acquires(rival, Deployment.request("detached"))).isFalse();
+		assertThat(Deployment.acquires(rival, Deployment.request("kept"))).isFalse();
+	}
+
+	@BothClients
+	void stalledReplicaIsNotAwaitedUntilItAcknowledgesAgain(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		LockEngine instance = this.deployment.instance(client, primary.port());
+		replica.link().holdTraffic();
+		assertThat(waitsForTwentyLocks(primary, instance)).isLessThan(10);
+		replica.link().resume();
+		Deployment.eventually().until(() -> waitsForTwentyLocks(primary, instance) >= 20);
+	}
+
+	@BothClients
+	void serverReceivesWaitOnlyWhileItHasAReplica(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		LockEngine instance = this.deployment.instance(client, primary.port());
+		assertThat(waitsForTwentyLocks(primary, instance)).isZero();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		Deployment.eventually().until(() -> waitsForTwentyLocks(primary, instance) >= 20);
+		replica.server().kill();
+		Deployment.eventually().until(() -> waitsForTwentyLocks(primary, instance) == 0);
+	}
+
+	@BothClients
+	void everyKindOfLeaseSurvivesASentinelFailoverToAnEmptyReplica(String client) {
+		RedisGroup group = this.deployment.add(RedisGroup.startWithSentinels(1, "--replica-read-only", "no"));
+		LockEngine holder = this.deployment.instance(group.behindSentinels(client));
+		LockEngine rival = this.deployment.instance(group.behindSentinels(client));
+		List<Lease> leases = Deployment.holdEachKind(holder);
+		RedisServerProcess primary = group.servers().get(0);
+		primary.kill();
+		assertThat(group.servers().get(1).command("FLUSHALL")).isEqualTo("+OK");
+		group.awaitPrimaryOtherThan(primary);
+		Deployment.assertExcludeUntilReleased(leases, rival);
+	}
+
+	@BothClients
+	@Tag("gate")
+	void primaryThatHasLostItsReplicaNeedsAMajorityOfTheSentinels(String client) {
+		RedisGroup group = this.deployment.add(RedisGroup.startWithSentinels(1));
+		LockEngine instance = this.deployment.instance(group.behindSentinels(client));
+		group.servers().get(1).kill();
+		group.sentinels().get(0).kill();
+		Deployment.lockEventually(instance);
+		group.sentinels().get(1).freeze();
+		Deployment.eventually()
+			.untilAsserted(() -> assertThatExceptionOfType(LockStoreException.class)
+				.isThrownBy(() -> Deployment.lockOnce(instance))
+				.withMessageContaining("no majority of the Sentinels"));
+		group.sentinels().get(1).thaw();
+		Deployment.lockEventually(instance);
+	}
+
+	@BothClients
+	void leasesOnEveryShardSurviveTheFailoverOfOneToAnEmptyReplica(String client) {
+		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
+		LockEngine holder = this.deployment.instance(cluster.connections(client));
+		LockEngine rival = this.deployment.instance(cluster.connections(client));
+		List<LockRequest> spread = IntStream.range(0, 30).mapToObj((i) -> Deployment.request("spread" + i)).toList();
+		List<Lease> leases = new ArrayList<>(Deployment.holdEachKind(holder));
+		spread.forEach((request) -> leases.add(Deployment.hold(holder, request)));
+		RedisServerProcess replica = cluster.nodes().get(3);
+		cluster.nodes().get(0).kill();
+		replica.command("CONFIG", "SET", "replica-read-only", "no");
+		assertThat(replica.command("FLUSHALL")).isEqualTo("+OK");
+		cluster.awaitPromotion(replica);
+		assertThat(spread).as("second holders").noneMatch((request) -> Deployment.acquires(rival, request));
+		Deployment.assertExcludeUntilReleased(leases, rival);
+	}
+
+	private static int waitsForTwentyLocks(RedisServerProcess primary, LockEngine instance) {
+		primary.command("CONFIG", "RESETSTAT");
+		IntStream.range(0, 20).forEach((i) -> Deployment.lockOnce(instance));
+		return waits(primary);
+	}
+
+	private static int waits(RedisServerProcess server) {
+		return server.command("INFO", "commandstats")
+			.lines()
+			.filter((line) -> line.startsWith("cmdstat_wait:"))
+			.mapToInt((line) -> Integer.parseInt(line.split("[=,]")[1]))
+			.sum();
+	}
+
+}
