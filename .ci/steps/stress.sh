@@ -5,7 +5,7 @@ source .ci/lib/tests.sh
 
 if [[ ${1:-} == failover ]]; then
   run_named_tests failover :lock-store-redis '*FailoverDrill,RollingRestartDrill' -Dsurefire.jvm.args=-Xmx1g
-  require_classes failover {SentinelFailover,ClusterFailover,GroupRestartFailover,RollingRestart}Drill
+  require_classes failover {DefaultsFailover,SentinelFailover,ClusterFailover,GroupRestartFailover,RollingRestart}Drill
 else
   run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd 'EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g
   require_classes stress EngineOn{Redis,Postgres}Tests RedlockEngineTests
