@@ -53,6 +53,10 @@
 			<artifactId>lock-test-support</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>org.awaitility</groupId>
+			<artifactId>awaitility</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>org.signal</groupId>
 			<artifactId>embedded-redis</artifactId>
 			<version>${signal-embedded-redis.version}</version>

@@ -11,6 +11,10 @@
 #                              writes the results of "fleet" into docs/reference/benchmarks.md and fleet-results.md
 #   run.sh shop [OPTION...]    measures a sale over HTTP with JPA on two instances
 #   run.sh shop-docs [FILE]    writes the results of "shop" into docs/reference/benchmarks.md and results.md
+#   run.sh faults [OPTION...]  counts second holders after restarts, failovers and eviction in Redis
+#   run.sh interfaces [OPTION...]
+#                              measures free locks through each interface, with a replica, and with eviction
+#   run.sh held [OPTION...]    measures the idle cost of held locks, and their restoration after a restart
 #   run.sh jmh [ARGUMENT...]   measures the costs within one JVM; the arguments are those of JMH
 #
 #   --only NAME,...            scenarios or groups, such as new-1,annotation; an unknown name lists all names
@@ -42,10 +46,34 @@
 #   --rounds N                 the measured rounds (default: 9)
 #   --turn MILLISECONDS        the time in which a contender begins new requests (default: 1000)
 #   --warm-up SECONDS          the longest warm-up of all contenders together (default: 900)
+#
+# "faults" accepts these options:
+#
+#   --only NAME,...            faults, such as RESTART,EVICTION; an unknown name lists all names
+#   --runs N                   the runs of each fault and library (default: 10)
+#   --parallel N               the runs that take place concurrently (default: 8)
+#
+# "interfaces" accepts --round-trip, --release, --jvm and these options:
+#
+#   --only NAME,...            plain (needs --release), replica or evicting
+#   --interfaces NAME,...      annotation, template, mono or detached
+#   --threads N,...            1, 4 or 16
+#   --client NAME              lettuce (default) or jedis
+#   --topology NAME            standalone (default), or cluster for a Cluster with one shard
+#   --rounds N                 the measured rounds (default: 16)
+#   --turn MILLISECONDS        the length of a turn (default: 250)
+#   --warm-up SECONDS          the warm-up of each JVM (default: 20)
+#
+# "held" accepts --round-trip, --release, --jvm and these options:
+#
+#   --locks N                  the held locks (default: 100000)
+#   --runs N                   the restarts (default: 2)
+#   --seconds N                the length of each idle measurement (default: 20); 0 omits them
+#   --warm-up SECONDS          the idle time before these measurements (default: 20)
 set -eu
 module=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=${module%/*/*}
-if [[ ! ${1:-} =~ ^(all|smoke|report|docs|fleet|fleet-docs|shop|shop-docs|jmh)$ ]]; then
+if [[ ! ${1:-} =~ ^(all|smoke|report|docs|fleet|fleet-docs|shop|shop-docs|faults|interfaces|held|jmh)$ ]]; then
   sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi

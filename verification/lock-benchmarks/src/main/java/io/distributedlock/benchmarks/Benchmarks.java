@@ -8,9 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 import io.distributedlock.benchmarks.driver.Driver;
+import io.distributedlock.benchmarks.driver.FaultDriver;
 import io.distributedlock.benchmarks.driver.FleetDriver;
 import io.distributedlock.benchmarks.driver.FleetOptions;
+import io.distributedlock.benchmarks.driver.HoldingDriver;
 import io.distributedlock.benchmarks.driver.InstalledServers;
+import io.distributedlock.benchmarks.driver.InterfaceDriver;
 import io.distributedlock.benchmarks.driver.Network;
 import io.distributedlock.benchmarks.driver.Options;
 import io.distributedlock.benchmarks.driver.ShopDriver;
@@ -30,6 +33,8 @@ import io.distributedlock.benchmarks.report.ShopResults;
  */
 public final class Benchmarks {
 
+	private static final String LOGS = "verification/lock-benchmarks/target/benchmarks";
+
 	private Benchmarks() {
 	}
 
@@ -45,6 +50,9 @@ public final class Benchmarks {
 			List<String> failures = switch (args[1]) {
 				case "fleet", "fleet-docs" -> runFleet(root, args[1], arguments);
 				case "shop", "shop-docs" -> runShop(root, args[1], arguments);
+				case "faults" -> FaultDriver.run(arguments);
+				case "interfaces" -> InterfaceDriver.run(arguments, root.resolve(LOGS).resolve(args[1]));
+				case "held" -> HoldingDriver.run(arguments, root.resolve(LOGS).resolve(args[1]));
 				default -> run(root, args[1], arguments);
 			};
 			failures.forEach((failure) -> System.err.println("FAILED: " + failure));

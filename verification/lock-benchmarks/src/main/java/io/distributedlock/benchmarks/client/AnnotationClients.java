@@ -30,7 +30,7 @@ import org.springframework.context.support.GenericApplicationContext;
  */
 final class AnnotationClients {
 
-	private static final String LOCK4J = "com.baomidou.lock.spring.boot.autoconfigure.LockAutoConfiguration,"
+	static final String LOCK4J = "com.baomidou.lock.spring.boot.autoconfigure.LockAutoConfiguration,"
 			+ "com.baomidou.lock.spring.boot.autoconfigure.RedisTemplateLockAutoConfiguration";
 
 	private AnnotationClients() {

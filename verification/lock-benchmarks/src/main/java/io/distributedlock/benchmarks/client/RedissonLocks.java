@@ -27,6 +27,11 @@ final class RedissonLocks implements LockClient {
 		this(endpoint, new Config());
 	}
 
+	RedissonLocks(RedissonClient redisson, String prefix) {
+		this.redisson = redisson;
+		this.prefix = prefix;
+	}
+
 	private RedissonLocks(Endpoint endpoint, Config config) {
 		config.useSingleServer().setAddress("redis://" + endpoint.address());
 		this.redisson = Redisson.create(config);

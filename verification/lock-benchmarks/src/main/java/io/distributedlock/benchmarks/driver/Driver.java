@@ -210,7 +210,7 @@ public final class Driver implements AutoCloseable {
 		return tally;
 	}
 
-	private static long[] awaitIdle(List<ProcessHandle> processes) throws InterruptedException {
+	static long[] awaitIdle(List<ProcessHandle> processes) throws InterruptedException {
 		long end = System.nanoTime() + LONGEST_WAIT_FOR_IDLE.toNanos();
 		long[] now = cpuNanos(processes);
 		long[] before;
