@@ -1,75 +1,53 @@
 package io.distributedlock.store.redis.replica;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 import org.jspecify.annotations.Nullable;
 
-import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.protocol.Ascii;
 
 /**
- * Finds out whether enough replicas have what a script has written.
+ * Finds out how many replicas have what a script has written.
+ *
+ * @param demanded the number of replicas to wait for
+ * @param patience how long they may take
+ * @param deadline the {@link System#nanoTime()} at which the probe times out
+ * @param acknowledged receives the number, or the reason why it is unknown
  */
-public final class ReplicaProbe implements RedisTransport.ReplicatedAnswer {
+public record ReplicaProbe(int demanded, Duration patience, long deadline,
+		CompletableFuture<Integer> acknowledged) implements RedisTransport.ReplicatedAnswer {
 
-	private final ReplicaRule rule;
-
-	private final String address;
-
-	private final byte[] replicasKey;
-
-	private final long deadline;
-
-	private final CompletableFuture<@Nullable StoreException> outcome = new CompletableFuture<>();
-
-	public ReplicaProbe(ReplicaRule rule, String address, byte[] replicasKey, long deadline) {
-		this.rule = rule;
-		this.address = address;
-		this.replicasKey = replicasKey;
-		this.deadline = deadline;
-	}
-
-	/**
-	 * Returns what becomes null if enough replicas have it, the exception that a grant
-	 * would end with if not, and fails if that cannot be found out.
-	 */
-	public CompletableFuture<@Nullable StoreException> outcome() {
-		return this.outcome;
+	public ReplicaProbe(int demanded, Duration patience, long deadline) {
+		this(demanded, patience, deadline, new CompletableFuture<>());
 	}
 
 	@Override
 	public boolean wanted() {
-		return !this.outcome.isDone();
+		return !this.acknowledged.isDone();
 	}
 
 	@Override
-	public byte[] replicasKey() {
-		return this.replicasKey;
-	}
-
-	@Override
-	public long deadline() {
-		return this.deadline;
+	public long waitUntil() {
+		return ReplicaRule.lastMoment(this.deadline);
 	}
 
 	@Override
 	public void script(@Nullable List<byte[]> answer, @Nullable Throwable error) {
 		if (error != null) {
-			this.outcome.completeExceptionally(error);
+			unknown(error);
 		}
 	}
 
 	@Override
-	public void replicas(int acknowledged, int demanded) {
-		this.outcome.complete((acknowledged < demanded)
-				? this.rule.tooFew(acknowledged, demanded, Ascii.text(this.replicasKey), this.address) : null);
+	public void replicas(int number) {
+		this.acknowledged.complete(number);
 	}
 
 	@Override
 	public void unknown(Throwable error) {
-		this.outcome.completeExceptionally(error);
+		this.acknowledged.completeExceptionally(error);
 	}
 
 }
