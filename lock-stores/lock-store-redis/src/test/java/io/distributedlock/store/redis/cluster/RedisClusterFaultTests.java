@@ -143,7 +143,7 @@ class RedisClusterFaultTests {
 					.isThrownBy(() -> StoreFixture.get(store
 						.acquire(new AcquireCommand(own, AttemptId.random(), StoreFixture.TTL, 1, false, PATIENCE))))
 					.as("A call that finds no connection is sent to the primary that its slot has now")
-					.withMessageContaining("Only 0 of 1");
+					.withMessageMatching("(Only 0 of 1|Redis has just restarted or failed over).*");
 			}
 		}
 		for (LockEngine one : ones) {

@@ -32,14 +32,13 @@ class RedisFailoverTests {
 	}
 
 	@Test
-	void withoutReplicasTokensRiseAndTheFenceRefusesTheEarlierHolder() {
+	void holderRestoresTheLocksThatTheReplicasLack() {
 		try (FailoverExperiment experiment = new FailoverExperiment(Demand.NONE, false)) {
 			experiment.run(FAILOVERS);
 			logger.info("{}", experiment);
 			assertThat(experiment.holders().fallenTokens()).isZero();
-			// Proves that the experiment can find what the other has none of.
-			assertThat(experiment.holders().doubleGrants()).isPositive();
-			assertThat(experiment.holders().refusedWrites()).isEqualTo(experiment.holders().doubleGrants());
+			assertThat(experiment.refusedWhileBehind()).isZero();
+			assertThat(experiment.holders().doubleGrants()).isZero();
 		}
 	}
 

@@ -278,7 +278,7 @@ class RedisReplicasTests {
 
 	@Test
 	void locksThatDemandNoReplicasNeverWait() {
-		try (StoreFixture one = connect("lettuce", UnaryOperator.identity())) {
+		try (StoreFixture one = connect("lettuce", (store) -> store.waitReplicas(0))) {
 			one.acquire(this.key, this.a);
 			one.renew(this.key, this.a);
 			one.release(this.key, this.a);
