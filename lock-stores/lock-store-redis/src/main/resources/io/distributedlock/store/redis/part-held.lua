@@ -10,8 +10,8 @@ local function held_for(record_key, holders, owners, kind, attempt)
   return left > 0 and left or nil, record
 end
 
--- Returns the keys of the lock whose record is KEYS[k], and the index of the next record. The keys of the shares follow the
--- record only where the server requires that.
+-- Returns the keys of the lock whose record is KEYS[k], and the index of the next record. The keys of the shares may follow
+-- the record.
 local function keys_at(k, id_offset)
   local holders, owners = shares_of(KEYS[k], id_offset)
   return KEYS[k], holders, owners, KEYS[k + 1] == holders and k + 3 or k + 1

@@ -70,6 +70,16 @@ class Call {
 		return this.operations.get(0).createsHolder();
 	}
 
+	long firstDeadline() {
+		long first = this.lastDeadline;
+		for (Operation<?> operation : this.operations) {
+			if (operation.deadline() - first < 0) {
+				first = operation.deadline();
+			}
+		}
+		return first;
+	}
+
 	long lastDeadline() {
 		return this.lastDeadline;
 	}

@@ -51,7 +51,7 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final Lanes lanes;
 
-	private final Set<Call> underWay = ConcurrentHashMap.newKeySet();
+	private final Set<Transmission> underWay = ConcurrentHashMap.newKeySet();
 
 	private final Queue<Retry> retries = new ConcurrentLinkedQueue<>();
 
@@ -194,8 +194,10 @@ public final class Dispatcher implements AutoCloseable {
 			ScriptText script = call.prepare();
 			int replicas = call.mayGrant() ? this.primaries.demandedReplicas(call.bucket()) : 0;
 			if (replicas > 0) {
-				this.transport.runAndWait(script, call.withSource, call.keys, call.arguments,
-						new GrantsAwaitingReplicas(call, this.primaries, replicas, call::completed, () -> end(call)));
+				GrantsAwaitingReplicas grants = new GrantsAwaitingReplicas(call, this.primaries, replicas,
+						call::completed, () -> end(call));
+				call.awaitingReplicas = grants;
+				this.transport.runAndWait(script, call.withSource, call.keys, call.arguments, grants);
 			}
 			else if (call.operations().size() == 1 && call.operations().get(0).mayBlockCurrentThread()) {
 				// The watch fails the operation first, as it does for other calls.
@@ -361,7 +363,11 @@ public final class Dispatcher implements AutoCloseable {
 	 * @return the nanoseconds until this is needed again
 	 */
 	private long tick(long now) {
-		for (Call call : this.underWay) {
+		for (Transmission call : this.underWay) {
+			GrantsAwaitingReplicas grants = call.awaitingReplicas;
+			if (grants != null) {
+				grants.stopWaitingIfDue(now);
+			}
 			if (call.lastDeadline() - now <= 0) {
 				end(call);
 				suspectConnection(call, now);
@@ -407,6 +413,8 @@ public final class Dispatcher implements AutoCloseable {
 		private List<byte[]> arguments = List.of();
 
 		private @Nullable View view;
+
+		private volatile @Nullable GrantsAwaitingReplicas awaitingReplicas;
 
 		private volatile boolean withSource;
 

@@ -8,8 +8,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.replica.ReplicaRule;
 
 /**
  * The answers of one call that count only when replicas have them (rule R9): what makes
@@ -65,7 +67,20 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	@Override
 	public long waitUntil() {
-		return this.primaries.replication().rule().waitUntil(deadline());
+		ReplicaRule rule = this.primaries.replication().rule();
+		return rule.waitUntil(rule.isStrict() ? deadline() : this.call.firstDeadline());
+	}
+
+	/**
+	 * By default, no grant is lost to a replica. WAIT can exceed its timeout by 100 ms,
+	 * which is more than a command with a short ttl has left.
+	 */
+	void stopWaitingIfDue(long now) {
+		long first = this.call.firstDeadline();
+		if (this.grants.get() != null && !this.primaries.replication().rule().isStrict()
+				&& first - now < Math.max(4 * DeadlineWatch.TICK, (first - this.call.sentAt()) / 10)) {
+			replicas(this.demanded - 1);
+		}
 	}
 
 	@Override

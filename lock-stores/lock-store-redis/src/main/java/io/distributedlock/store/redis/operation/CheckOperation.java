@@ -26,7 +26,7 @@ final class CheckOperation extends StoreOperation<Boolean> {
 
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
-		context().addRecordKeys(id(), keys);
+		context().addRecordKeys(this.record, keys);
 		arguments.add(Ascii.bytes(this.record.kind + this.record.attempt.toString()));
 	}
 

@@ -98,10 +98,17 @@ public final class RecordKeeper {
 	}
 
 	/**
-	 * Stops keeping a lock that was released by force.
+	 * Stops keeping a lock that was released by force. The release is repeated, because
+	 * an instance that keeps no copies has not removed the copy of the record.
 	 */
 	void revoked(AttemptId attempt) {
-		this.records.released(this.records.remove(attempt));
+		HeldRecord record = this.records.remove(attempt);
+		if (record != null) {
+			this.records.released(record);
+			if (this.primaries.keepsCopies()) {
+				release(List.of(record));
+			}
+		}
 	}
 
 	public CompletableFuture<ServerReport> visit(int bucket, long deadline) {

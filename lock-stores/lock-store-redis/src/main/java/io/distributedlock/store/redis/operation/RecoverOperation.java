@@ -39,7 +39,7 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
-		context().addRecordKeys(id(), keys);
+		context().addRecordKeys(this.record, keys);
 		long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(this.record.remaining(System.nanoTime()))) + 1;
 		byte[] holder = new byte[1 + AttemptId.TEXT_LENGTH + 3 * DIGITS + this.formerPrimary.length()
 				+ Ascii.digits(millis)];

@@ -200,8 +200,8 @@ public final class StoreContext {
 		return record.primary != null && this.primaries.areIdentifiable();
 	}
 
-	void addRecordKeys(String id, List<byte[]> keys) {
-		this.dialect.addRecordKeys(id, keys);
+	void addRecordKeys(HeldRecord record, List<byte[]> keys) {
+		this.dialect.addRecordKeys(record.id, record.kind != HeldRecord.EXCLUSIVE, keys);
 	}
 
 	void addRecoveryHeader(int bucket, List<byte[]> keys, List<byte[]> arguments) {

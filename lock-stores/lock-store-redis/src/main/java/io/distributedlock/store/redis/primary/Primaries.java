@@ -112,6 +112,10 @@ public final class Primaries {
 		return areIdentifiable() ? policy.startsWith("allkeys-") : !policy.equals("noeviction");
 	}
 
+	public boolean keepsCopies() {
+		return this.evicting;
+	}
+
 	/**
 	 * Ends the startup. From now on, an unknown primary may have lost locks.
 	 */

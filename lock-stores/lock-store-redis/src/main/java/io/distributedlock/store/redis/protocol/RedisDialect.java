@@ -86,12 +86,13 @@ public record RedisDialect(KeyLayout layout, boolean declaresKeys, ScriptClock c
 	}
 
 	/**
-	 * Adds the record of a lock, and the keys of its shares only if they must be
-	 * declared.
+	 * Adds the keys that hold a lock. Redis rejects the script if it has only some of them
+	 * during the migration of a slot.
+	 * @param shared whether the lock is a read lock or a permit
 	 */
-	public void addRecordKeys(String id, List<byte[]> keys) {
+	public void addRecordKeys(String id, boolean shared, List<byte[]> keys) {
 		keys.add(this.layout.record(id));
-		if (this.declaresKeys) {
+		if (shared || this.declaresKeys) {
 			keys.add(this.layout.shares(id));
 			keys.add(this.layout.owners(id));
 		}

@@ -145,6 +145,7 @@ final class Deployment implements AutoCloseable {
 			this.server.command("REPLICAOF", "NO", "ONE");
 			address.redirectTo(this.server.port());
 			address.disconnect();
+			address.restore();
 		}
 
 	}

@@ -78,6 +78,38 @@ class PromotionTests {
 	}
 
 	@BothClients
+	void stalledReplicaDoesNotCostALockWithAShortTtl(String client) {
+		// An idle Redis checks the timeout of WAIT only once per second with this setting.
+		RedisServerProcess primary = this.deployment.server("--hz", "1", "--dynamic-hz", "no");
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		LockEngine instance = this.deployment.instance(client, primary.port());
+		replica.link().holdTraffic();
+		assertThat(instance.acquire(Deployment.EXCLUSIVE.withTtl(Duration.ofSeconds(3))).release()).isTrue();
+	}
+
+	@BothClients
+	void readLocksAndPermitsSurviveASlowMigrationOfTheirSlot(String client) {
+		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
+		LockRequest request = Deployment.request("permits").withPermits(2);
+		Lease lease = Deployment.hold(this.deployment.instance(cluster.connections(client)), request);
+		List<RedisServerProcess> primaries = cluster.nodes().subList(0, 3);
+		RedisServerProcess source = primaries.stream()
+			.filter((node) -> !node.command("KEYS", "*:l:permits*").isEmpty())
+			.findFirst()
+			.orElseThrow();
+		RedisServerProcess target = primaries.get((primaries.indexOf(source) + 1) % 3);
+		String record = source.command("KEYS", "*:l:permits*");
+		String slot = source.command("CLUSTER", "KEYSLOT", record).substring(1);
+		target.command("CLUSTER", "SETSLOT", slot, "IMPORTING", RedisClusterGroup.id(source));
+		source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", RedisClusterGroup.id(target));
+		source.command("MIGRATE", "127.0.0.1", String.valueOf(target.port()), "", "0", "5000", "KEYS", record,
+				record.replaceFirst(":l:.*", ":mark"), record.replaceFirst(":l:.*", ":server"));
+		Deployment.eventually().during(Duration.ofSeconds(2)).until(lease::isHeld);
+		cluster.moveSlot(Integer.parseInt(slot), source, target);
+		assertThat(lease.release()).isTrue();
+	}
+
+	@BothClients
 	void serverReceivesWaitOnlyWhileItHasAReplica(String client) {
 		RedisServerProcess primary = this.deployment.server();
 		LockEngine instance = this.deployment.instance(client, primary.port());
