@@ -273,6 +273,16 @@ public final class JedisCallerConnections implements CallerConnections {
 		}
 	}
 
+	/**
+	 * Borrows a connection from the pool of a shared client. The caller must close it.
+	 * @param nativeConnection the native connection of the factory
+	 * @return the connection, or null if the factory has no shared client with a pool
+	 */
+	public static @Nullable Connection borrowFromSharedClient(Object nativeConnection) {
+		return (!(nativeConnection instanceof Jedis) && SharedClient.hasPool(nativeConnection))
+				? SharedClient.borrow(nativeConnection) : null;
+	}
+
 	private void put(Borrowed borrowed) {
 		this.idle.add(borrowed);
 		if (this.closed) {

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
+import io.distributedlock.store.redis.client.JedisCallerConnections;
 import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
@@ -108,6 +109,15 @@ final class JedisReplicaConnections {
 	}
 
 	private Borrowed borrow() {
+		if (this.shared.sharesLogin()) {
+			// Only the pool of a shared client renews a token login.
+			try (RedisConnection spring = this.shared.connections().getConnection()) {
+				Connection connection = JedisCallerConnections.borrowFromSharedClient(spring.getNativeConnection());
+				if (connection != null) {
+					return new Borrowed(connection, connection);
+				}
+			}
+		}
 		RedisConnection spring = this.single.get().connections().getConnection();
 		return new Borrowed(((Jedis) spring.getNativeConnection()).getConnection(), spring);
 	}

@@ -101,6 +101,7 @@ final class FailoverExperiment implements AutoCloseable {
 		RedisLockStore.Builder store = RedisLockStore.builder(connections);
 		switch (this.demand) {
 			case NONE -> store.waitReplicas(0);
+			case ONE -> store.waitReplicas(1);
 			case THE_NUMBER -> store.waitReplicas(REPLICAS);
 		}
 		return LockEngine.builder().store(store.build()).build();
@@ -296,7 +297,7 @@ final class FailoverExperiment implements AutoCloseable {
 	 */
 	enum Demand {
 
-		NONE, THE_NUMBER
+		NONE, ONE, THE_NUMBER
 
 	}
 

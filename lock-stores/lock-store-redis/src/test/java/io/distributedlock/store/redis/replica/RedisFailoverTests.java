@@ -45,7 +45,7 @@ class RedisFailoverTests {
 
 	@Test
 	void anOldPrimaryThatWakesUpGrantsNothingIfItNeedsItsReplicas() {
-		try (FailoverExperiment experiment = new FailoverExperiment(Demand.THE_NUMBER, true)) {
+		try (FailoverExperiment experiment = new FailoverExperiment(Demand.ONE, true)) {
 			experiment.run(FAILOVERS);
 			logger.info("{}", experiment);
 			assertThat(experiment.grantsOfOldPrimary()).isZero();

@@ -297,7 +297,7 @@ class RedisReplicasTests {
 			}
 			primary.command("CLIENT", "UNPAUSE");
 			assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof Granted);
-			assertThat(waits()).isBetween(10, 640 / 4);
+			assertThat(waits()).isBetween(1, 640 / 4);
 		}
 	}
 

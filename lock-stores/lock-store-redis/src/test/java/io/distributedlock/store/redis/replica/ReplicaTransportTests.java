@@ -3,9 +3,11 @@ package io.distributedlock.store.redis.replica;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
 import io.distributedlock.spi.StoreException;
@@ -19,17 +21,26 @@ import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.TcpProxy;
+import io.lettuce.core.RedisCredentials;
+import io.lettuce.core.RedisCredentialsProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import redis.clients.authentication.core.SimpleToken;
+import redis.clients.authentication.core.TokenAuthConfig;
+import redis.clients.jedis.authentication.AuthXManager;
 
+import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -279,6 +290,49 @@ class ReplicaTransportTests {
 				.orElseThrow();
 			transport.ping();
 			await().until(() -> this.redis.command("CLIENT", "LIST", "ID", id).contains(" cmd=ping "));
+		}
+	}
+
+	@Test
+	void lettuceUsesTheCredentialsProvider() {
+		RedisCredentialsProviderFactory credentials = new RedisCredentialsProviderFactory() {
+
+			@Override
+			public RedisCredentialsProvider createCredentialsProvider(RedisConfiguration servers) {
+				return RedisCredentialsProvider.from(() -> RedisCredentials.just("locks", "secret"));
+			}
+
+		};
+		this.redis.command("ACL", "SETUSER", "locks", "on", ">secret", "+@all", "~*");
+		this.redis.command("ACL", "SETUSER", "default", "-wait");
+		try (RedisTransport transport = WaitingCall
+			.open(new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", this.redis.port()),
+					LettuceClientConfiguration.builder().redisCredentialsProviderFactory(credentials).build()))) {
+			assertThat(WaitingCall.send(transport, "a").awaitReplicas()).isZero();
+		}
+	}
+
+	@Test
+	void jedisRenewsTheTokenLoginOfItsConnections() {
+		AtomicReference<String> user = new AtomicReference<>("first");
+		List.of("first", "second")
+			.forEach((name) -> this.redis.command("ACL", "SETUSER", name, "on", ">secret", "+@all", "~*"));
+		AuthXManager login = new AuthXManager(TokenAuthConfig.builder().identityProviderConfig(() -> () -> {
+			long now = System.currentTimeMillis();
+			return new SimpleToken(user.get(), "secret", now + 3000, now, Map.of());
+		}).expirationRefreshRatio(0.1F).lowerRefreshBoundMillis(100).tokenRequestExecTimeoutInMs(5000).build());
+		try (RedisTransport transport = WaitingCall
+			.open(new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", this.redis.port()),
+					JedisClientConfiguration.builder()
+						.customizeClientConfig((settings) -> settings.authXManager(login))
+						.build()))) {
+			WaitingCall.send(transport, "a").awaitReplicas();
+			user.set("second");
+			this.redis.command("ACL", "SETUSER", "first", "-wait");
+			await().ignoreExceptions().until(() -> WaitingCall.send(transport, "a").awaitReplicas() == 0);
+		}
+		finally {
+			login.stop();
 		}
 	}
 
