@@ -70,12 +70,14 @@ class Call {
 		return this.operations.get(0).createsHolder();
 	}
 
-	long firstDeadline() {
+	/**
+	 * Returns until when all its grants may wait for replicas.
+	 */
+	long usefulUntil() {
 		long first = this.lastDeadline;
 		for (Operation<?> operation : this.operations) {
-			if (operation.deadline() - first < 0) {
-				first = operation.deadline();
-			}
+			long own = operation.usefulUntil(this.sentAt);
+			first = (own - first < 0) ? own : first;
 		}
 		return first;
 	}

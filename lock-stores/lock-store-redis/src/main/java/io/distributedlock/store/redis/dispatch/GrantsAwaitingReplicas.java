@@ -31,6 +31,8 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	private final int demanded;
 
+	private final long usefulUntil;
+
 	private final Scripted scripted;
 
 	private final Runnable end;
@@ -51,6 +53,7 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 		this.call = call;
 		this.primaries = primaries;
 		this.demanded = demanded;
+		this.usefulUntil = call.usefulUntil();
 		this.scripted = scripted;
 		this.end = end;
 	}
@@ -68,7 +71,7 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	@Override
 	public long waitUntil() {
 		ReplicaRule rule = this.primaries.replication().rule();
-		return rule.waitUntil(rule.isStrict() ? deadline() : this.call.firstDeadline());
+		return rule.waitUntil(rule.isStrict() ? deadline() : this.usefulUntil);
 	}
 
 	/**
@@ -76,9 +79,9 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	 * which is more than a command with a short ttl has left.
 	 */
 	void stopWaitingIfDue(long now) {
-		long first = this.call.firstDeadline();
-		if (this.grants.get() != null && !this.primaries.replication().rule().isStrict()
-				&& first - now < Math.max(4 * DeadlineWatch.TICK, (first - this.call.sentAt()) / 10)) {
+		long margin = Math.max(4 * DeadlineWatch.TICK, (this.usefulUntil - this.call.sentAt()) / 10);
+		if (this.usefulUntil - now < margin && this.grants.get() != null
+				&& !this.primaries.replication().rule().isStrict()) {
 			replicas(this.demanded - 1);
 		}
 	}

@@ -25,6 +25,8 @@ final class Lane {
 
 	private final int unbatched;
 
+	private final int mostPerCall;
+
 	private final BiConsumer<List<Operation<?>>, Runnable> sender;
 
 	private final Queue<Operation<?>> waiting = new ConcurrentLinkedQueue<>();
@@ -43,6 +45,11 @@ final class Lane {
 	 * @param sender sends a call and runs the given action when it has ended
 	 */
 	Lane(IntSupplier window, int unbatched, BiConsumer<List<Operation<?>>, Runnable> sender) {
+		this(window, unbatched, MOST_PER_CALL, sender);
+	}
+
+	Lane(IntSupplier window, int unbatched, int mostPerCall, BiConsumer<List<Operation<?>>, Runnable> sender) {
+		this.mostPerCall = mostPerCall;
 		this.window = window;
 		this.unbatched = unbatched;
 		this.sender = sender;
@@ -110,7 +117,7 @@ final class Lane {
 
 	private List<Operation<?>> takeBatch() {
 		List<Operation<?>> batch = new ArrayList<>();
-		while (batch.size() < MOST_PER_CALL) {
+		while (batch.size() < this.mostPerCall) {
 			Operation<?> next = this.waiting.poll();
 			if (next == null) {
 				break;

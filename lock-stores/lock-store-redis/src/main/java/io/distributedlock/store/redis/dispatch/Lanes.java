@@ -22,6 +22,9 @@ final class Lanes {
 	/** The calls for many held locks must not wait for one round trip after the other. */
 	private static final int BACKGROUND_WINDOW = 16;
 
+	/** Each call runs INFO, and no lock is granted during the pause. */
+	private static final int RESTORATIONS_PER_CALL = 512;
+
 	private final Map<LockScript, AtomicReferenceArray<@Nullable Lane>> byScript = new EnumMap<>(LockScript.class);
 
 	/** Releases use these lanes while acquisitions wait for replicas. */
@@ -66,6 +69,9 @@ final class Lanes {
 	}
 
 	private Lane create(LockScript script, int bucket, boolean onlyReleases) {
+		if (script == LockScript.RECOVER) {
+			return new Lane(() -> BACKGROUND_WINDOW, 1, RESTORATIONS_PER_CALL, this.sender);
+		}
 		if (script != LockScript.LEASE) {
 			return new Lane(() -> BACKGROUND_WINDOW, 1, this.sender);
 		}

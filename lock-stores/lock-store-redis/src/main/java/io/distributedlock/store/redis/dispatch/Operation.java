@@ -1,6 +1,8 @@
 package io.distributedlock.store.redis.dispatch;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.PendingCommand;
@@ -130,6 +132,20 @@ public abstract class Operation<R> extends PendingCommand<R> {
 	 */
 	protected void paused(StorePausedException pause) {
 		fail(pause);
+	}
+
+	/**
+	 * Returns until when a grant may wait for replicas without becoming useless.
+	 */
+	protected long usefulUntil(long sentAt) {
+		return deadline();
+	}
+
+	/**
+	 * Returns the earlier of the deadline and the time at which half of a ttl remains.
+	 */
+	protected final long withinHalf(Duration ttl, long sentAt) {
+		return sentAt + Math.min(deadline() - sentAt, TimeUnit.NANOSECONDS.convert(ttl) / 2);
 	}
 
 	/**

@@ -42,7 +42,7 @@ record ServerCheck(Primaries primaries, String address, Consumer<List<Operation<
 		Answer answer = Answer.aboutServer(reply);
 		if (answer == null) {
 			if (view != null) {
-				this.primaries.confirmed(call.bucket(), view, call.sentAt());
+				this.primaries.confirmed(call.bucket(), view, call.sentAt(), now);
 			}
 			return true;
 		}

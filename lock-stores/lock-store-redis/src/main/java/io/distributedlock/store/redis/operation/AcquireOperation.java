@@ -83,6 +83,11 @@ public final class AcquireOperation extends LeaseOperation<AcquireReply> {
 	}
 
 	@Override
+	protected long usefulUntil(long sentAt) {
+		return withinHalf(this.command.ttl(), sentAt);
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "Gg";
 	}

@@ -43,6 +43,9 @@ final class HeldRecord {
 	/** Until then, a restoration that was sent can still write the record. */
 	volatile long restorableUntil;
 
+	/** An operation is in progress that decides whether the record is lost. */
+	volatile boolean confirming;
+
 	/** The server may have replaced the record with a read lock of the same holder. */
 	volatile boolean downgrading;
 

@@ -2,6 +2,7 @@ package io.distributedlock.store.redis.operation;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.client.Heartbeat;
@@ -142,7 +144,7 @@ public final class RecordKeeper {
 		int changes = this.primaries.changes();
 		if (connected && changes != this.handledChanges) {
 			this.handledChanges = changes;
-			confirm(this.records.all().iterator());
+			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 		}
 		if (now - this.nextIdleVisit >= 0) {
@@ -166,8 +168,11 @@ public final class RecordKeeper {
 		release(this.records.takeReleasesToRepeat(now));
 		List<HeldRecord> again = List.copyOf(this.unconfirmed);
 		again.forEach(this.unconfirmed::remove);
-		// Several missing records indicate that the database was flushed.
-		confirm((this.missingInSample.getAndSet(0) > 1) ? this.records.all().iterator() : again.iterator());
+		confirm(again, (record) -> !record.confirming);
+		if (this.missingInSample.getAndSet(0) > 1) {
+			// The database may have been flushed.
+			confirm(this.records.all(), (record) -> isDue(record, now));
+		}
 		checkSample(now);
 	}
 
@@ -178,10 +183,10 @@ public final class RecordKeeper {
 		List<Operation<?>> checks = new ArrayList<>();
 		for (int i = 0; i < CHECKS_PER_PERIOD && this.cursor.hasNext(); i++) {
 			HeldRecord record = this.cursor.next();
-			if (isHeld(record, now) && now - record.foundAt > CHECK_AGE) {
+			if (isHeld(record, now) && isDue(record, now)) {
 				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
 				check.thenAccept((found) -> {
-					if (!found && this.records.contains(record)) {
+					if (!found && !record.confirming && this.records.contains(record)) {
 						this.missingInSample.incrementAndGet();
 						this.dispatcher.submit(confirmation(record));
 					}
@@ -192,6 +197,10 @@ public final class RecordKeeper {
 		this.dispatcher.submitAll(checks);
 	}
 
+	private static boolean isDue(HeldRecord record, long now) {
+		return !record.confirming && now - record.foundAt > CHECK_AGE;
+	}
+
 	private boolean isHeld(HeldRecord record, long now) {
 		if (record.remaining(now) <= 0) {
 			this.records.remove(record);
@@ -199,13 +208,14 @@ public final class RecordKeeper {
 		return this.records.contains(record);
 	}
 
-	private void confirm(Iterator<HeldRecord> candidates) {
+	private void confirm(Collection<HeldRecord> all, Predicate<HeldRecord> selected) {
+		Iterator<HeldRecord> candidates = all.iterator();
 		while (candidates.hasNext()) {
 			long now = System.nanoTime();
 			List<Operation<?>> slice = new ArrayList<>();
 			while (slice.size() < SLICE && candidates.hasNext()) {
 				HeldRecord record = candidates.next();
-				if (isHeld(record, now)) {
+				if (selected.test(record) && isHeld(record, now)) {
 					slice.add(confirmation(record));
 				}
 			}
@@ -221,7 +231,9 @@ public final class RecordKeeper {
 		Operation<Boolean> operation = this.context.mayRestore(record)
 				? new RecoverOperation(this.context, record, deadline)
 				: new CheckOperation(this.context, record, deadline);
+		record.confirming = true;
 		operation.handle((found, failure) -> {
+			record.confirming = false;
 			if (found == null && this.records.contains(record)) {
 				this.unconfirmed.add(record);
 			}

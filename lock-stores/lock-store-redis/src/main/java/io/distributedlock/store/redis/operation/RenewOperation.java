@@ -43,6 +43,11 @@ public final class RenewOperation extends StoreOperation<RenewReply> {
 	}
 
 	@Override
+	protected long usefulUntil(long sentAt) {
+		return withinHalf(this.command.ttl(), sentAt);
+	}
+
+	@Override
 	protected String grantKinds() {
 		return "Y";
 	}

@@ -205,12 +205,12 @@ public final class Primaries {
 	/**
 	 * Records that a script has found the server as its view described it.
 	 */
-	public void confirmed(int bucket, View view, long sentAt) {
+	public void confirmed(int bucket, View view, long sentAt, long receivedAt) {
 		Primary primary = view.primary();
 		Bucket current = view.verifies() ? this.buckets.get(bucket) : null;
 		if (primary != null && current != null && current.primary() == primary) {
 			this.buckets.compareAndSet(bucket, current, new Bucket(primary, sentAt));
-			primary.verified(sentAt);
+			primary.verified(sentAt, receivedAt);
 			this.replication.probeIfDue(primary, bucket);
 		}
 	}
@@ -243,7 +243,7 @@ public final class Primaries {
 	public CompletableFuture<?> reported(int bucket, ServerReport report, long sentAt, long receivedAt) {
 		Primary primary = register(bucket, report, sentAt, receivedAt);
 		if (report.pause().isZero()) {
-			primary.verified(sentAt);
+			primary.verified(sentAt, receivedAt);
 		}
 		else {
 			primary.distrust();

@@ -31,6 +31,9 @@ public final class Primary {
 
 	private final AtomicLong pauseEnd = new AtomicLong();
 
+	/** The shortest round trip of a verification. */
+	private final AtomicLong roundTrip = new AtomicLong(TRUST);
+
 	private final AtomicLong nextProbe = new AtomicLong(System.nanoTime());
 
 	private volatile String view;
@@ -51,7 +54,8 @@ public final class Primary {
 		this.view = report.view();
 	}
 
-	void verified(long sentAt) {
+	void verified(long sentAt, long receivedAt) {
+		this.roundTrip.accumulateAndGet(receivedAt - sentAt, Math::min);
 		View trusted = new View(this, Ascii.bytes(this.clock.at(sentAt + TRUST) + this.id), false);
 		this.trust.set(new Trust(sentAt, sentAt + TRUST / 2, trusted));
 	}
@@ -66,8 +70,8 @@ public final class Primary {
 	 */
 	@Nullable View trusted(long now) {
 		Trust current = this.trust.get();
-		// The last quarter leaves time for the call to reach the server.
-		if (current == null || now - current.since() > TRUST * 3 / 4) {
+		// The call must reach the server before the trust ends by its clock.
+		if (current == null || now - current.since() > TRUST * 3 / 4 - this.roundTrip.get()) {
 			return null;
 		}
 		boolean renews = now - current.renewAt() >= 0

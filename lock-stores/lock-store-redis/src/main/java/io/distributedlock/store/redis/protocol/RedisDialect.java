@@ -86,8 +86,8 @@ public record RedisDialect(KeyLayout layout, boolean declaresKeys, ScriptClock c
 	}
 
 	/**
-	 * Adds the keys that hold a lock. Redis rejects the script if it has only some of them
-	 * during the migration of a slot.
+	 * Adds the keys that hold a lock. Redis rejects the script if it has only some of
+	 * them during the migration of a slot.
 	 * @param shared whether the lock is a read lock or a permit
 	 */
 	public void addRecordKeys(String id, boolean shared, List<byte[]> keys) {

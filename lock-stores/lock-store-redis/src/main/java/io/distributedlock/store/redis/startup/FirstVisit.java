@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -47,29 +48,36 @@ record FirstVisit(RedisTransport transport, Primaries primaries, RecordKeeper ke
 		this.primaries.started();
 	}
 
+	/**
+	 * The first buckets are visited one at a time. A later one may not have been used
+	 * since the last failover, and would pause if its primary were still unknown.
+	 */
 	private List<ServerReport> visitSamples() {
 		List<ServerReport> reports = new ArrayList<>();
 		int samples = Math.min(SAMPLES, this.primaries.dialect().layout().buckets());
-		int failures = 0;
-		for (int bucket = 0; bucket < samples && failures < MOST_FAILURES; bucket++) {
-			try {
-				reports.add(visit(bucket));
-			}
-			catch (StoreException ex) {
-				failures++;
-				if (!ex.isRetryable()) {
-					// Some services end a script that calls a forbidden command.
-					this.primaries.unidentifiable(String.valueOf(ex.getMessage()));
-					return List.of();
-				}
-			}
+		int bucket = 0;
+		while (bucket < samples && bucket - reports.size() < MOST_FAILURES && this.primaries.areIdentifiable()) {
+			int end = Math.min(samples, bucket + Math.max(1, bucket / 4));
+			long deadline = System.nanoTime() + this.timeout.toNanos();
+			IntStream.range(bucket, end)
+				.mapToObj((each) -> this.keeper.visit(each, deadline))
+				.toList()
+				.forEach((visit) -> collect(visit, reports));
+			bucket = end;
 		}
 		return reports;
 	}
 
-	private ServerReport visit(int bucket) {
-		long deadline = System.nanoTime() + this.timeout.toNanos();
-		return this.transport.await(this.keeper.visit(bucket, deadline), this.timeout.plus(LIMIT));
+	private void collect(CompletableFuture<ServerReport> visit, List<ServerReport> reports) {
+		try {
+			reports.add(this.transport.await(visit, this.timeout.plus(LIMIT)));
+		}
+		catch (StoreException ex) {
+			if (!ex.isRetryable()) {
+				// Some services end a script that calls a forbidden command.
+				this.primaries.unidentifiable(String.valueOf(ex.getMessage()));
+			}
+		}
 	}
 
 	/** A running instance may lengthen the pause, which callers then wait for. */

@@ -79,7 +79,8 @@ class PromotionTests {
 
 	@BothClients
 	void stalledReplicaDoesNotCostALockWithAShortTtl(String client) {
-		// An idle Redis checks the timeout of WAIT only once per second with this setting.
+		// An idle Redis checks the timeout of WAIT only once per second with this
+		// setting.
 		RedisServerProcess primary = this.deployment.server("--hz", "1", "--dynamic-hz", "no");
 		Replica replica = this.deployment.replicaOf(primary, 1);
 		LockEngine instance = this.deployment.instance(client, primary.port());
