@@ -144,7 +144,7 @@ public abstract class KeyGate {
 		mutex().lock();
 		try {
 			boolean answered = isAnswered(waiter);
-			if (!answered && now() < limitAfterPause(waiter)) {
+			if (!answered && now() < limitAfterPause(waiter) && !isStillUnavailable(waiter)) {
 				return null;
 			}
 			boolean deferred = waiter.waits() && (answered || this.backlogged) && isDeferred(waiter);
@@ -184,6 +184,11 @@ public abstract class KeyGate {
 		}
 		return Math.min(pauseEnd + (waiter.limit - waiter.deadline),
 				Clock.plus(waiter.deadline, StorePausedException.LONGEST_DELAY.toNanos()));
+	}
+
+	/** Returns whether a caller's last command failed, and no reply has arrived since. */
+	private boolean isStillUnavailable(Waiter waiter) {
+		return outage(waiter) != null && calls().answers().outage() != null;
 	}
 
 	/** Returns when to repeat an acquisition that has failed. */
