@@ -211,8 +211,8 @@ class RedisCoalescingTests {
 	@Test
 	void operationThatBreaksTheScriptIsFoundBySendingEachAlone() {
 		// All keys but those of lock 7; Redis refuses a whole script for one of them.
-		this.redis.command("ACL", "SETUSER", "default", "resetkeys", "~lock:mark", "~lock:server", "~lock:?:mixed:[0-6]",
-				"~lock:?:mixed:[89]", "~lock:?:mixed:1?");
+		this.redis.command("ACL", "SETUSER", "default", "resetkeys", "~lock:mark", "~lock:server",
+				"~lock:?:mixed:[0-6]", "~lock:?:mixed:[89]", "~lock:?:mixed:1?");
 		List<CompletionStage<AcquireReply>> stages = new ArrayList<>();
 		whileRedisIsHeld(() -> {
 			for (int i = 0; i < 20; i++) {

@@ -104,7 +104,8 @@ class RecoveryScriptTests {
 	@Test
 	void firstStartOnAYoungServerLeavesTimeForRunningClients() {
 		try (RedisServerProcess young = RedisServerProcess.start()) {
-			Report report = Report.of(eval(young, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", "s"));
+			Report report = Report
+				.of(eval(young, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", "s"));
 			assertThat(report.pause()).isEqualTo(PAUSE / 3);
 			assertThat(young.command("GET", SERVER)).endsWith("," + (report.time() + PAUSE));
 			assertThat(report.id()).isNotEqualTo(id);
@@ -196,7 +197,8 @@ class RecoveryScriptTests {
 		redis.command("SET", MARK, String.valueOf(TOKEN));
 		redis.command("CONFIG", "RESETSTAT");
 		assertThat(acquire(FUTURE + id)).endsWith("\nG");
-		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,").doesNotContain("cmdstat_info");
+		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,")
+			.doesNotContain("cmdstat_info");
 	}
 
 	@ParameterizedTest

@@ -54,7 +54,8 @@ class EvictionTests {
 	void everyKindOfLeaseSurvivesInACluster(String client) {
 		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
 		List<RedisServerProcess> primaries = cluster.nodes().subList(0, 3);
-		primaries.forEach((node) -> node.command("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "volatile-lru"));
+		primaries
+			.forEach((node) -> node.command("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "volatile-lru"));
 		LockEngine rival = this.deployment.instance(cluster.connections(client));
 		List<Lease> leases = Deployment.holdEachKind(this.deployment.instance(cluster.connections(client)));
 		primaries.forEach(EvictionTests::evictAll);
@@ -69,7 +70,8 @@ class EvictionTests {
 			.withMessageContaining("has maxmemory-policy allkeys-lfu")
 			.withMessageContaining("Set maxmemory-policy to volatile-lfu");
 		redis.command("CONFIG", "SET", "maxmemory-policy", "volatile-lfu");
-		assertThat(Deployment.acquires(this.deployment.instance("lettuce", redis.port()), Deployment.EXCLUSIVE)).isTrue();
+		assertThat(Deployment.acquires(this.deployment.instance("lettuce", redis.port()), Deployment.EXCLUSIVE))
+			.isTrue();
 	}
 
 	private static void evictAll(RedisServerProcess redis) {

@@ -10,6 +10,8 @@ import java.util.Random;
 import io.distributedlock.store.redis.client.PrimarySource.Term;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import org.springframework.data.redis.connection.RedisNode;
 
@@ -242,6 +244,91 @@ class PrimaryTrackerTests {
 			elapse(Duration.ofSeconds(1));
 		}
 		return this.tracker.current().primary();
+	}
+
+	@Test
+	void primaryNeedsNoConfirmationWithoutSentinels() {
+		assertThat(this.tracker.isConfirmed(this.now)).isTrue();
+		assertThat(this.tracker.replicas()).isZero();
+	}
+
+	@Test
+	void onlyAMajorityOfTheConfiguredSentinelsConfirmsThePrimary() {
+		report(0, A, 1);
+		report(0, A, 1);
+		assertThat(this.tracker.isConfirmed(this.now)).isFalse();
+		report(1, B, 0);
+		assertThat(this.tracker.isConfirmed(this.now)).isFalse();
+		report(2, A, 1);
+		assertThat(this.tracker.isConfirmed(this.now)).isTrue();
+	}
+
+	@Test
+	void halfOfTheSentinelsDoesNotConfirmThePrimary() {
+		for (int sentinel = 0; sentinel < 4; sentinel++) {
+			this.tracker.update("sentinel-" + sentinel, new SentinelReport(A, 1, false, 0), 4, this.now);
+			assertThat(this.tracker.isConfirmed(this.now)).isEqualTo(sentinel >= 2);
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0, 1, 2", "2, 0, 1", "1, 2, 0" })
+	void confirmationExpiresWithTheOldestReportOfTheLatestMajority(int first, int second, int third) {
+		elapse(Duration.ofMinutes(1));
+		report(first, A, 1);
+		elapse(Duration.ofMillis(100));
+		report(second, A, 1);
+		long end = this.now + PrimaryTracker.CONFIRMATION_VALIDITY.toNanos();
+		elapse(Duration.ofMillis(100));
+		report(third, A, 1);
+		assertThat(this.tracker.isConfirmed(end - 1)).isTrue();
+		assertThat(this.tracker.isConfirmed(end)).isFalse();
+	}
+
+	@Test
+	void failedQueriesNeitherEndNorRenewAConfirmation() {
+		report(0, A, 1);
+		report(1, A, 1);
+		elapse(Duration.ofSeconds(1));
+		update(1, null);
+		assertThat(this.tracker.isConfirmed(this.now)).isTrue();
+		elapse(Duration.ofSeconds(1));
+		update(1, null);
+		report(0, A, 1);
+		assertThat(this.tracker.isConfirmed(this.now)).isFalse();
+	}
+
+	@Test
+	void delayedReplyConfirmsThePrimaryOnlyAsOfItsQuery() {
+		this.tracker.querying("sentinel-1", this.now);
+		elapse(PrimaryTracker.CONFIRMATION_VALIDITY);
+		report(0, A, 1);
+		report(1, A, 1);
+		assertThat(this.tracker.isConfirmed(this.now)).isFalse();
+	}
+
+	@Test
+	void newPrimaryDoesNotInheritTheConfirmation() {
+		report(0, A, 1);
+		report(1, A, 1);
+		report(2, B, 2);
+		assertThat(this.tracker.isConfirmed(this.now)).isFalse();
+		report(0, B, 2);
+		assertThat(this.tracker.isConfirmed(this.now)).isTrue();
+	}
+
+	@Test
+	void replicasAreTheHighestNumberThatIsReportedForTheCurrentPrimary() {
+		update(0, new SentinelReport(A, 1, false, 3));
+		update(1, new SentinelReport(A, 1, false, 2));
+		assertThat(this.tracker.replicas()).isEqualTo(3);
+		update(2, new SentinelReport(B, 2, false, 1));
+		assertThat(this.tracker.replicas()).isOne();
+	}
+
+	@Test
+	void reportContainsTheNumberOfReplicas() {
+		assertThat(SentinelReport.of(Map.of("num-slaves", "2"), List.of("a", "1")).replicas()).isEqualTo(2);
 	}
 
 	@Test
