@@ -214,6 +214,13 @@ public final class Dispatcher implements AutoCloseable {
 	}
 
 	/**
+	 * A call can wait so long for a blocking client that the trust in the server ends.
+	 */
+	private boolean isBacklogged() {
+		return !this.transport.pipelines() && this.underWay.size() > 4 * this.transport.maxCalls();
+	}
+
+	/**
 	 * Takes what a script said.
 	 * @param grants where grants wait for replicas, null if they need not
 	 */
@@ -435,7 +442,8 @@ public final class Dispatcher implements AutoCloseable {
 				operations.get(i).body(this.keys, this.arguments);
 			}
 			Primaries primaries = Dispatcher.this.primaries;
-			this.view = createsHolder() ? primaries.view(bucket(), sentAt(), this.withSource) : null;
+			// A server that lacks the script may be a new one.
+			this.view = createsHolder() ? primaries.view(bucket(), sentAt(), this.withSource || isBacklogged()) : null;
 			return primaries.complete(script(), bucket(), this.view, this.keys, this.arguments);
 		}
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +40,9 @@ public final class RecordKeeper {
 
 	/** Limits the load that many held locks cause. */
 	static final int CHECKS_PER_PERIOD = 512;
+
+	/** In a Cluster, each bucket needs a call, and a blocking client a thread. */
+	static final int BUCKETS_PER_PERIOD = 32;
 
 	/** As long as a pause, after which a restoration is useless. */
 	private static final long RESTORE_TIMEOUT = Duration.ofMillis(1500).toNanos();
@@ -181,7 +185,8 @@ public final class RecordKeeper {
 			this.cursor = this.records.all().iterator();
 		}
 		List<Operation<?>> checks = new ArrayList<>();
-		for (int i = 0; i < CHECKS_PER_PERIOD && this.cursor.hasNext(); i++) {
+		Set<Integer> buckets = new HashSet<>();
+		for (int i = 0; i < CHECKS_PER_PERIOD && buckets.size() < BUCKETS_PER_PERIOD && this.cursor.hasNext(); i++) {
 			HeldRecord record = this.cursor.next();
 			if (isHeld(record, now) && isDue(record, now)) {
 				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
@@ -192,6 +197,7 @@ public final class RecordKeeper {
 					}
 				});
 				checks.add(check);
+				buckets.add(this.context.layout().bucket(record.id));
 			}
 		}
 		this.dispatcher.submitAll(checks);

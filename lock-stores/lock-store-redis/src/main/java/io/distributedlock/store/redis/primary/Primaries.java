@@ -161,9 +161,9 @@ public final class Primaries {
 
 	/**
 	 * Returns the view for a call that can create a holder, or null if none is needed.
-	 * @param loadsScript whether the server lacked the script, as a new process does
+	 * @param mustVerify whether a recent verification is not sufficient
 	 */
-	public @Nullable View view(int bucket, long now, boolean loadsScript) {
+	public @Nullable View view(int bucket, long now, boolean mustVerify) {
 		if (!areIdentifiable()) {
 			return null;
 		}
@@ -172,7 +172,7 @@ public final class Primaries {
 			return new View(null, Ascii.bytes("0 " + knowledge()), true);
 		}
 		Primary primary = current.primary();
-		View trusted = (!loadsScript && now - current.verifiedAt() < BUCKET_TRUST) ? primary.trusted(now) : null;
+		View trusted = (!mustVerify && now - current.verifiedAt() < BUCKET_TRUST) ? primary.trusted(now) : null;
 		return (trusted != null) ? trusted
 				: new View(primary, Ascii.bytes("0" + primary.view() + ' ' + knowledge()), true);
 	}

@@ -1,9 +1,11 @@
 package io.distributedlock.store.redis.operation;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -279,6 +281,25 @@ class RecoveryScriptTests {
 	}
 
 	@Test
+	void onlyACallThatRestoresManyRecordsProlongsAPauseThatIsAboutToEnd() {
+		pause();
+		String longPause = redis.command("GET", SERVER);
+		recoverMany(64);
+		assertThat(Long.parseLong(redis.command("GET", SERVER).split(",")[1]))
+			.isGreaterThanOrEqualTo(Long.parseLong(longPause.split(",")[1]));
+		assertThat(prolongationAfter(63)).isZero();
+		assertThat(prolongationAfter(64)).isPositive();
+		assertThat(redis.command("GET", SERVER)).contains("," + redis.command("GET", MARK) + ",");
+	}
+
+	@Test
+	void markRisesToTheHighestTokenOfACall() {
+		redis.command("SET", SERVER, id + "," + (now() + PAUSE) + ",0");
+		recoverMany(3);
+		assertThat(redis.command("GET", MARK)).isEqualTo(String.valueOf(TOKEN + 1));
+	}
+
+	@Test
 	void keptKeyAndForeignValueAreNotReplaced() {
 		pause();
 		String kept = "1c" + ".".repeat(22) + "0".repeat(32);
@@ -312,6 +333,29 @@ class RecoveryScriptTests {
 		assertThat(eval(redis, LockScript.CHECK, false,
 				List.of("lock:l:free", "lock:h:free", "lock:o:free", RECORD, SHARES, OWNERS), "8", asked, asked))
 			.isEqualTo("M\nY");
+	}
+
+	/** Repeats the call until it has run within a pause that has little time left. */
+	private long prolongationAfter(int records) {
+		return Awaitility.await().pollDelay(Duration.ZERO).until(() -> {
+			redis.command("FLUSHALL");
+			long end = now() + PAUSE / 4;
+			redis.command("SET", SERVER, id + "," + end + "," + end);
+			boolean inTime = recoverMany(records).endsWith("Y");
+			return inTime ? Long.parseLong(redis.command("GET", SERVER).split(",")[1]) - end : -1;
+		}, (prolongation) -> prolongation >= 0);
+	}
+
+	private String recoverMany(int records) {
+		List<String> keys = new ArrayList<>(List.of(MARK));
+		List<String> arguments = new ArrayList<>(List.of("8", "one"));
+		for (int i = 0; i < records; i++) {
+			keys.add(RECORD + i);
+			arguments.add('w' + this.holder + TOKEN + (TOKEN + i % 2) + FORMER + FUTURE + TTL);
+		}
+		keys.add(SERVER);
+		arguments.add("r");
+		return eval(redis, LockScript.RECOVER, false, keys, arguments.toArray(String[]::new));
 	}
 
 	private static void pause() {
