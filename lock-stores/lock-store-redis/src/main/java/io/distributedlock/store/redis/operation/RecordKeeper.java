@@ -1,12 +1,16 @@
 package io.distributedlock.store.redis.operation;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,14 +45,11 @@ public final class RecordKeeper {
 	/** Limits the load that many held locks cause. */
 	static final int CHECKS_PER_PERIOD = 512;
 
-	/** In a Cluster, each bucket needs a call, and a blocking client a thread. */
-	static final int BUCKETS_PER_PERIOD = 32;
-
 	/** As long as a pause, after which a restoration is useless. */
 	private static final long RESTORE_TIMEOUT = Duration.ofMillis(1500).toNanos();
 
-	/** Redis begins with the first slice while the others are prepared. */
-	private static final int SLICE = 1024;
+	/** Further records wait without a deadline, so that no operation times out unsent. */
+	static final int CONFIRMATIONS_IN_FLIGHT = 8192;
 
 	private final StoreContext context;
 
@@ -61,6 +62,13 @@ public final class RecordKeeper {
 	private final BooleanSupplier connected;
 
 	private final long timeout;
+
+	private final int bucketsPerPeriod;
+
+	/** The records whose confirmation has not been sent yet. */
+	private final Queue<HeldRecord> queued = new ArrayDeque<>();
+
+	private final AtomicInteger inFlight = new AtomicInteger();
 
 	/** The records whose restoration has no result. */
 	private final Set<HeldRecord> unconfirmed = ConcurrentHashMap.newKeySet();
@@ -90,6 +98,7 @@ public final class RecordKeeper {
 		this.dispatcher = dispatcher;
 		this.connected = connected;
 		this.timeout = timeout.toNanos();
+		this.bucketsPerPeriod = dispatcher.backgroundCalls();
 	}
 
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
@@ -148,6 +157,7 @@ public final class RecordKeeper {
 		int changes = this.primaries.changes();
 		if (connected && changes != this.handledChanges) {
 			this.handledChanges = changes;
+			this.queued.clear();
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 		}
@@ -156,6 +166,7 @@ public final class RecordKeeper {
 			visitPrimaries();
 		}
 		if (this.records.isIdle()) {
+			this.queued.clear();
 			return this.nextIdleVisit - now;
 		}
 		if (now - this.nextCheck >= 0) {
@@ -163,6 +174,10 @@ public final class RecordKeeper {
 			if (connected) {
 				checkPeriodically(now);
 			}
+		}
+		if (connected && !this.queued.isEmpty()) {
+			// The dispatcher calls this method after each reply.
+			sendQueued(now);
 		}
 		return this.nextCheck - now;
 	}
@@ -186,7 +201,7 @@ public final class RecordKeeper {
 		}
 		List<Operation<?>> checks = new ArrayList<>();
 		Set<Integer> buckets = new HashSet<>();
-		for (int i = 0; i < CHECKS_PER_PERIOD && buckets.size() < BUCKETS_PER_PERIOD && this.cursor.hasNext(); i++) {
+		for (int i = 0; i < CHECKS_PER_PERIOD && buckets.size() < this.bucketsPerPeriod && this.cursor.hasNext(); i++) {
 			HeldRecord record = this.cursor.next();
 			if (isHeld(record, now) && isDue(record, now)) {
 				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
@@ -214,19 +229,28 @@ public final class RecordKeeper {
 		return this.records.contains(record);
 	}
 
-	private void confirm(Collection<HeldRecord> all, Predicate<HeldRecord> selected) {
-		Iterator<HeldRecord> candidates = all.iterator();
-		while (candidates.hasNext()) {
-			long now = System.nanoTime();
-			List<Operation<?>> slice = new ArrayList<>();
-			while (slice.size() < SLICE && candidates.hasNext()) {
-				HeldRecord record = candidates.next();
-				if (selected.test(record) && isHeld(record, now)) {
-					slice.add(confirmation(record));
-				}
+	/** Queues records by bucket, because only those of one bucket can share a call. */
+	private void confirm(Collection<HeldRecord> records, Predicate<HeldRecord> selected) {
+		Map<Integer, List<HeldRecord>> byBucket = new HashMap<>();
+		for (HeldRecord record : records) {
+			if (selected.test(record)) {
+				record.confirming = true;
+				byBucket.computeIfAbsent(this.context.layout().bucket(record.id), (any) -> new ArrayList<>())
+					.add(record);
 			}
-			this.dispatcher.submitAll(slice);
 		}
+		byBucket.values().forEach(this.queued::addAll);
+	}
+
+	private void sendQueued(long now) {
+		List<Operation<?>> operations = new ArrayList<>();
+		while (!this.queued.isEmpty() && this.inFlight.get() < CONFIRMATIONS_IN_FLIGHT) {
+			HeldRecord record = this.queued.remove();
+			if (isHeld(record, now)) {
+				operations.add(confirmation(record));
+			}
+		}
+		this.dispatcher.submitAll(operations);
 	}
 
 	/**
@@ -238,7 +262,9 @@ public final class RecordKeeper {
 				? new RecoverOperation(this.context, record, deadline)
 				: new CheckOperation(this.context, record, deadline);
 		record.confirming = true;
+		this.inFlight.incrementAndGet();
 		operation.handle((found, failure) -> {
+			this.inFlight.decrementAndGet();
 			record.confirming = false;
 			if (found == null && this.records.contains(record)) {
 				this.unconfirmed.add(record);
