@@ -31,20 +31,21 @@ public class ScriptedTransport extends RecordingTransport {
 	@Override
 	public void run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
 			BooleanSupplier wanted, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
-		this.calls.add(new ScriptCall(script.script(), texts(keys), texts(arguments), answer, null));
+		this.calls.add(new ScriptCall(script.script(), texts(keys), texts(arguments), wanted, answer, null));
 	}
 
 	@Override
 	public void runAndWait(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
 			ReplicatedAnswer answer) {
-		this.calls.add(new ScriptCall(script.script(), texts(keys), texts(arguments), answer::script, answer));
+		this.calls.add(
+				new ScriptCall(script.script(), texts(keys), texts(arguments), answer::wanted, answer::script, answer));
 	}
 
 	public static List<String> texts(List<byte[]> values) {
 		return values.stream().map(Ascii::text).toList();
 	}
 
-	public record ScriptCall(LockScript script, List<String> keys, List<String> arguments,
+	public record ScriptCall(LockScript script, List<String> keys, List<String> arguments, BooleanSupplier wanted,
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> callback, @Nullable ReplicatedAnswer replicated) {
 
 		public void reply(String text) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -324,6 +325,24 @@ class RecordKeeperTests extends KeeperFixture {
 		assertThat(tick()).isEmpty();
 		this.connected = true;
 		assertThat(tick()).containsExactly("RECOVER stock");
+	}
+
+	@Test
+	void backgroundOperationsHaveTimeToComplete() {
+		long start = System.nanoTime();
+		hold("held", HeldRecord.EXCLUSIVE, start - 2 * PERIOD, TTL);
+		this.keeper.revoked(hold("released").attempt);
+		meet("b");
+		this.keeper.tick(start);
+		List<ScriptCall> calls = Stream.generate(this.transport::take).limit(4).toList();
+		this.dispatcher.start();
+		// The second timeout follows a complete check of all deadlines.
+		for (int i = 0; i < 2; i++) {
+			assertThat(this.keeper.visit(0, start).handle((report, failure) -> failure)).succeedsWithin(TIMEOUT);
+		}
+		boolean open = calls.stream().allMatch((call) -> call.wanted().getAsBoolean());
+		boolean machinePaused = System.nanoTime() - start >= Duration.ofMillis(1500).toNanos();
+		assertThat(open || machinePaused).isTrue();
 	}
 
 	@Test

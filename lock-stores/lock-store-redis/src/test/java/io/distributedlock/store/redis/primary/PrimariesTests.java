@@ -159,8 +159,9 @@ class PrimariesTests extends PrimaryFixture {
 		meet(0, report("b", 0));
 		assertThat(log()).isEmpty();
 		meet(0, paused("c"));
-		meet(1, paused("c"));
 		assertThat(log()).singleElement().asString().contains("grants no lock for 1500 ms");
+		meet(1, paused("c"));
+		assertThat(log()).hasSize(1);
 	}
 
 	@Test

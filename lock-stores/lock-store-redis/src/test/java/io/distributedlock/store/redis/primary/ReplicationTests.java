@@ -99,6 +99,7 @@ class ReplicationTests extends PrimaryFixture {
 	@Test
 	void rejectedWaitCausesOneWarningAndIsRetriedEachMinute() {
 		probe().unknown(FORBIDDEN);
+		assertThat(log()).hasSize(1);
 		long start = System.nanoTime();
 		probe().unknown(FORBIDDEN);
 		assertThat(demanded()).isZero();
