@@ -1,7 +1,7 @@
 # The code and the tests of each part, for .ci/steps/mutations.sh. Java code is a class, or Class.method with a regular
 # expression for the method. A survivor runs every test that covers it, so list only fast and deterministic tests.
 
-readonly PARTS=(engine handoff spring redlock rows transactions sql lua lua-queues lua-redlock lua-recovery lua-eviction)
+readonly PARTS=(engine handoff spring redlock recovery rows transactions sql lua lua-queues lua-redlock lua-recovery lua-eviction)
 readonly JDBC=lock-stores/lock-store-jdbc MARIADB=verification/lock-store-jdbc-mariadb
 
 part_engine() {
@@ -40,6 +40,15 @@ part_redlock() {
     'RedlockAcquire.(round|ask|firstToWrite|agreed|impossible|unconfirmed|giveUp|takeBack|late|end)')
   local tests=(Redlock{Voting,Round}Tests)
   timeout=6000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
+}
+
+part_recovery() {
+  local code=(Primary Primaries OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
+    ServerCheck GrantsAwaitingReplicas RecordKeeper KeeperSignals HeldRecord HeldRecords EndingRecord {Check,Recover}Operation
+    'StoreOperation.(hold|prolong|missing|lost)' StoreContext.mayRestore)
+  local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
+    {RecordKeeper,HeldRecords,RecordLifecycle}Tests)
+  timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }
 
 part_rows() {
