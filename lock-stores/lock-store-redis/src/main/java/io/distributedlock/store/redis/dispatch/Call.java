@@ -70,6 +70,18 @@ class Call {
 		return this.operations.get(0).createsHolder();
 	}
 
+	/**
+	 * Returns until when all its grants may wait for replicas.
+	 */
+	long usefulUntil() {
+		long first = this.lastDeadline;
+		for (Operation<?> operation : this.operations) {
+			long own = operation.usefulUntil(this.sentAt);
+			first = (own - first < 0) ? own : first;
+		}
+		return first;
+	}
+
 	long lastDeadline() {
 		return this.lastDeadline;
 	}

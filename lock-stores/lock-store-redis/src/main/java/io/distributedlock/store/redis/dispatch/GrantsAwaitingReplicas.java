@@ -8,8 +8,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.replica.ReplicaRule;
 
 /**
  * The answers of one call that count only when replicas have them (rule R9): what makes
@@ -28,6 +30,8 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 	private final Primaries primaries;
 
 	private final int demanded;
+
+	private final long usefulUntil;
 
 	private final Scripted scripted;
 
@@ -49,6 +53,7 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 		this.call = call;
 		this.primaries = primaries;
 		this.demanded = demanded;
+		this.usefulUntil = call.usefulUntil();
 		this.scripted = scripted;
 		this.end = end;
 	}
@@ -65,7 +70,20 @@ final class GrantsAwaitingReplicas implements RedisTransport.ReplicatedAnswer {
 
 	@Override
 	public long waitUntil() {
-		return this.primaries.replication().rule().waitUntil(deadline());
+		ReplicaRule rule = this.primaries.replication().rule();
+		return rule.waitUntil(rule.isStrict() ? deadline() : this.usefulUntil);
+	}
+
+	/**
+	 * By default, no grant is lost to a replica. WAIT can exceed its timeout by 100 ms,
+	 * which is more than a command with a short ttl has left.
+	 */
+	void stopWaitingIfDue(long now) {
+		long margin = Math.max(4 * DeadlineWatch.TICK, (this.usefulUntil - this.call.sentAt()) / 10);
+		if (this.usefulUntil - now < margin && this.grants.get() != null
+				&& !this.primaries.replication().rule().isStrict()) {
+			replicas(this.demanded - 1);
+		}
 	}
 
 	@Override
