@@ -5,6 +5,8 @@ import java.util.List;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
@@ -92,6 +94,45 @@ class GrantsAwaitingReplicasTests {
 		assertThat(wait.deadline()).isEqualTo(this.rejected.deadline());
 		assertThat(Duration.ofNanos(wait.deadline() - wait.waitUntil())).isBetween(Duration.ofSeconds(1),
 				Duration.ofSeconds(24));
+	}
+
+	@Test
+	void shortTtlShortensTheWaitByDefault() {
+		this.granted.ttl = Duration.ofSeconds(20);
+		long start = System.nanoTime();
+		ReplicatedAnswer wait = grant(ReplicaRule.ONLINE);
+		assertThat(this.granted.usefulUntil - Duration.ofSeconds(10).toNanos()).isBetween(start, System.nanoTime());
+		assertThat(wait.waitUntil() - this.granted.usefulUntil).isNegative();
+		assertThat(this.rejected.usefulUntil).isEqualTo(this.rejected.deadline());
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "100, 20", "2000, 100" })
+	void grantIsDeliveredWithoutTheReplicaShortlyBeforeHalfOfItsTtl(long ttlMillis, long marginMillis) {
+		this.granted.ttl = Duration.ofMillis(ttlMillis);
+		GrantsAwaitingReplicas grants = (GrantsAwaitingReplicas) grant(ReplicaRule.ONLINE);
+		long last = this.granted.usefulUntil - Duration.ofMillis(marginMillis).toNanos();
+		grants.stopWaitingIfDue(last);
+		assertThat(this.granted).isNotDone();
+		grants.stopWaitingIfDue(last + 1);
+		assertThat(this.granted).isCompletedWithValue("Y");
+		assertThat(this.primaries.demandedReplicas(0)).isOne();
+	}
+
+	@Test
+	void slowScriptExcludesNoReplica() {
+		((GrantsAwaitingReplicas) send(ReplicaRule.ONLINE).waiting()).stopWaitingIfDue(this.granted.deadline());
+		assertThat(this.primaries.demandedReplicas(0)).isEqualTo(2);
+	}
+
+	@Test
+	void strictNumberWaitsRegardlessOfTheTtl() {
+		this.granted.ttl = Duration.ofMillis(100);
+		GrantsAwaitingReplicas grants = (GrantsAwaitingReplicas) grant(2);
+		grants.stopWaitingIfDue(this.granted.usefulUntil);
+		assertThat(this.granted).isNotDone();
+		assertThat(Duration.ofNanos(grants.waitUntil() - this.granted.usefulUntil))
+			.isGreaterThan(Duration.ofSeconds(30));
 	}
 
 	@Test

@@ -18,6 +18,11 @@ final class StubOperation extends Operation<String> {
 
 	private final boolean createsHolder;
 
+	Duration ttl = Duration.ofHours(1);
+
+	/** The last result of {@link #usefulUntil(long)}. */
+	long usefulUntil;
+
 	StubOperation(LockScript script, boolean createsHolder) {
 		super(script, "stock", 0, System.nanoTime() + Duration.ofMinutes(1).toNanos());
 		this.createsHolder = createsHolder;
@@ -39,6 +44,12 @@ final class StubOperation extends Operation<String> {
 	@Override
 	protected boolean createsHolder() {
 		return this.createsHolder;
+	}
+
+	@Override
+	protected long usefulUntil(long sentAt) {
+		this.usefulUntil = withinHalf(this.ttl, sentAt);
+		return this.usefulUntil;
 	}
 
 	@Override

@@ -14,6 +14,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.primary.ServerReport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -185,11 +186,11 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void missingRecordIsReportedOnceIfItCannotBeRestored() {
 		HeldRecord record = hold("stock");
-		justRenewed("other");
+		hold("other");
 		reply("CHECK stock", "M");
 		reply("RECOVER stock", "M");
-		assertThat(period()).containsExactly("CHECK stock", "RECOVER stock");
-		assertThat(period()).isEmpty();
+		assertThat(period()).containsExactlyInAnyOrder("CHECK stock", "CHECK other", "RECOVER stock");
+		assertThat(period()).containsExactly("CHECK other");
 		assertLost(record);
 	}
 
@@ -204,14 +205,15 @@ class RecordKeeperTests extends KeeperFixture {
 
 	@Test
 	void severalMissingRecordsCauseOneCheckOfAllRecords() {
-		justRenewed("other");
+		hold("other");
+		justRenewed("renewed");
 		for (String id : List.of("first", "second")) {
 			hold(id);
 			reply("CHECK " + id, "M");
 			reply("RECOVER " + id, "M");
 		}
 		period();
-		assertThat(period()).contains("RECOVER other");
+		assertThat(period()).contains("RECOVER other").doesNotContain("RECOVER renewed");
 		assertThat(period()).doesNotContain("RECOVER other");
 	}
 
@@ -251,6 +253,40 @@ class RecordKeeperTests extends KeeperFixture {
 		}
 		assertThat(period()).doesNotContain("RECOVER stock");
 		assertThat(this.lost).isEmpty();
+	}
+
+	@Test
+	void restorationInProgressSuspendsChecksAndRepetitions() {
+		hold("stock");
+		meet("b");
+		reply("RECOVER stock", ERROR);
+		assertThat(period()).containsExactly("RECOVER stock");
+		meet("c");
+		this.keeper.tick(this.now);
+		ScriptCall restoration = this.transport.take();
+		assertThat(period()).isEmpty();
+		serve(restoration);
+		assertThat(period()).containsExactly("CHECK stock");
+	}
+
+	@Test
+	void checkThatOverlapsARestorationStartsNoSecondOne() {
+		hold("stock");
+		reply("CHECK stock", "M");
+		this.keeper.tick(this.now);
+		meet("b");
+		this.keeper.tick(this.now);
+		assertThat(serve()).containsExactly(VISIT, "CHECK stock", "RECOVER stock");
+	}
+
+	@Test
+	void forcedReleaseIsRepeatedImmediatelyOnlyIfTheRecordHasACopy() {
+		this.keeper.revoked(hold("first").attempt);
+		assertThat(serve()).isEmpty();
+		this.primaries.reported(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru"), this.now, this.now);
+		this.keeper.revoked(AttemptId.random());
+		this.keeper.revoked(hold("second").attempt);
+		assertThat(serve()).containsExactly("LEASE second");
 	}
 
 	@Test
@@ -330,11 +366,12 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void backgroundOperationsHaveTimeToComplete() {
 		long start = System.nanoTime();
-		hold("held", HeldRecord.EXCLUSIVE, start - 2 * PERIOD, TTL);
 		this.keeper.revoked(hold("released").attempt);
 		meet("b");
 		this.keeper.tick(start);
-		List<ScriptCall> calls = Stream.generate(this.transport::take).limit(4).toList();
+		hold("held", HeldRecord.EXCLUSIVE, start - 2 * PERIOD, TTL);
+		this.keeper.tick(System.nanoTime());
+		List<ScriptCall> calls = Stream.generate(this.transport::take).limit(3).toList();
 		this.dispatcher.start();
 		// The second timeout follows a complete check of all deadlines.
 		for (int i = 0; i < 2; i++) {

@@ -97,10 +97,10 @@ class PrimariesTests extends PrimaryFixture {
 	@Test
 	void onlyAVerifyingCallRenewsTheTrust() {
 		meet(0, report("a", 0));
-		this.primaries.confirmed(0, view(0, NOW), LATER);
+		this.primaries.confirmed(0, view(0, NOW), LATER, LATER);
 		View verifying = view(0, LATER);
 		assertThat(verifying.verifies()).isTrue();
-		this.primaries.confirmed(0, verifying, LATER);
+		this.primaries.confirmed(0, verifying, LATER, LATER);
 		assertThat(view(0, LATER).verifies()).isFalse();
 	}
 
@@ -109,7 +109,7 @@ class PrimariesTests extends PrimaryFixture {
 		meet(0, report("a", 0));
 		View former = view(0, LATER);
 		meet(0, paused("b"));
-		this.primaries.confirmed(0, former, LATER);
+		this.primaries.confirmed(0, former, LATER, LATER);
 		assertThat(this.primaries.of(0).id()).isEqualTo("b");
 		assertThat(view(0, LATER).verifies()).isTrue();
 	}
@@ -119,7 +119,7 @@ class PrimariesTests extends PrimaryFixture {
 		meet(0, report("a", 0));
 		meet(1, report("a", 0));
 		long end = NOW + Duration.ofSeconds(10).toNanos();
-		this.primaries.confirmed(0, view(0, end), end - 1);
+		this.primaries.confirmed(0, view(0, end), end - 1, end - 1);
 		assertThat(view(1, end - 1).verifies()).isFalse();
 		assertThat(view(1, end).verifies()).isTrue();
 		assertThat(view(0, end).verifies()).isFalse();
@@ -212,7 +212,7 @@ class PrimariesTests extends PrimaryFixture {
 		this.transport.take().waiting().replicas(0);
 		this.primaries.replication().timedOut(this.primaries.of(0), 0);
 		makeProbeDue(this.primaries.of(0));
-		this.primaries.confirmed(0, view(0, LATER), LATER);
+		this.primaries.confirmed(0, view(0, LATER), LATER, LATER);
 		this.transport.take().waiting().replicas(1);
 		assertThat(this.primaries.demandedReplicas(0)).isOne();
 	}

@@ -15,7 +15,7 @@ class PrimaryTests extends PrimaryFixture {
 	@Test
 	void isNotTrustedBeforeAVerificationOrAfterAnError() {
 		assertThat(this.primary.trusted(NOW)).isNull();
-		this.primary.verified(NOW);
+		this.primary.verified(NOW, NOW);
 		this.primary.distrust();
 		assertThat(this.primary.trusted(NOW)).isNull();
 		assertThat(this.primary.isTrusted(NOW)).isFalse();
@@ -23,7 +23,7 @@ class PrimaryTests extends PrimaryFixture {
 
 	@Test
 	void trustedViewEndsByTheServerClock() {
-		this.primary.verified(NOW);
+		this.primary.verified(NOW, NOW);
 		View view = this.primary.trusted(NOW);
 		assertThat(view.verifies()).isFalse();
 		String argument = Ascii.text(view.argument());
@@ -33,7 +33,7 @@ class PrimaryTests extends PrimaryFixture {
 
 	@Test
 	void onlyOneCallVerifiesEarly() {
-		this.primary.verified(NOW);
+		this.primary.verified(NOW, NOW);
 		long half = NOW + Primary.TRUST / 2;
 		assertThat(this.primary.trusted(half - 1)).isNotNull();
 		assertThat(this.primary.trusted(half)).isNull();
@@ -43,8 +43,17 @@ class PrimaryTests extends PrimaryFixture {
 	}
 
 	@Test
+	void distantServerIsVerifiedEarlierByItsShortestRoundTrip() {
+		long roundTrip = Primary.TRUST / 2;
+		this.primary.verified(NOW, NOW + roundTrip);
+		this.primary.verified(NOW, NOW + 2 * roundTrip);
+		assertThat(this.primary.trusted(NOW + Primary.TRUST / 4)).isNotNull();
+		assertThat(this.primary.trusted(NOW + Primary.TRUST / 4 + 1)).isNull();
+	}
+
+	@Test
 	void trustExpires() {
-		this.primary.verified(NOW);
+		this.primary.verified(NOW, NOW);
 		assertThat(this.primary.isTrusted(NOW + Primary.TRUST - 1)).isTrue();
 		assertThat(this.primary.isTrusted(NOW + Primary.TRUST)).isFalse();
 	}
