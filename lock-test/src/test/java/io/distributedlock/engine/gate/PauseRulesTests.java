@@ -11,11 +11,6 @@ import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import io.distributedlock.DetachedLock;
 import io.distributedlock.Lease;
 import io.distributedlock.LockException;
@@ -36,6 +31,10 @@ import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;

@@ -9,10 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
@@ -27,6 +23,9 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.internal.RecordCheckingStore;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

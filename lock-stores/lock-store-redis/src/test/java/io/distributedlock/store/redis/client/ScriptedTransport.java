@@ -7,11 +7,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptText;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues script calls with their parameters, until a test takes them and replies.

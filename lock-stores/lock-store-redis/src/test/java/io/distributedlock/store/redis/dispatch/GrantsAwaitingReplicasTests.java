@@ -3,11 +3,6 @@ package io.distributedlock.store.redis.dispatch;
 import java.time.Duration;
 import java.util.List;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
@@ -22,6 +17,10 @@ import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.sentinel.SentinelVotes;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

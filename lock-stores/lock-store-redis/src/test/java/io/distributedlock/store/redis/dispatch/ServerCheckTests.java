@@ -4,9 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.primary.Primaries;
@@ -19,6 +16,8 @@ import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

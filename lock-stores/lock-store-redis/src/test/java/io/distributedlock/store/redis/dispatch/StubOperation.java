@@ -4,10 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An operation whose result is the text of its reply. The reply {@code Y} is a grant.

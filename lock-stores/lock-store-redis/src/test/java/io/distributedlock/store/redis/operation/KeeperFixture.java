@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 
-import org.junit.jupiter.api.AfterEach;
-
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
@@ -24,6 +22,7 @@ import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import org.junit.jupiter.api.AfterEach;
 
 /**
  * A store without threads, whose server replies as the test specifies. An operation is

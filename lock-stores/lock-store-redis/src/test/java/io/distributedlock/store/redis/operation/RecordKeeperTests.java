@@ -7,14 +7,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
+import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -131,6 +133,26 @@ class RecordKeeperTests extends KeeperFixture {
 			assertThat(operations).hasSize(RecordKeeper.CHECKS_PER_PERIOD);
 			checked.addAll(operations);
 			assertThat(checked).hasSize(i * RecordKeeper.CHECKS_PER_PERIOD);
+		}
+	}
+
+	@Test
+	void eachPeriodChecksALimitedNumberOfBucketsInACluster() {
+		Primaries cluster = Primaries.unverified(this.transport, this.primaries.dialect().onShards());
+		try (Dispatcher sender = new Dispatcher(this.transport, cluster, new Heartbeat(this.transport, TIMEOUT))) {
+			StoreContext store = new StoreContext(cluster, "nowhere", StoreOptions.defaults(), () -> true, sender,
+					true);
+			for (int i = 0; i < 1000; i++) {
+				HeldRecord record = hold("stock:" + i);
+				store.records().add(record, "a", record.foundAt, TTL);
+			}
+			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
+			int calls = 0;
+			while (this.transport.hasCalls()) {
+				this.transport.take();
+				calls++;
+			}
+			assertThat(calls).isEqualTo(RecordKeeper.BUCKETS_PER_PERIOD);
 		}
 	}
 

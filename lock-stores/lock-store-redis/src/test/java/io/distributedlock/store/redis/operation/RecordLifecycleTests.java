@@ -3,9 +3,6 @@ package io.distributedlock.store.redis.operation;
 import java.time.Duration;
 import java.util.List;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AttemptId;
@@ -14,6 +11,8 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.redis.dispatch.Operation;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

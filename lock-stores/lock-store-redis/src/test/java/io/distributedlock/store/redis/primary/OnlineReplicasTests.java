@@ -2,9 +2,8 @@ package io.distributedlock.store.redis.primary;
 
 import java.util.Random;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -5,9 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -15,6 +12,8 @@ import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

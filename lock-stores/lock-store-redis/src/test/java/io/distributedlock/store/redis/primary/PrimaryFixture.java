@@ -7,15 +7,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.slf4j.LoggerFactory;
-
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.slf4j.LoggerFactory;
 
 /**
  * A Cluster without servers, and the log of this package.

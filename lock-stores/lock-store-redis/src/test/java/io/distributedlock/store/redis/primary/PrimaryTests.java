@@ -2,9 +2,8 @@ package io.distributedlock.store.redis.primary;
 
 import java.time.Duration;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.store.redis.protocol.Ascii;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

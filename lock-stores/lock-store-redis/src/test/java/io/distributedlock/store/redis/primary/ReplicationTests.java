@@ -4,13 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.SentinelVotes;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
