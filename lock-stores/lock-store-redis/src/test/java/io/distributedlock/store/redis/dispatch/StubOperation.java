@@ -4,10 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An operation whose result is the text of its reply. The reply {@code Y} is a grant.
@@ -17,6 +16,11 @@ final class StubOperation extends Operation<String> {
 	final List<Long> serverTimes = new ArrayList<>();
 
 	private final boolean createsHolder;
+
+	Duration ttl = Duration.ofHours(1);
+
+	/** The last result of {@link #usefulUntil(long)}. */
+	long usefulUntil;
 
 	StubOperation(LockScript script, boolean createsHolder) {
 		super(script, "stock", 0, System.nanoTime() + Duration.ofMinutes(1).toNanos());
@@ -39,6 +43,12 @@ final class StubOperation extends Operation<String> {
 	@Override
 	protected boolean createsHolder() {
 		return this.createsHolder;
+	}
+
+	@Override
+	protected long usefulUntil(long sentAt) {
+		this.usefulUntil = withinHalf(this.ttl, sentAt);
+		return this.usefulUntil;
 	}
 
 	@Override

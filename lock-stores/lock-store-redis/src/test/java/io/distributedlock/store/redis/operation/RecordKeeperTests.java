@@ -5,14 +5,18 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
+import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.ServerReport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -133,6 +137,26 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
+	void eachPeriodChecksALimitedNumberOfBucketsInACluster() {
+		Primaries cluster = Primaries.unverified(this.transport, this.primaries.dialect().onShards());
+		try (Dispatcher sender = new Dispatcher(this.transport, cluster, new Heartbeat(this.transport, TIMEOUT))) {
+			StoreContext store = new StoreContext(cluster, "nowhere", StoreOptions.defaults(), () -> true, sender,
+					true);
+			for (int i = 0; i < 1000; i++) {
+				HeldRecord record = hold("stock:" + i);
+				store.records().add(record, "a", record.foundAt, TTL);
+			}
+			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
+			int calls = 0;
+			while (this.transport.hasCalls()) {
+				this.transport.take();
+				calls++;
+			}
+			assertThat(calls).isEqualTo(RecordKeeper.BUCKETS_PER_PERIOD);
+		}
+	}
+
+	@Test
 	void newPrimaryRestoresAllRecordsWithoutWaitingForAPeriod() {
 		for (int i = 0; i < 2500; i++) {
 			justRenewed("stock:" + i);
@@ -184,11 +208,11 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void missingRecordIsReportedOnceIfItCannotBeRestored() {
 		HeldRecord record = hold("stock");
-		justRenewed("other");
+		hold("other");
 		reply("CHECK stock", "M");
 		reply("RECOVER stock", "M");
-		assertThat(period()).containsExactly("CHECK stock", "RECOVER stock");
-		assertThat(period()).isEmpty();
+		assertThat(period()).containsExactlyInAnyOrder("CHECK stock", "CHECK other", "RECOVER stock");
+		assertThat(period()).containsExactly("CHECK other");
 		assertLost(record);
 	}
 
@@ -203,14 +227,15 @@ class RecordKeeperTests extends KeeperFixture {
 
 	@Test
 	void severalMissingRecordsCauseOneCheckOfAllRecords() {
-		justRenewed("other");
+		hold("other");
+		justRenewed("renewed");
 		for (String id : List.of("first", "second")) {
 			hold(id);
 			reply("CHECK " + id, "M");
 			reply("RECOVER " + id, "M");
 		}
 		period();
-		assertThat(period()).contains("RECOVER other");
+		assertThat(period()).contains("RECOVER other").doesNotContain("RECOVER renewed");
 		assertThat(period()).doesNotContain("RECOVER other");
 	}
 
@@ -250,6 +275,40 @@ class RecordKeeperTests extends KeeperFixture {
 		}
 		assertThat(period()).doesNotContain("RECOVER stock");
 		assertThat(this.lost).isEmpty();
+	}
+
+	@Test
+	void restorationInProgressSuspendsChecksAndRepetitions() {
+		hold("stock");
+		meet("b");
+		reply("RECOVER stock", ERROR);
+		assertThat(period()).containsExactly("RECOVER stock");
+		meet("c");
+		this.keeper.tick(this.now);
+		ScriptCall restoration = this.transport.take();
+		assertThat(period()).isEmpty();
+		serve(restoration);
+		assertThat(period()).containsExactly("CHECK stock");
+	}
+
+	@Test
+	void checkThatOverlapsARestorationStartsNoSecondOne() {
+		hold("stock");
+		reply("CHECK stock", "M");
+		this.keeper.tick(this.now);
+		meet("b");
+		this.keeper.tick(this.now);
+		assertThat(serve()).containsExactly(VISIT, "CHECK stock", "RECOVER stock");
+	}
+
+	@Test
+	void forcedReleaseIsRepeatedImmediatelyOnlyIfTheRecordHasACopy() {
+		this.keeper.revoked(hold("first").attempt);
+		assertThat(serve()).isEmpty();
+		this.primaries.reported(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru"), this.now, this.now);
+		this.keeper.revoked(AttemptId.random());
+		this.keeper.revoked(hold("second").attempt);
+		assertThat(serve()).containsExactly("LEASE second");
 	}
 
 	@Test
@@ -324,6 +383,25 @@ class RecordKeeperTests extends KeeperFixture {
 		assertThat(tick()).isEmpty();
 		this.connected = true;
 		assertThat(tick()).containsExactly("RECOVER stock");
+	}
+
+	@Test
+	void backgroundOperationsHaveTimeToComplete() {
+		long start = System.nanoTime();
+		this.keeper.revoked(hold("released").attempt);
+		meet("b");
+		this.keeper.tick(start);
+		hold("held", HeldRecord.EXCLUSIVE, start - 2 * PERIOD, TTL);
+		this.keeper.tick(System.nanoTime());
+		List<ScriptCall> calls = Stream.generate(this.transport::take).limit(3).toList();
+		this.dispatcher.start();
+		// The second timeout follows a complete check of all deadlines.
+		for (int i = 0; i < 2; i++) {
+			assertThat(this.keeper.visit(0, start).handle((report, failure) -> failure)).succeedsWithin(TIMEOUT);
+		}
+		boolean open = calls.stream().allMatch((call) -> call.wanted().getAsBoolean());
+		boolean machinePaused = System.nanoTime() - start >= Duration.ofMillis(1500).toNanos();
+		assertThat(open || machinePaused).isTrue();
 	}
 
 	@Test

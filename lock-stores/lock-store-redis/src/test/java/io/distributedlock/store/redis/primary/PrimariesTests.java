@@ -5,9 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -15,6 +12,8 @@ import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.protocol.ScriptText;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -159,8 +158,9 @@ class PrimariesTests extends PrimaryFixture {
 		meet(0, report("b", 0));
 		assertThat(log()).isEmpty();
 		meet(0, paused("c"));
-		meet(1, paused("c"));
 		assertThat(log()).singleElement().asString().contains("grants no lock for 1500 ms");
+		meet(1, paused("c"));
+		assertThat(log()).hasSize(1);
 	}
 
 	@Test

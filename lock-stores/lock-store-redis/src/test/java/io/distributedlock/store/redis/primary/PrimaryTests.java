@@ -2,9 +2,8 @@ package io.distributedlock.store.redis.primary;
 
 import java.time.Duration;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.store.redis.protocol.Ascii;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,6 +39,15 @@ class PrimaryTests extends PrimaryFixture {
 		assertThat(this.primary.trusted(half)).isNotNull();
 		assertThat(this.primary.trusted(NOW + Primary.TRUST * 3 / 4)).isNotNull();
 		assertThat(this.primary.trusted(NOW + Primary.TRUST * 3 / 4 + 1)).isNull();
+	}
+
+	@Test
+	void distantServerIsVerifiedEarlierByItsShortestRoundTrip() {
+		long roundTrip = Primary.TRUST / 2;
+		this.primary.verified(NOW, NOW + roundTrip);
+		this.primary.verified(NOW, NOW + 2 * roundTrip);
+		assertThat(this.primary.trusted(NOW + Primary.TRUST / 4)).isNotNull();
+		assertThat(this.primary.trusted(NOW + Primary.TRUST / 4 + 1)).isNull();
 	}
 
 	@Test

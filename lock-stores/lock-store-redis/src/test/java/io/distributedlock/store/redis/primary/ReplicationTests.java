@@ -4,13 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.SentinelVotes;
+import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -99,6 +98,7 @@ class ReplicationTests extends PrimaryFixture {
 	@Test
 	void rejectedWaitCausesOneWarningAndIsRetriedEachMinute() {
 		probe().unknown(FORBIDDEN);
+		assertThat(log()).hasSize(1);
 		long start = System.nanoTime();
 		probe().unknown(FORBIDDEN);
 		assertThat(demanded()).isZero();
