@@ -6,12 +6,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BiConsumer;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.ReplicaCalls;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.LockScript;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the {@link Lane} in which an operation is batched with others of its script and

@@ -7,8 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
@@ -16,6 +14,7 @@ import io.distributedlock.store.redis.primary.View;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Processes what a script says about its server ({@code part-guard.lua}). A script that

@@ -2,9 +2,8 @@ package io.distributedlock.store.redis.operation;
 
 import java.time.Duration;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.AttemptId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The record of a lock whose release is in progress. A record that is to become a kept

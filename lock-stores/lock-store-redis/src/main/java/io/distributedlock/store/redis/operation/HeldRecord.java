@@ -2,9 +2,8 @@ package io.distributedlock.store.redis.operation;
 
 import java.time.Duration;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.AttemptId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What this instance needs to check and restore the record of one of its held locks.

@@ -11,9 +11,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.AttemptId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records that this instance holds, and those that it has just released (rule R18).

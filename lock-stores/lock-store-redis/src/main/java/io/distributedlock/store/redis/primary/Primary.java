@@ -4,10 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
-import org.jspecify.annotations.Nullable;
-
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.protocol.Ascii;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One server, from its start or promotion until its next restart or promotion.

@@ -6,10 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
@@ -19,6 +15,9 @@ import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaProbe;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides how many replicas a grant waits for, and whether it counts afterwards (rule

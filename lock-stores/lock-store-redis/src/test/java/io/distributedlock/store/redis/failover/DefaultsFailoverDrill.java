@@ -14,12 +14,12 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisDeployment;
 import io.distributedlock.store.redis.server.RedisDeployment.Topology;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.assertj.core.api.SoftAssertions;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertAll;
 
 /**
  * Restarts and failovers under load, with default settings. The topologies run
@@ -41,7 +41,7 @@ class DefaultsFailoverDrill {
 		ExecutorService threads = Executors.newCachedThreadPool();
 		try {
 			List<Future<Void>> results = threads.invokeAll(drills);
-			assertAll(results.stream().map((result) -> result::get));
+			assertThat(results).allSatisfy((result) -> assertThat(result).succeedsWithin(Duration.ZERO));
 		}
 		finally {
 			threads.shutdownNow();
@@ -76,9 +76,11 @@ class DefaultsFailoverDrill {
 						load.secondHolders.size(), load.fallenTokens.size(), load.losses, load.errors,
 						load.longestShardGap, load.longestKeyGap);
 			}
-			assertAll(topology.name(), () -> assertThat(load.secondHolders).as("second holders").isEmpty(),
-					() -> assertThat(load.fallenTokens).as("tokens that did not rise").isEmpty(),
-					() -> assertThat(load.unexpected).as("unexpected exceptions").isEmpty());
+			SoftAssertions.assertSoftly((softly) -> {
+				softly.assertThat(load.secondHolders).as("second holders on %s", topology).isEmpty();
+				softly.assertThat(load.fallenTokens).as("tokens that did not rise on %s", topology).isEmpty();
+				softly.assertThat(load.unexpected).as("unexpected exceptions on %s", topology).isEmpty();
+			});
 		}
 		return null;
 	}

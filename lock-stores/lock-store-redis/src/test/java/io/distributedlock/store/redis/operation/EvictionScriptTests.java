@@ -4,11 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AcquireReply.Granted;
@@ -24,10 +19,11 @@ import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
-import static io.distributedlock.store.redis.StoreFixture.TIMEOUT;
-import static io.distributedlock.store.redis.StoreFixture.TTL;
-import static io.distributedlock.store.redis.StoreFixture.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -71,7 +67,8 @@ class EvictionScriptTests {
 		String record = redis.command("GET", RECORD);
 		evictAll();
 		assertThat(store.acquire(KEY, this.other)).isInstanceOfSatisfying(Refused.class,
-				(refused) -> assertThat(refused.freeIn()).isBetween(TTL.dividedBy(2), TTL.plusSeconds(1)));
+				(refused) -> assertThat(refused.freeIn()).isBetween(StoreFixture.TTL.dividedBy(2),
+						StoreFixture.TTL.plusSeconds(1)));
 		assertThat(redis.command("GET", RECORD)).isEqualTo(record);
 		evictAll();
 		assertThat(store.release(KEY, this.holder)).isInstanceOf(ReleaseReply.Released.class);
@@ -82,15 +79,15 @@ class EvictionScriptTests {
 	void evictedLockIsRenewedOnAFullServerAndTheCopyFollows() {
 		store.acquire(KEY, this.holder);
 		redis.command("CONFIG", "SET", "maxmemory", "1");
-		assertThat(store.renew(KEY, this.holder, TTL.multipliedBy(10))).isEqualTo(RenewReply.RENEWED);
+		assertThat(store.renew(KEY, this.holder, StoreFixture.TTL.multipliedBy(10))).isEqualTo(RenewReply.RENEWED);
 		evictAll();
-		assertThat(((Refused) store.acquire(KEY, this.other)).freeIn()).isGreaterThan(TTL.multipliedBy(5));
+		assertThat(((Refused) store.acquire(KEY, this.other)).freeIn()).isGreaterThan(StoreFixture.TTL.multipliedBy(5));
 		assertThat(redis.command("ZSCORE", EXPIRIES, RECORD)).isEqualTo(copy().substring(0, 13));
 	}
 
 	@Test
 	void copyFollowsNewTokens() {
-		store.acquire(KEY, this.holder, TTL.multipliedBy(2), TIMEOUT, false);
+		store.acquire(KEY, this.holder, StoreFixture.TTL.multipliedBy(2), StoreFixture.TIMEOUT, false);
 		store.extend(KEY, this.holder, 5);
 		assertThat(copy().substring(13)).isEqualTo(redis.command("GET", RECORD));
 	}
@@ -98,7 +95,7 @@ class EvictionScriptTests {
 	@Test
 	void evictedKeptKeyIsPutBack() {
 		store.acquire(KEY, this.holder);
-		store.release(KEY, this.holder, TTL);
+		store.release(KEY, this.holder, StoreFixture.TTL);
 		evictAll();
 		assertThat(((Refused) store.acquire(KEY, this.other)).kept()).isTrue();
 	}
@@ -109,7 +106,8 @@ class EvictionScriptTests {
 		evictAll();
 		assertThat(acquirePermit(this.other)).isInstanceOf(Refused.class);
 		evictAll();
-		assertThat(get(store.store().releaseShared(new ReleaseCommand(KEY, this.holder, Duration.ZERO, TIMEOUT))))
+		assertThat(StoreFixture.get(
+				store.store().releaseShared(new ReleaseCommand(KEY, this.holder, Duration.ZERO, StoreFixture.TIMEOUT))))
 			.isInstanceOf(ReleaseReply.Released.class);
 		assertNothingLeft();
 	}
@@ -215,8 +213,9 @@ class EvictionScriptTests {
 	}
 
 	private static AcquireReply acquirePermit(AttemptId attempt) {
-		return get(store.store()
-			.acquireShared(new SharedAcquireCommand(KEY, attempt, new Share.Permits(1), TTL, false, TIMEOUT)));
+		return StoreFixture.get(store.store()
+			.acquireShared(new SharedAcquireCommand(KEY, attempt, new Share.Permits(1), StoreFixture.TTL, false,
+					StoreFixture.TIMEOUT)));
 	}
 
 	private static String copy() {

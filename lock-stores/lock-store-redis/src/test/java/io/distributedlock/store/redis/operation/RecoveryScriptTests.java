@@ -5,6 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -12,12 +17,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import io.distributedlock.spi.AttemptId;
-import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.protocol.LockScript;
-import io.distributedlock.store.redis.protocol.ScriptClock;
-import io.distributedlock.store.redis.server.RedisServerProcess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

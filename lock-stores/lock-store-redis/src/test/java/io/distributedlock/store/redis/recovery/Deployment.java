@@ -7,14 +7,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
-
-import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-
 import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
@@ -25,6 +17,13 @@ import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.TcpProxy;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
