@@ -152,7 +152,7 @@ class RecordKeeperTests extends KeeperFixture {
 				this.transport.take();
 				calls++;
 			}
-			assertThat(calls).isEqualTo(RecordKeeper.BUCKETS_PER_PERIOD);
+			assertThat(calls).isEqualTo(sender.backgroundCalls());
 		}
 	}
 
@@ -170,9 +170,25 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
+	void manyRecordsAreRestoredInPortions() {
+		for (int i = 0; i < 100_000; i++) {
+			justRenewed("stock:" + i);
+		}
+		meet("b");
+		Set<String> restored = new HashSet<>();
+		while (restored.size() < 100_000) {
+			List<String> portion = withoutVisits(tick());
+			assertThat(portion).hasSize(Math.min(RecordKeeper.CONFIRMATIONS_IN_FLIGHT, 100_000 - restored.size()));
+			assertThat(restored.addAll(portion)).isTrue();
+		}
+		assertThat(withoutVisits(tick())).isEmpty();
+	}
+
+	@Test
 	void restorationIsLimitedByThePauseAndByTheDeadlineOfTheHolder() {
 		HeldRecord record = justRenewed("stock");
 		record.lastToken = 9;
+		tick();
 		meet("b");
 		long start = System.nanoTime();
 		this.context.clock(0).reset(TIME, start);
@@ -335,6 +351,7 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void releaseDuringARestorationIsRepeatedAfterItsDeadline() {
 		HeldRecord record = justRenewed("stock");
+		tick();
 		meet("b");
 		this.keeper.tick(this.now);
 		ScriptCall restoration = this.transport.take();
