@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Compares this version with the release: the names in its user documentation, lock ids, and locks that instances of both
-# versions share on Redis and PostgreSQL. With "stores", they share locks on the other stores.
+# versions share on Redis and PostgreSQL. With "stores", they share locks in the other setups.
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 

@@ -67,6 +67,7 @@
 # "held" accepts --round-trip, --release, --jvm and these options:
 #
 #   --locks N                  the held locks (default: 100000)
+#   --topology NAME            standalone (default), or cluster for a Cluster with one shard
 #   --runs N                   the restarts (default: 2)
 #   --seconds N                the length of each idle measurement (default: 20); 0 omits them
 #   --warm-up SECONDS          the idle time before these measurements (default: 20)

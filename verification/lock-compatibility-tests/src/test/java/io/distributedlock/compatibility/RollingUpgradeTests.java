@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 
 import io.distributedlock.store.etcd.server.EtcdServer;
 import io.distributedlock.store.jdbc.server.PostgresServer;
+import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.testsupport.ChildJvm;
@@ -44,6 +45,23 @@ class RollingUpgradeTests {
 	@Test
 	void instancesShareLocksInRedis() throws Exception {
 		try (RedisServerProcess server = RedisServerProcess.start()) {
+			shareLocks(Store.REDIS, String.valueOf(server.port()));
+		}
+	}
+
+	@Test
+	@Tag("all")
+	void instancesShareLocksInRedisWhileTheReleaseWaitsForAllReplicas() throws Exception {
+		try (RedisGroup group = RedisGroup.start(1)) {
+			shareLocks(Store.REDIS_WITH_ALL_REPLICAS, Store.REDIS, String.valueOf(group.servers().get(0).port()), TTL);
+		}
+	}
+
+	@Test
+	@Tag("all")
+	void instancesShareLocksInRedisThatEvicts() throws Exception {
+		try (RedisServerProcess server = RedisServerProcess.start("--maxmemory", "1gb", "--maxmemory-policy",
+				"volatile-lru")) {
 			shareLocks(Store.REDIS, String.valueOf(server.port()));
 		}
 	}
@@ -102,18 +120,18 @@ class RollingUpgradeTests {
 	@Tag("all")
 	void instancesShareLocksInZooKeeperThatOutlastTheirSession() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
-			shareLocks(Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
+			shareLocks(Store.ZOOKEEPER, Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
 		}
 	}
 
 	private static void shareLocks(Store store, String address) throws Exception {
-		shareLocks(store, address, TTL);
+		shareLocks(store, store, address, TTL);
 	}
 
-	private static void shareLocks(Store store, String address, Duration ttl) throws Exception {
+	private static void shareLocks(Store before, Store store, String address, Duration ttl) throws Exception {
 		List<Process> instances = new ArrayList<>();
 		try {
-			Process old = start("old", Release.get().classPathBefore(), store, address, TTL);
+			Process old = start("old", Release.get().classPathBefore(), before, address, TTL);
 			instances.add(old);
 			awaitReady(old);
 			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl);

@@ -13,6 +13,8 @@ import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Where locks are kept.
@@ -22,11 +24,17 @@ enum Store {
 	REDIS {
 		@Override
 		LockStore connect(String port) {
-			LettuceConnectionFactory connections = new LettuceConnectionFactory(
-					new RedisStandaloneConfiguration("127.0.0.1", Integer.parseInt(port)));
-			connections.afterPropertiesSet();
-			connections.start();
-			return RedisLockStore.builder(connections).build();
+			return redis(port).build();
+		}
+	},
+
+	/** The setting {@code wait-replicas=all}, which only the release has. */
+	REDIS_WITH_ALL_REPLICAS {
+		@Override
+		LockStore connect(String port) {
+			RedisLockStore.Builder builder = redis(port);
+			ReflectionUtils.invokeMethod(ClassUtils.getMethod(builder.getClass(), "waitForAllReplicas"), builder);
+			return builder.build();
 		}
 	},
 
@@ -67,6 +75,14 @@ enum Store {
 
 	LockEngine open(String address) {
 		return LockEngine.builder().store(connect(address)).build();
+	}
+
+	private static RedisLockStore.Builder redis(String port) {
+		LettuceConnectionFactory connections = new LettuceConnectionFactory(
+				new RedisStandaloneConfiguration("127.0.0.1", Integer.parseInt(port)));
+		connections.afterPropertiesSet();
+		connections.start();
+		return RedisLockStore.builder(connections);
 	}
 
 }

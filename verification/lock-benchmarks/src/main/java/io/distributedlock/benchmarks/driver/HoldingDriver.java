@@ -41,17 +41,22 @@ public final class HoldingDriver {
 	 * @return the failures
 	 */
 	public static List<String> run(List<String> arguments, Path directory) throws IOException, InterruptedException {
-		Map<String, String> values = Options.values(arguments,
-				Set.of("--locks", "--runs", "--seconds", "--release", "--warm-up", "--round-trip", "--jvm"));
+		Map<String, String> values = Options.values(arguments, Set.of("--locks", "--runs", "--seconds", "--release",
+				"--warm-up", "--round-trip", "--jvm", "--topology"));
 		String locks = values.getOrDefault("--locks", "100000");
 		if (!locks.matches("[1-9]\\d{0,6}")) {
 			throw new IllegalArgumentException("--locks needs a whole number from 1 to 9999999, not '" + locks + "'.");
 		}
+		String topology = values.getOrDefault("--topology", "standalone");
+		if (!List.of("standalone", "cluster").contains(topology)) {
+			throw new IllegalArgumentException("--topology needs standalone or cluster, not '" + topology + "'.");
+		}
+		boolean cluster = topology.equals("cluster");
 		Options options = RedisSetup.options(values, directory, List.of("-Xmx1g"));
 		int runs = Options.number(values, "--runs", 2, 0);
 		int seconds = Options.number(values, "--seconds", 20, 0);
 		if (seconds > 0) {
-			printIdleCost(options, List.of(0, 10, Integer.parseInt(locks)), Duration.ofSeconds(seconds));
+			printIdleCost(options, cluster, List.of(0, 10, Integer.parseInt(locks)), Duration.ofSeconds(seconds));
 		}
 		if (runs > 0) {
 			System.out.print("""
@@ -61,14 +66,14 @@ public final class HoldingDriver {
 					""");
 		}
 		for (int run = 0; run < runs; run++) {
-			try (RedisSetup setup = new RedisSetup(options, false)) {
+			try (RedisSetup setup = new RedisSetup(options, cluster)) {
 				System.out.println(restart(setup, Integer.parseInt(locks)));
 			}
 		}
 		return List.of();
 	}
 
-	private static void printIdleCost(Options options, List<Integer> sizes, Duration window)
+	private static void printIdleCost(Options options, boolean cluster, List<Integer> sizes, Duration window)
 			throws IOException, InterruptedException {
 		List<RedisSetup> setups = new ArrayList<>();
 		List<Callable<String>> rows = new ArrayList<>();
@@ -77,7 +82,7 @@ public final class HoldingDriver {
 			for (int locks : sizes) {
 				for (Library library : (options.release() != null) ? List.of(Library.OURS, Library.RELEASE)
 						: List.of(Library.OURS)) {
-					RedisSetup setup = new RedisSetup(options, false);
+					RedisSetup setup = new RedisSetup(options, cluster);
 					setups.add(setup);
 					Team team = setup.launch("idle-" + locks, library, HoldingWorker.class);
 					RedisSetup.request(team, String.valueOf(locks));

@@ -10,6 +10,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.RedisLockStore;
 
+import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
@@ -32,9 +33,7 @@ public final class HoldingWorker {
 	 */
 	public static void main(String[] args) {
 		Worker.serve(() -> {
-			RedisLockStore store = RedisLockStore
-				.builder(new LettuceConnectionFactory("127.0.0.1", Integer.parseInt(args[3])))
-				.build();
+			RedisLockStore store = RedisLockStore.builder(connections(Integer.parseInt(args[3]))).build();
 			store.check();
 			LockEngine engine = LockEngine.builder().store(store).build();
 			// An application without locks has still used its connections.
@@ -52,6 +51,12 @@ public final class HoldingWorker {
 				return String.valueOf(leases.stream().filter((lease) -> !lease.isHeld()).count());
 			};
 		});
+	}
+
+	private static LettuceConnectionFactory connections(int port) {
+		return Boolean.getBoolean("cluster")
+				? new LettuceConnectionFactory(new RedisClusterConfiguration().clusterNode("127.0.0.1", port))
+				: new LettuceConnectionFactory("127.0.0.1", port);
 	}
 
 }

@@ -5,12 +5,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -66,7 +66,7 @@ public final class RecordKeeper {
 	private final int bucketsPerPeriod;
 
 	/** The records whose confirmation has not been sent yet. */
-	private final Queue<HeldRecord> queued = new ArrayDeque<>();
+	private final Deque<HeldRecord> queued = new ArrayDeque<>();
 
 	private final AtomicInteger inFlight = new AtomicInteger();
 
@@ -229,7 +229,10 @@ public final class RecordKeeper {
 		return this.records.contains(record);
 	}
 
-	/** Queues records by bucket, because only those of one bucket can share a call. */
+	/**
+	 * Queues records by bucket, because only those of one bucket can share a call. In a
+	 * Cluster, the buckets of the shard whose pause is running come first.
+	 */
 	private void confirm(Collection<HeldRecord> records, Predicate<HeldRecord> selected) {
 		Map<Integer, List<HeldRecord>> byBucket = new HashMap<>();
 		for (HeldRecord record : records) {
@@ -239,7 +242,10 @@ public final class RecordKeeper {
 					.add(record);
 			}
 		}
-		byBucket.values().forEach(this.queued::addAll);
+		for (List<HeldRecord> bucket : byBucket.values()) {
+			boolean urgent = this.primaries.wasReplacedLast(bucket.get(0).primary);
+			bucket.forEach(urgent ? this.queued::addFirst : this.queued::addLast);
+		}
 	}
 
 	private void sendQueued(long now) {

@@ -52,6 +52,8 @@ public final class Primaries {
 	/** The distinct primaries of all buckets, each with its first bucket. */
 	private volatile Map<Primary, Integer> known = Map.of();
 
+	private volatile String lastReplaced = "";
+
 	private volatile boolean starting = true;
 
 	/** Never reset, because a release that ignored the copies would leave one behind. */
@@ -127,6 +129,13 @@ public final class Primaries {
 	 */
 	public int changes() {
 		return this.changes.get();
+	}
+
+	/**
+	 * Returns whether an id is that of the primary that was replaced last.
+	 */
+	public boolean wasReplacedLast(@Nullable String id) {
+		return this.lastReplaced.equals(id);
 	}
 
 	public @Nullable Primary of(int bucket) {
@@ -262,6 +271,9 @@ public final class Primaries {
 		this.buckets.set(bucket, new Bucket(primary, sentAt));
 		if (primary != former) {
 			this.known = firstBuckets();
+		}
+		if (isNew && former != null) {
+			this.lastReplaced = former.id();
 		}
 		boolean beginsToEvict = !this.evicting && !report.evictionPolicy().isEmpty();
 		this.evicting |= beginsToEvict;

@@ -157,6 +157,26 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
+	void recordsOfTheReplacedShardAreRestoredFirst() {
+		Primaries cluster = new Primaries(this.primaries.dialect().onShards(), "nowhere", "jvm-1",
+				this.primaries.replication());
+		try (Dispatcher sender = new Dispatcher(this.transport, cluster, new Heartbeat(this.transport, TIMEOUT))) {
+			StoreContext store = new StoreContext(cluster, "nowhere", StoreOptions.defaults(), () -> true, sender,
+					true);
+			for (int i = 0; i < 20; i++) {
+				HeldRecord record = justRenewed("stock:" + i);
+				store.records().add(record, (i == 7) ? "a" : "other", this.now, TTL);
+			}
+			int bucket = store.layout().bucket("stock:7");
+			cluster.reported(bucket, new ServerReport(TIME, 0, "a", 0, ""), this.now, this.now);
+			cluster.started();
+			cluster.reported(bucket, new ServerReport(TIME, 0, "b", 0, ""), this.now, this.now);
+			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
+			assertThat(this.transport.take().keys()).anyMatch((key) -> key.endsWith("stock:7"));
+		}
+	}
+
+	@Test
 	void newPrimaryRestoresAllRecordsWithoutWaitingForAPeriod() {
 		for (int i = 0; i < 2500; i++) {
 			justRenewed("stock:" + i);
