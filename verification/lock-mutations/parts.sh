@@ -95,6 +95,6 @@ part_lua-recovery() {
 
 part_lua-eviction() {
   local code=(copies.lua 'part-next.lua:keep_record')
-  local tests=(EvictionScriptTests)
+  local tests=({Eviction,Recovery}ScriptTests)
   mutate_lua
 }

@@ -113,6 +113,34 @@ class EvictionScriptTests {
 	}
 
 	@Test
+	void renewedPermitProlongsItsRecordAndItsSharesStillHaveNoTtl() {
+		acquirePermit(this.holder);
+		redis.command("PEXPIRE", RECORD, "10000");
+		acquirePermit(this.holder);
+		assertThat(Long.parseLong(redis.command("PTTL", RECORD).substring(1))).isGreaterThan(30_000);
+		evictAll();
+		assertThat(redis.command("EXISTS", "lock:h:stock", "lock:o:stock")).isEqualTo(":2");
+	}
+
+	@Test
+	void visitDiscardsTheLastCopy() {
+		redis.command("ZADD", EXPIRIES, "1", RECORD);
+		String script = Ascii.text(LockScript.RECOVER.text(ScriptClock.TIME, false, true).source());
+		assertThat(redis.command("EVAL", script, "4", "lock:mark", "lock:server", COPIES, EXPIRIES, "8", "one", "", "s",
+				"lock: one"))
+			.endsWith("\nY");
+		assertNothingLeft();
+	}
+
+	@Test
+	void serverKeyThatResemblesARecordGetsNoCopy() {
+		redis.command("SET", "lock:server", "1c" + "0".repeat(22) + ",0,0");
+		String script = Ascii.text(LockScript.RENEW.text(ScriptClock.TIME, false, true).source());
+		redis.command("EVAL", script, "4", RECORD, "lock:server", COPIES, EXPIRIES, this.other + "60000", "lock: one");
+		assertThat(redis.command("HEXISTS", COPIES, "lock:server")).isEqualTo(":0");
+	}
+
+	@Test
 	void sharesThatHaveATtlAreStillRenewed() {
 		acquirePermit(this.holder);
 		redis.command("PEXPIRE", "lock:h:stock", "10000");

@@ -1,5 +1,7 @@
 package io.distributedlock.store.redis.operation;
 
+import java.io.IOException;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +11,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.server.RedisGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
@@ -157,6 +160,37 @@ class RecoveryScriptTests {
 		assertThat(visit("s").view()).isEqualTo(id + ",0,volatile-lru");
 		redis.command("CONFIG", "SET", "maxmemory", "0");
 		assertThat(visit("s").view()).isEqualTo(id + ",0,");
+	}
+
+	@Test
+	void replicaIsCountedButAReaderOfTheReplicationStreamIsNot() throws IOException {
+		try (RedisGroup group = RedisGroup.start(1);
+				Socket reader = new Socket("127.0.0.1", group.servers().get(0).port())) {
+			RedisServerProcess primary = group.servers().get(0);
+			reader.getOutputStream().write(Ascii.bytes("SYNC\r\n"));
+			Awaitility.await().until(() -> primary.command("INFO", "replication").contains("port=0,state=online"));
+			String reply = eval(primary, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", "s");
+			assertThat(Report.of(reply).view()).endsWith(",1,");
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "run_id", "master_replid2" })
+	void serverWithAnIncompleteInfoIsReported(String onlyField) {
+		String incompleteInfo = "local redis = { call = redis.call, pcall = function() return '\\n" + onlyField
+				+ ":1' end }\n";
+		String script = Ascii.text(LockScript.RECOVER.text(ScriptClock.TIME, false, false).source());
+		assertThat(redis.command("EVAL", incompleteInfo + script, "2", MARK, SERVER, "8", "one", "", "s"))
+			.startsWith("?INFO reports no");
+	}
+
+	@Test
+	void restoredSharesExpire() {
+		pause();
+		recover('*', FORMER, FUTURE);
+		for (String key : List.of(SHARES, OWNERS)) {
+			assertThat(Long.parseLong(redis.command("PTTL", key).substring(1))).isGreaterThan(TTL / 2);
+		}
 	}
 
 	@Test
