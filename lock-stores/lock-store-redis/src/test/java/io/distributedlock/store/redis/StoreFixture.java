@@ -16,6 +16,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.QueueingLockStore.Successor;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
+import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.AbstractStoreFixture;
 
 /**
@@ -46,6 +47,18 @@ public final class StoreFixture extends AbstractStoreFixture<RedisLockStore> {
 
 	public static RedisLockStore.Builder builder(RedisConnectionFactory factory) {
 		return RedisLockStore.builder(factory).instanceId(nextInstanceId()).commandTimeout(TIMEOUT);
+	}
+
+	/**
+	 * Returns a builder whose user may not run {@code INFO}. The verification of the
+	 * server and the restoration of records then cannot hide a fault in a script.
+	 */
+	public static RedisLockStore.Builder unguardedBuilder(RedisServerProcess redis) {
+		redis.command("ACL", "SETUSER", "unguarded", "on", ">secret", "~*", "&*", "+@all", "-info");
+		RedisStandaloneConfiguration configuration = new RedisStandaloneConfiguration("127.0.0.1", redis.port());
+		configuration.setUsername("unguarded");
+		configuration.setPassword("secret");
+		return builder(new LettuceConnectionFactory(configuration));
 	}
 
 	public static LettuceConnectionFactory lettuceFactory(int port) {

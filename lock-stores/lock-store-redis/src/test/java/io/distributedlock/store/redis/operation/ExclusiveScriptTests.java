@@ -93,10 +93,8 @@ class ExclusiveScriptTests {
 	}
 
 	private static StoreFixture connect() {
-		return new StoreFixture(StoreFixture.builder(StoreFixture.lettuceFactory(redis.port()))
-			.reservation(TTL.dividedBy(3))
-			.queueEntryTtl(TTL)
-			.build());
+		return new StoreFixture(
+				StoreFixture.unguardedBuilder(redis).reservation(TTL.dividedBy(3)).queueEntryTtl(TTL).build());
 	}
 
 	@AfterEach
@@ -310,7 +308,7 @@ class ExclusiveScriptTests {
 		assertThat(redis.command("EVAL", script, "7", MARK, RECORD, QUEUE, ENTRIES, "lock:l:order", "lock:q:order",
 				"lock:e:order", "instance", "1000,1000,8,lock:i:", "0", "1h" + this.holder, "1h" + this.other))
 			.isEqualTo("0\nF\nF");
-		assertThat(redis.command("KEYS", "*").lines()).contains(MARK).isSubsetOf(MARK, "lock:server");
+		assertThat(redis.command("KEYS", "*")).isEqualTo(MARK);
 		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_del:calls=1,");
 	}
 

@@ -91,10 +91,7 @@ class QueueScriptTests {
 	}
 
 	private static RedisLockStore connect() {
-		return StoreFixture.builder(StoreFixture.lettuceFactory(redis.port()))
-			.reservation(TTL.dividedBy(3))
-			.queueEntryTtl(TTL)
-			.build();
+		return StoreFixture.unguardedBuilder(redis).reservation(TTL.dividedBy(3)).queueEntryTtl(TTL).build();
 	}
 
 	@AfterEach
@@ -122,7 +119,7 @@ class QueueScriptTests {
 		assertHolder(this.third);
 		assertThat(release(two, this.third)).isEqualTo(new ReleaseReply.Released(false));
 		assertThat(release(two, this.third)).isInstanceOf(ReleaseReply.NotOwner.class);
-		assertThat(redis.command("KEYS", "*").lines()).contains(MARK).isSubsetOf(MARK, "lock:server");
+		assertThat(redis.command("KEYS", "*")).isEqualTo(MARK);
 	}
 
 	@Test
@@ -222,7 +219,7 @@ class QueueScriptTests {
 		fair(one.store(), this.first);
 		queueUnusableWaiters();
 		assertThat(release(one, this.first)).isEqualTo(new ReleaseReply.Released(false));
-		assertThat(redis.command("KEYS", "*").lines()).contains(MARK).isSubsetOf(MARK, "lock:server");
+		assertThat(redis.command("KEYS", "*")).isEqualTo(MARK);
 		queueUnusableWaiters();
 		assertRefused(fair(polling, this.second).get(0), false);
 		assertThat(fair(polling, this.second)).singleElement().isInstanceOf(Granted.class);
