@@ -175,7 +175,9 @@ class BreachTests {
 			// With a limit, this policy would have failed the startup.
 			this.redis.command("CONFIG", "SET", "maxmemory", "100mb");
 			Lease lease = hold(instance, LockRequest.of("account", "DE-4711"));
-			this.redis.command("EVAL", "return redis.call('DEL', unpack(redis.call('KEYS', '*DE-4711')))", "0");
+			// The record has a copy if the store has already noticed the limit.
+			this.redis.command("EVAL",
+					"return redis.call('DEL', 'lock:copies', unpack(redis.call('KEYS', '*DE-4711')))", "0");
 			assertThat(lease.release()).isFalse();
 			reportOf(instance, Cause.DELETED);
 			assertThat(instance.get("locks").body()).doesNotContain("DE-4711");
