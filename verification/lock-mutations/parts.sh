@@ -14,12 +14,12 @@ part_handoff() {
   local code=(CommandResult GateRelease LeaseExtension 'Downgrade.(send|answered|failed|end)'
     'Gate.(enterHeld|overtake|close|end|cool|acquired|granted|becameGrant|released|cooled|extended|rearmed|revoked|lost|lose)'
     'Gate.(handOn|begin|rearm|sendRearm|extendIfNeeded|release|endAttempt|expireIfDue|canShareAfter|downgrade|grantOf|goOnReading)'
-    'KeyGate.(settle|forget|loseHold|unwatch|mayReenter|admits)'
+    'KeyGate.(settle|forget|loseHold|unwatch|mayReenter|admits|limitAfterPause|isStillUnavailable|retryDelay)'
     'Hold.(isHeld|isGrantAlive|isLost|lost|isOverdue|isOverMaxHold|renewalTtl|raiseFloor|close|openLeases|conflict|encloses)'
     'LeaseHandle.(state|stateOfHold|isHeld|remaining|assertHeld|fencingToken|extend|wantsLonger|release|closeIfOpen)')
-  local tests=({Deadline,Grant,Hold,Overtaking,Renewal,Keep,LateAnswer,NestedOwner,Downgrade,Reader,Waiter,Degrade,GivingBack}RulesTests
+  local tests=({Deadline,Grant,Hold,Overtaking,Renewal,Keep,LateAnswer,NestedOwner,Downgrade,Reader,Waiter,Degrade,GivingBack,Pause}RulesTests
     {DeadlineRace,TimeSlice,DifferentTtls,LeftoverRecord,LostHold,LostRecord,ConcurrentClose,TtlCommand,UnrecordedPeriod}Tests
-    {LocalHandoff,LeaseEnd,WaitedFor,KeptKeys,OverloadedLockFirst,Shedding}Tests)
+    {LocalHandoff,LeaseEnd,WaitedFor,KeptKeys,OverloadedLockFirst,Shedding,ReportedLoss}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
 

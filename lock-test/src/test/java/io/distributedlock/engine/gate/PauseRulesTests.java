@@ -157,6 +157,15 @@ class PauseRulesTests extends VirtualTimeFixture {
 	}
 
 	@ParameterizedTest
+	@MethodSource("callers")
+	void silenceAfterThePauseIsReportedAfterOneCommandTimeout(Caller caller) {
+		this.clock.sleep(Duration.ofMinutes(1));
+		pause(this.faults, PAUSE, Fault.holdBack());
+		assertThat(catchThrowable(() -> acquire(caller))).isInstanceOf(LockStoreException.class);
+		assertEndedAfter(PAUSE.plusSeconds(1));
+	}
+
+	@ParameterizedTest
 	@EnumSource
 	void callerIgnoresAnOutageThatThePauseHasEnded(LockKind kind) {
 		onAcquisition(this.faults, () -> Fault.failBefore(OUTAGE));
