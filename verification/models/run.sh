@@ -99,41 +99,41 @@ quick|fail|redlockrestore|S|-DPROP=2 -DNR=1 -DBUG_NOPAUSE|4248|no pause before t
 quick|fail|redlockrestore|S|-DROLLING -DBUG_NORESTORE|24|records are not restored
 quick|fail|redlockrestore|S|-DROLLING -DBUG_NOMARK|31|the mark is not restored
 quick|fail|redlockrestore|S|-DROLLING -DHASTY|69|a limit, not a bug: next restart before the restoration
-full |pass|recovery|S|-DPROP=1 -DFORCE|1330420|one holder, with a forced release
+full |pass|recovery|S|-DPROP=1 -DFORCE|1276180|one holder, with a forced release
 full |pass|recovery|S|-DPROP=1 -DFLUSH|759183|one holder, with a flush
-full |pass|recovery|S|-DPROP=2 -DCUTOFF -DFORCE|1730242|a holder that missed the pause does not continue
+full |pass|recovery|S|-DPROP=2 -DCUTOFF -DFORCE|1599174|a holder that missed the pause does not continue
 full |pass|recovery|S|-DPROP=3 -DFLUSH|906723|tokens increase
-full |pass|recovery|S|-DPROP=3 -DSKEW -DFORCE|1634096|clock far behind: tokens exceed those of confirmed holders
-full |pass|recovery|S|-DPROP=4 -DCUTOFF -DFORCE|1718018|a released lock does not return
+full |pass|recovery|S|-DPROP=3 -DSKEW -DFORCE|1629794|clock far behind: tokens exceed those of confirmed holders
+full |pass|recovery|S|-DPROP=4 -DCUTOFF -DFORCE|1587790|a released lock does not return
 full |pass|recovery|S|-DPROP=5 -DFLUSH|778025|a flush starts no full pause and no restoration
-full |pass|recovery|S|-DPROP=1 -DN=2 -DEVENTS=2 -DFORCE -DFLUSH|1654030|two changes of primary: one holder
-full |pass|recovery|S|-DPROP=4 -DN=2 -DEVENTS=2 -DCUTOFF -DFORCE|479126|two changes of primary: a released lock does not return
-quick|pass|recovery|S|-DPROP=1 -DN=2 -DFORCE -DFLUSH|94506|two instances: one holder
-quick|pass|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFORCE|26978|two instances: a holder that missed the pause does not continue
-quick|pass|recovery|S|-DPROP=3 -DN=2 -DSKEW -DFORCE|25532|two instances: tokens exceed those of confirmed holders
-quick|pass|recovery|S|-DPROP=4 -DN=2 -DCUTOFF -DFORCE|26850|two instances: a released lock does not return
+full |pass|recovery|S|-DPROP=1 -DN=2 -DEVENTS=2 -DFORCE -DFLUSH|1648831|two changes of primary: one holder
+full |pass|recovery|S|-DPROP=4 -DN=2 -DEVENTS=2 -DCUTOFF -DFORCE|466035|two changes of primary: a released lock does not return
+quick|pass|recovery|S|-DPROP=1 -DN=2 -DFORCE -DFLUSH|93422|two instances: one holder
+quick|pass|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFORCE|25683|two instances: a holder that missed the pause does not continue
+quick|pass|recovery|S|-DPROP=3 -DN=2 -DSKEW -DFORCE|25968|two instances: tokens exceed those of confirmed holders
+quick|pass|recovery|S|-DPROP=4 -DN=2 -DCUTOFF -DFORCE|25555|two instances: a released lock does not return
 quick|pass|recovery|S|-DPROP=5 -DN=2 -DFLUSH|15330|two instances: a flush starts no full pause and no restoration
-quick|pass|recovery|S|-DSENTINEL -DPROP=1|187|no acquisition on a former primary after the pause
+quick|pass|recovery|S|-DSENTINEL -DPROP=1|173|no acquisition on a former primary after the pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSE|823|no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOSHORT|2845|a starting instance starts no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSEMARK|1338|the pause does not raise the mark
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_CACHE|2784|a verification remains valid on a new primary
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_BUCKET|278|an id from another bucket is adopted without its pause
-quick|fail|recovery|S|-DPROP=1 -DN=2 -DFORCE -DBUG_OVERWRITE|2936|a later token is overwritten
+quick|fail|recovery|S|-DPROP=1 -DN=2 -DFORCE -DBUG_OVERWRITE|2495|a later token is overwritten
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOOVERWRITE|1114|an earlier token is not overwritten
 quick|fail|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DBUG_AFTERPAUSE|1505|restoration after the pause
 quick|fail|recovery|S|-DPROP=3 -DN=2 -DSKEW -DBUG_NOMARK|2261|a restoration does not raise the mark
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NOREPEAT|57|release not repeated after a restoration
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NOREPLAY|93|release not repeated on a new primary
 quick|fail|recovery|S|-DPROP=4 -DN=2 -DBUG_NODEADLINE|95|restoration after its deadline
-quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DBUG_FORCEINPAUSE|5439|forced release during the pause
-quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DUNNOTICED|2791|a limit, not a bug: the holder misses a forced release
+quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DBUG_FORCEINPAUSE|5296|forced release during the pause
+quick|fail|recovery|S|-DPROP=4 -DN=2 -DFORCE -DUNNOTICED|2807|a limit, not a bug: the holder misses a forced release
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_TWICE|550|restoration on the primary that confirmed the record
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_FLUSHPAUSE|21|a flush starts a pause
 quick|fail|recovery|S|-DPROP=5 -DN=2 -DFLUSH -DBUG_LENGTHEN|14840|a short pause after a flush is lengthened
-quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_NOCONFIRM|23|no confirmation by the Sentinels
-quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_FROMREPLY|68|a confirmation is valid from its reply
-quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DVALID=7|30|a confirmation is valid for longer than the pause
+quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_NOCONFIRM|13|no confirmation by the Sentinels
+quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DBUG_FROMREPLY|19|a confirmation is valid from its reply
+quick|fail|recovery|S|-DSENTINEL -DPROP=1 -DVALID=7|13|a confirmation is valid for longer than the pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DLATE|2841|a limit, not a bug: a holder misses the short pause
 quick|fail|recovery|S|-DPROP=2 -DCUTOFF -DN=2 -DEVENTS=2|18252|a limit, not a bug: a holder misses one pause and meets the next
 quick|fail|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFLUSH|8082|a limit, not a bug: a holder misses the pause, and a flush follows
