@@ -105,7 +105,9 @@ class JedisConnectionFaultTests {
 			assertThat(redis.command("EVAL", "return #redis.call('KEYS', '*nightly*')", "0")).isEqualTo(":1");
 			// Loads the script for releases.
 			StoreFixture.get(store.release(new ReleaseCommand(key, AttemptId.random(), Duration.ZERO, TIMEOUT)));
-			inner.discardReplies();
+			// A background check can occupy the only connection, so a new one must still
+			// open.
+			inner.discardRepliesFrom("1h" + attempt);
 			CompletionStage<ReleaseReply> reply = store
 				.release(new ReleaseCommand(key, attempt, Duration.ZERO, TIMEOUT));
 			await().until(() -> redis.command("EVAL", "return #redis.call('KEYS', '*nightly*')", "0").equals(":0"));
@@ -127,7 +129,7 @@ class JedisConnectionFaultTests {
 			LockKey key = LockKey.of("job", "nightly");
 			AttemptId attempt = AttemptId.random();
 			StoreFixture.get(store.acquire(new AcquireCommand(key, attempt, Duration.ofHours(1), 1, false, TIMEOUT)));
-			inner.discardReplies();
+			inner.discardRepliesFrom(attempt + "7200000");
 			CompletionStage<List<RenewReply>> reply = store
 				.renew(List.of(new RenewCommand(key, attempt, Duration.ofHours(2), TIMEOUT)));
 			await().until(() -> Long.parseLong(redis.command("TTL", "lock:l:" + key.id()).substring(1)) > 3600);
