@@ -44,10 +44,11 @@ part_redlock() {
 
 part_recovery() {
   local code=(Primary Primaries OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
-    ServerCheck GrantsAwaitingReplicas RecordKeeper KeeperSignals HeldRecord HeldRecords EndingRecord {Check,Recover}Operation
-    'StoreOperation.(hold|prolong|missing|lost)' StoreContext.mayRestore Call.usefulUntil Operation.withinHalf)
+    ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler KeeperSignals HeldRecord HeldRecords UnreplicatedRecords EndingRecord
+    {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' 'StoreContext.(mayRestore|mayBeUnreplicated|keepIfUnreplicated)'
+    Call.usefulUntil Operation.withinHalf)
   local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
-    {RecordKeeper,HeldRecords,RecordLifecycle}Tests)
+    {RecordKeeper,RecordSampler,HeldRecords,UnreplicatedRecords,RecordLifecycle}Tests)
   timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }
 

@@ -43,9 +43,22 @@ local function write(record_key, holder, kind, shared, ttl)
     call('SET', record_key, '1' .. sub(holder, 1, 55) .. instance, 'PX', ttl)
     return
   end
+  if kind == 'c' then
+    call('SET', record_key, '1c......................' .. NO_TOKENS, 'PX', ttl)
+    return
+  end
   local holders, owners = shares_of(record_key, id_offset)
-  if not shared then begin_sharing(record_key, holders, owners, kind, instance, ttl) end
-  put_share(holders, owners, sub(holder, 2, 23), 'h', sub(holder, 24, 39), instance, ttl)
+  local attempt = sub(holder, 2, 23)
+  local letter, member, state = share_of(kind, attempt)
+  if not shared then begin_sharing(record_key, holders, owners, letter, instance, ttl) end
+  if kind == 'p' then
+    -- The server may have missed the release that has kept the permit.
+    call('ZREM', holders, attempt)
+    call('HDEL', owners, attempt)
+    put_share(holders, owners, member, state, '0000000000000000', '', ttl)
+  else
+    put_share(holders, owners, member, state, sub(holder, 24, 39), instance, ttl)
+  end
   keep_record(record_key, holders, owners)
 end
 
@@ -56,7 +69,7 @@ local function recover(record_key, holder)
   -- A primary that has had the record did not lose it in a restart or failover.
   if sub(holder, 56, 79) == id then return left and 'Y' or 'M' end
   if now_text > sub(holder, 80, 95) then return 'L' end
-  local shared = record and sub(record, 2, 3) == 's' .. kind
+  local shared = record and sub(record, 2, 3) == 's' .. share_of(kind, '')
   if left then
     -- The record may lack its latest renewal.
     ttl = math.max(tonumber(ttl), left)

@@ -10,33 +10,41 @@ import org.jspecify.annotations.Nullable;
  * key is restored until the server has confirmed that, because the engine repeats such a
  * release.
  *
- * @param records the records of the store
+ * @param context the store
  * @param record the record, or null if this instance does not keep it
- * @param kept whether the release keeps the key
+ * @param keepFor how long the release keeps the key
  */
-record EndingRecord(HeldRecords records, @Nullable HeldRecord record, boolean kept) {
+record EndingRecord(StoreContext context, @Nullable HeldRecord record, Duration keepFor) {
 
 	static EndingRecord begin(StoreContext context, AttemptId attempt, Duration keepFor) {
 		HeldRecords records = context.records();
-		boolean kept = keepFor.compareTo(Duration.ZERO) > 0;
-		return new EndingRecord(records, kept ? records.get(attempt) : records.remove(attempt), kept);
+		return new EndingRecord(context, isPositive(keepFor) ? records.get(attempt) : records.remove(attempt), keepFor);
 	}
 
 	static EndingRecord none(StoreContext context) {
-		return new EndingRecord(context.records(), null, false);
+		return new EndingRecord(context, null, Duration.ZERO);
+	}
+
+	private static boolean isPositive(Duration keepFor) {
+		return keepFor.compareTo(Duration.ZERO) > 0;
+	}
+
+	boolean kept() {
+		return isPositive(this.keepFor);
 	}
 
 	void released() {
-		if (this.kept && this.record != null) {
-			this.records.remove(this.record);
+		if (kept() && this.record != null) {
+			this.context.records().remove(this.record);
+			this.context.keepIfUnreplicated(this.record.kept(System.nanoTime(), this.keepFor));
 		}
 		else {
-			this.records.released(this.record);
+			this.context.records().released(this.record);
 		}
 	}
 
 	void failed() {
-		if (!this.kept) {
+		if (!kept()) {
 			released();
 		}
 	}

@@ -23,6 +23,12 @@ final class HeldRecord {
 	/** The kind of a permit. */
 	static final char PERMIT = '+';
 
+	/** The kind of an exclusive lock that was released and keeps its key. */
+	static final char KEPT = 'c';
+
+	/** The kind of a permit that was released and remains taken. */
+	static final char KEPT_PERMIT = 'p';
+
 	final String id;
 
 	final char kind;
@@ -59,6 +65,21 @@ final class HeldRecord {
 		this.lastToken = firstToken;
 		this.restorableUntil = sentAt;
 		this.deadline = sentAt;
+	}
+
+	/**
+	 * Returns the record that a release has left in place of this one.
+	 */
+	HeldRecord kept(long now, Duration keepFor) {
+		HeldRecord kept = new HeldRecord(this.id, isShare() ? KEPT_PERMIT : KEPT, this.attempt, this.firstToken, now);
+		kept.lastToken = this.lastToken;
+		kept.primary = this.primary;
+		kept.prolong(now, keepFor);
+		return kept;
+	}
+
+	boolean isShare() {
+		return this.kind != EXCLUSIVE && this.kind != KEPT;
 	}
 
 	void prolong(long sentAt, Duration ttl) {

@@ -27,6 +27,8 @@ final class HeldRecords {
 
 	private final Map<AttemptId, HeldRecord> held = new ConcurrentHashMap<>();
 
+	private final UnreplicatedRecords unreplicated = new UnreplicatedRecords();
+
 	private final AtomicReferenceArray<@Nullable HeldRecord> released = new AtomicReferenceArray<>(RECENT_RELEASES);
 
 	private final AtomicInteger releases = new AtomicInteger();
@@ -53,19 +55,24 @@ final class HeldRecords {
 	}
 
 	@Nullable HeldRecord remove(AttemptId attempt) {
-		return this.held.remove(attempt);
+		HeldRecord record = this.held.remove(attempt);
+		return (record != null) ? record : this.unreplicated.removeLock(attempt);
 	}
 
 	boolean remove(HeldRecord record) {
-		return this.held.remove(record.attempt, record);
+		return this.held.remove(record.attempt, record) || this.unreplicated.remove(record);
 	}
 
 	boolean contains(HeldRecord record) {
-		return this.held.get(record.attempt) == record;
+		return this.held.get(record.attempt) == record || this.unreplicated.contains(record);
 	}
 
 	Collection<HeldRecord> all() {
 		return this.held.values();
+	}
+
+	UnreplicatedRecords unreplicated() {
+		return this.unreplicated;
 	}
 
 	/**
@@ -105,7 +112,7 @@ final class HeldRecords {
 	}
 
 	boolean isIdle() {
-		return this.held.isEmpty() && this.releasedWhileRestored.isEmpty();
+		return this.held.isEmpty() && this.releasedWhileRestored.isEmpty() && this.unreplicated.isEmpty();
 	}
 
 }

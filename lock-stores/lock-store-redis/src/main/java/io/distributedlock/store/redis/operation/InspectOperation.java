@@ -89,8 +89,22 @@ public final class InspectOperation extends StoreOperation<Optional<StoredLock>>
 			complete(Optional.empty());
 		}
 		else {
-			complete(Optional.of(lock(record, remaining, now, queue, shares(answer, shares, now))));
+			StoredLock lock = lock(record, remaining, now, queue, shares(answer, shares, now));
+			if (this.holder != null) {
+				rememberDetached(this.holder, lock, sentAt);
+			}
+			complete(Optional.of(lock));
 		}
+	}
+
+	/**
+	 * A detached lock is read after each renewal, which any instance can send.
+	 */
+	private void rememberDetached(AttemptId attempt, StoredLock lock, long sentAt) {
+		HeldRecord record = new HeldRecord(id(), HeldRecord.EXCLUSIVE, attempt, lock.firstToken(), sentAt);
+		record.primary = primary();
+		record.prolong(sentAt, lock.remaining());
+		context().keepIfUnreplicated(record);
 	}
 
 	private static List<StoredShare> shares(List<byte[]> answer, int end, long now) {

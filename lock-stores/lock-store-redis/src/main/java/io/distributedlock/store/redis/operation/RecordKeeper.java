@@ -4,11 +4,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,9 +39,6 @@ public final class RecordKeeper {
 	/** Each record is checked in every second period. */
 	private static final long CHECK_AGE = PERIOD * 3 / 2;
 
-	/** Limits the load that many held locks cause. */
-	static final int CHECKS_PER_PERIOD = 512;
-
 	/** As long as a pause, after which a restoration is useless. */
 	private static final long RESTORE_TIMEOUT = Duration.ofMillis(1500).toNanos();
 
@@ -63,7 +57,7 @@ public final class RecordKeeper {
 
 	private final long timeout;
 
-	private final int bucketsPerPeriod;
+	private final RecordSampler sampler;
 
 	/** The records whose confirmation has not been sent yet. */
 	private final Deque<HeldRecord> queued = new ArrayDeque<>();
@@ -77,8 +71,6 @@ public final class RecordKeeper {
 
 	private volatile BiConsumer<String, AttemptId> lossReceiver = (id, attempt) -> {
 	};
-
-	private Iterator<HeldRecord> cursor = Collections.emptyIterator();
 
 	private int handledChanges;
 
@@ -98,7 +90,7 @@ public final class RecordKeeper {
 		this.dispatcher = dispatcher;
 		this.connected = connected;
 		this.timeout = timeout.toNanos();
-		this.bucketsPerPeriod = dispatcher.backgroundCalls();
+		this.sampler = new RecordSampler(context, dispatcher, this.timeout, this::checked);
 	}
 
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
@@ -106,10 +98,14 @@ public final class RecordKeeper {
 	}
 
 	/**
-	 * Stops keeping a detached lock, which another instance may release.
+	 * Keeps a detached lock only if a replica may lack it, because another instance may
+	 * release it.
 	 */
 	public void detach(AttemptId attempt) {
-		this.records.remove(attempt);
+		HeldRecord record = this.records.remove(attempt);
+		if (record != null) {
+			this.context.keepIfUnreplicated(record);
+		}
 	}
 
 	/**
@@ -158,6 +154,8 @@ public final class RecordKeeper {
 		if (connected && changes != this.handledChanges) {
 			this.handledChanges = changes;
 			this.queued.clear();
+			// Of the replaced primary's records, those queued last are sent first.
+			confirm(this.records.unreplicated().all(), (record) -> true);
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 		}
@@ -192,30 +190,19 @@ public final class RecordKeeper {
 			// The database may have been flushed.
 			confirm(this.records.all(), (record) -> isDue(record, now));
 		}
-		checkSample(now);
+		this.sampler.startPeriod((record) -> isHeld(record, now) && isDue(record, now));
 	}
 
-	private void checkSample(long now) {
-		if (!this.cursor.hasNext()) {
-			this.cursor = this.records.all().iterator();
+	private void checked(HeldRecord record, boolean found) {
+		if (found && !this.context.mayBeUnreplicated(record)) {
+			this.records.unreplicated().remove(record);
 		}
-		List<Operation<?>> checks = new ArrayList<>();
-		Set<Integer> buckets = new HashSet<>();
-		for (int i = 0; i < CHECKS_PER_PERIOD && buckets.size() < this.bucketsPerPeriod && this.cursor.hasNext(); i++) {
-			HeldRecord record = this.cursor.next();
-			if (isHeld(record, now) && isDue(record, now)) {
-				CheckOperation check = new CheckOperation(this.context, record, now + this.timeout);
-				check.thenAccept((found) -> {
-					if (!found && !record.confirming && this.records.contains(record)) {
-						this.missingInSample.incrementAndGet();
-						this.dispatcher.submit(confirmation(record));
-					}
-				});
-				checks.add(check);
-				buckets.add(this.context.layout().bucket(record.id));
+		else if (!found && !record.confirming && this.records.contains(record)) {
+			if (!this.records.unreplicated().contains(record)) {
+				this.missingInSample.incrementAndGet();
 			}
+			this.dispatcher.submit(confirmation(record));
 		}
-		this.dispatcher.submitAll(checks);
 	}
 
 	private static boolean isDue(HeldRecord record, long now) {

@@ -200,8 +200,21 @@ public final class StoreContext {
 		return record.primary != null && this.primaries.areIdentifiable();
 	}
 
+	boolean mayBeUnreplicated(HeldRecord record) {
+		return this.primaries.hasLostReplicas(this.layout.bucket(record.id));
+	}
+
+	/**
+	 * Remembers a record without a holder if a failover could lose it.
+	 */
+	void keepIfUnreplicated(HeldRecord record) {
+		if (this.keepsRecords && mayRestore(record) && mayBeUnreplicated(record)) {
+			this.records.unreplicated().add(record);
+		}
+	}
+
 	void addRecordKeys(HeldRecord record, List<byte[]> keys) {
-		this.dialect.addRecordKeys(record.id, record.kind != HeldRecord.EXCLUSIVE, keys);
+		this.dialect.addRecordKeys(record.id, record.isShare(), keys);
 	}
 
 	void addRecoveryHeader(int bucket, List<byte[]> keys, List<byte[]> arguments) {

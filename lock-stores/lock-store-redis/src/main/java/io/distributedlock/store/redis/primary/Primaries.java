@@ -168,6 +168,15 @@ public final class Primaries {
 	}
 
 	/**
+	 * Returns whether the primary of a bucket has had a replica that no longer
+	 * acknowledges its writes.
+	 */
+	public boolean hasLostReplicas(int bucket) {
+		Primary primary = of(bucket);
+		return primary != null && this.replication.hasLostReplicas(primary);
+	}
+
+	/**
 	 * Returns the view for a call that can create a holder, or null if none is needed.
 	 * @param mustVerify whether a recent verification is not sufficient
 	 */

@@ -110,14 +110,17 @@ public final class Replication {
 		return RedisErrors.unacknowledged(error, this.transport.address());
 	}
 
+	boolean hasLostReplicas(Primary primary) {
+		return primary.replicas().hasLostReplicas(this.sentinels.replicas());
+	}
+
 	/**
 	 * A primary that has lost replicas may be cut off from them, and may have a
 	 * successor.
 	 * @return why no grant of the primary counts now, or null if they do
 	 */
 	public @Nullable StoreException objection(@Nullable Primary primary) {
-		if (primary == null || !this.rule.followsOnlineReplicas()
-				|| !primary.replicas().hasLostReplicas(this.sentinels.replicas())
+		if (primary == null || !this.rule.followsOnlineReplicas() || !hasLostReplicas(primary)
 				|| this.sentinels.isConfirmed(System.nanoTime())) {
 			return null;
 		}

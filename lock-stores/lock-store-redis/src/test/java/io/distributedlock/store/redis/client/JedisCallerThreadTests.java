@@ -2,7 +2,9 @@ package io.distributedlock.store.redis.client;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
@@ -49,6 +51,8 @@ class JedisCallerThreadTests {
 
 	private static final Duration LONG = Duration.ofSeconds(20);
 
+	private static final int SPARE_CONNECTIONS = 6;
+
 	private static RedisServerProcess redis;
 
 	private TcpProxy proxy;
@@ -76,23 +80,27 @@ class JedisCallerThreadTests {
 			.commandTimeout(LONG)
 			.build();
 		this.engine = LockEngine.builder().store(this.store).commandTimeout(LONG).build();
-		await().pollInterval(Duration.ofMillis(5)).until(this::hasConnectionForCallers);
+		openSpareConnections();
 	}
 
 	/**
-	 * The first calls only borrow a connection in the background, and do not block.
+	 * A caller performs its own I/O only if a connection is idle, and the background
+	 * checks of the store need connections too.
 	 */
-	private boolean hasConnectionForCallers() throws Exception {
-		this.proxy.holdReplies();
-		FutureTask<CompletableFuture<AcquireReply>> reply = new FutureTask<>(
-				() -> asBlockedCaller(() -> acquire(AttemptId.random().toString(), LONG)));
-		Thread caller = new Thread(reply);
-		caller.start();
-		await().pollInterval(Duration.ofMillis(5)).until(() -> reply.isDone() || isReading(caller));
-		boolean blocked = !reply.isDone();
-		this.proxy.resume();
-		reply.get().join();
-		return blocked;
+	private void openSpareConnections() {
+		acquire(AttemptId.random().toString(), LONG).toCompletableFuture().join();
+		redis.command("CLIENT", "PAUSE", String.valueOf(LONG.toMillis()), "WRITE");
+		List<CompletableFuture<?>> calls = new ArrayList<>();
+		for (int i = 0; i < SPARE_CONNECTIONS; i++) {
+			calls.add(this.store.inspect(LockKey.of("spare", i), LONG).toCompletableFuture());
+		}
+		await().pollInterval(Duration.ofMillis(5)).until(() -> pausedConnections() >= SPARE_CONNECTIONS);
+		redis.command("CLIENT", "UNPAUSE");
+		calls.forEach(CompletableFuture::join);
+	}
+
+	private static long pausedConnections() {
+		return redis.command("CLIENT", "LIST").lines().filter((client) -> client.contains(" flags=b ")).count();
 	}
 
 	private static boolean isReading(Thread thread) {

@@ -9,8 +9,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +25,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.ScriptMonitor;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 
@@ -54,19 +53,12 @@ class RedisCoalescingTests {
 		this.redis = RedisServerProcess.start();
 		this.one = StoreFixture.lettuce(this.redis.port());
 		this.one.acquire(LockKey.of("warm"), AttemptId.random());
-		this.redis.command("CONFIG", "RESETSTAT");
 	}
 
 	@AfterEach
 	void stop() {
 		this.one.close();
 		this.redis.close();
-	}
-
-	private long calls(String command) {
-		Matcher matcher = Pattern.compile("cmdstat_" + command + ":calls=(\\d+)")
-			.matcher(this.redis.command("INFO", "commandstats"));
-		return matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
 	}
 
 	/**
@@ -122,13 +114,17 @@ class RedisCoalescingTests {
 
 	@Test
 	void loneCallerNeedsOneCallForEachOperation() {
-		for (int i = 0; i < 20; i++) {
-			AttemptId attempt = AttemptId.random();
-			this.one.acquire(LockKey.of("alone"), attempt);
-			this.one.release(LockKey.of("alone"), attempt);
-		}
-		assertThat(calls("evalsha")).isEqualTo(40);
-		assertThat(calls("del")).isEqualTo(20);
+		AttemptId attempt = AttemptId.random();
+		List<List<String>> scripts = ScriptMonitor.record(this.redis, "1h" + attempt, () -> {
+			for (int i = 0; i < 20; i++) {
+				this.one.acquire(LockKey.of("alone"), attempt);
+				this.one.release(LockKey.of("alone"), attempt);
+			}
+		});
+		// A pause of the machine causes another verification of the server.
+		assertThat(scripts).hasSizeBetween(40, 45);
+		assertThat(scripts).filteredOn((commands) -> commands.contains("SET")).hasSize(20);
+		assertThat(scripts).filteredOn(List.of("GET", "DEL")::equals).hasSize(20);
 	}
 
 	@Test
@@ -162,7 +158,6 @@ class RedisCoalescingTests {
 			assertThat(((AcquireReply.Refused) two.enqueue(LockKey.of("passed"), AttemptId.random())).queued())
 				.isTrue();
 			this.redis.command("RPUSH", "lock:l:odd", "no lock");
-			this.redis.command("CONFIG", "RESETSTAT");
 			pauseAndFillTheWindow();
 			CompletionStage<ReleaseReply> plain = release("plain", mine, Duration.ZERO);
 			CompletionStage<AcquireReply> one = acquire("free", 1, StoreFixture.TTL);
@@ -275,12 +270,13 @@ class RedisCoalescingTests {
 			}
 			commands.add(new RenewCommand(key, attempt, Duration.ofSeconds(30), StoreFixture.TIMEOUT));
 		}
-		this.redis.command("CONFIG", "RESETSTAT");
-		List<RenewReply> replies = StoreFixture.get(this.one.store().renew(commands));
+		List<RenewReply> replies = new ArrayList<>();
+		List<List<String>> scripts = ScriptMonitor.record(this.redis, commands.get(0).ttl().toMillis() + "\"",
+				() -> replies.addAll(StoreFixture.get(this.one.store().renew(commands))));
 		for (int i = 0; i < 1000; i++) {
 			assertThat(replies.get(i)).isEqualTo((i % 10 != 0) ? RenewReply.RENEWED : RenewReply.NOT_OWNER);
 		}
-		assertThat(calls("evalsha")).isLessThanOrEqualTo(1 + 1000 / Lane.MOST_PER_CALL);
+		assertThat(scripts).hasSizeBetween(1, 1 + 1000 / Lane.MOST_PER_CALL);
 	}
 
 }

@@ -21,6 +21,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.ScriptMonitor;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
@@ -136,23 +137,22 @@ class ExclusiveScriptTests {
 
 	@Test
 	void commandsWithoutWaitersNeedOnlyTheFirstFragmentOfTheScript() {
-		redis.command("CONFIG", "RESETSTAT");
-		for (Acquisition form : List.of(Acquisition.SINGLE, Acquisition.BLOCK, Acquisition.BLOCK_IN_BATCH)) {
-			form.send(this.holder);
-			Acquisition.SINGLE.send(this.other);
-			Release.BATCH.send(this.holder);
-			redis.command("DEL", MARK);
-		}
-		one.acquire(KEY, this.holder);
-		Release.KEEP.send(this.holder);
+		List<List<String>> scripts = ScriptMonitor.record(redis, "lock:i:", () -> {
+			for (Acquisition form : List.of(Acquisition.SINGLE, Acquisition.BLOCK, Acquisition.BLOCK_IN_BATCH)) {
+				form.send(this.holder);
+				Acquisition.SINGLE.send(this.other);
+				Release.BATCH.send(this.holder);
+				redis.command("DEL", MARK);
+			}
+			one.acquire(KEY, this.holder);
+			Release.KEEP.send(this.holder);
+		});
 		// The other fragments end with a ZREM, which detects a replica.
-		assertThat(redis.command("INFO", "commandstats")).doesNotContain("cmdstat_zrem:");
+		assertThat(scripts).isNotEmpty().noneMatch((commands) -> commands.contains("ZREM"));
 		redis.command("DEL", RECORD);
 		one.acquire(KEY, this.holder);
-		redis.command("CONFIG", "RESETSTAT");
-		Release.SINGLE.send(this.holder);
-		assertThat(redis.command("INFO", "commandstats")).doesNotContain("cmdstat_zrem:", "cmdstat_mget:",
-				"cmdstat_time:");
+		assertThat(ScriptMonitor.record(redis, "1h" + this.holder, () -> Release.SINGLE.send(this.holder)))
+			.containsExactly(List.of("GET", "DEL"));
 	}
 
 	@Test

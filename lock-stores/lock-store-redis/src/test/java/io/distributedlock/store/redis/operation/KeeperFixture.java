@@ -61,6 +61,8 @@ abstract class KeeperFixture {
 
 	private String primary = "";
 
+	private int replicas;
+
 	@AfterEach
 	void closeDispatcher() {
 		this.dispatcher.close();
@@ -74,8 +76,14 @@ abstract class KeeperFixture {
 	/** Replaces the server, and lets the store know of it. */
 	final void meet(String id) {
 		this.primary = id;
+		replicasOnline(0);
+	}
+
+	/** Changes the replicas of the server, and lets the store know of them. */
+	final void replicasOnline(int count) {
+		this.replicas = count;
 		long now = System.nanoTime();
-		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, id, 0, ""), now, now);
+		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, this.primary, count, ""), now, now);
 	}
 
 	final HeldRecord hold(String id) {
@@ -113,7 +121,7 @@ abstract class KeeperFixture {
 		}
 		List<String> lines = new ArrayList<>();
 		if (call.script() == LockScript.RECOVER) {
-			lines.add("!" + TIME + "," + (TIME + 1) + "," + this.primary + ",0,");
+			lines.add("!" + TIME + "," + (TIME + 1) + "," + this.primary + "," + this.replicas + ",");
 		}
 		else if (call.script() == LockScript.LEASE) {
 			lines.add(Long.toString(TIME));

@@ -130,29 +130,9 @@ class RecordKeeperTests extends KeeperFixture {
 		Set<String> checked = new HashSet<>();
 		for (int i = 1; i <= 3; i++) {
 			List<String> operations = period();
-			assertThat(operations).hasSize(RecordKeeper.CHECKS_PER_PERIOD);
+			assertThat(operations).hasSize(RecordSampler.HELD_PER_PERIOD);
 			checked.addAll(operations);
-			assertThat(checked).hasSize(i * RecordKeeper.CHECKS_PER_PERIOD);
-		}
-	}
-
-	@Test
-	void eachPeriodChecksALimitedNumberOfBucketsInACluster() {
-		Primaries cluster = Primaries.unverified(this.transport, this.primaries.dialect().onShards());
-		try (Dispatcher sender = new Dispatcher(this.transport, cluster, new Heartbeat(this.transport, TIMEOUT))) {
-			StoreContext store = new StoreContext(cluster, "nowhere", StoreOptions.defaults(), () -> true, sender,
-					true);
-			for (int i = 0; i < 1000; i++) {
-				HeldRecord record = hold("stock:" + i);
-				store.records().add(record, "a", record.foundAt, TTL);
-			}
-			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
-			int calls = 0;
-			while (this.transport.hasCalls()) {
-				this.transport.take();
-				calls++;
-			}
-			assertThat(calls).isEqualTo(sender.backgroundCalls());
+			assertThat(checked).hasSize(i * RecordSampler.HELD_PER_PERIOD);
 		}
 	}
 

@@ -253,6 +253,39 @@ class RecoveryScriptTests {
 		assertThat(ttl()).isBetween(TTL / 2L, TTL + 1L);
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "cw", "p+" })
+	void keptRecordReplacesItsFormerHolderButNoLaterOne(String kinds) {
+		char kept = kinds.charAt(0);
+		char held = kinds.charAt(1);
+		pause();
+		store('w', this.other, TOKEN + 1, TTL);
+		assertThat(recover(kept, FORMER, FUTURE)).endsWith("\nM");
+		store(held, this.holder, TOKEN, TTL);
+		assertThat(check(kept, this.holder)).isEqualTo("M");
+		assertThat(recover(kept, FORMER, FUTURE)).endsWith("\nY");
+		assertThat(check(kept, this.holder)).isEqualTo("Y");
+		assertThat(check(held, this.holder)).isEqualTo("M");
+	}
+
+	@Test
+	void keptKeyIsRestoredAsAReleaseWritesIt() {
+		pause();
+		recover('c', FORMER, FUTURE);
+		assertThat(redis.command("GET", RECORD)).isEqualTo("1c" + ".".repeat(22) + "0".repeat(32));
+		assertThat(ttl()).isBetween(TTL / 2L, TTL + 1L);
+	}
+
+	@Test
+	void keptPermitIsRestoredAsAReleaseWritesIt() {
+		pause();
+		store('+', this.holder, TOKEN, TTL / 6);
+		recover('p', FORMER, FUTURE);
+		assertThat(redis.command("ZRANGE", SHARES, "0", "-1")).isEqualTo("c" + this.holder);
+		assertThat(redis.command("HGETALL", OWNERS).lines()).containsExactly("c" + this.holder, "c" + digits(0));
+		assertThat(ttl()).isBetween(TTL / 2L, TTL + 1L);
+	}
+
 	@Test
 	void restoredRecordHasItsTokensAndRaisesTheMark() {
 		pause();

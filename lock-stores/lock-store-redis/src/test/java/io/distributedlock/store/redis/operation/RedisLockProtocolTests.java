@@ -1,6 +1,7 @@
 package io.distributedlock.store.redis.operation;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.AfterAll;
@@ -24,6 +25,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.store.redis.ScriptMonitor;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 
@@ -312,10 +314,8 @@ class RedisLockProtocolTests {
 	@Test
 	void releaseWithoutWaitersCostsTwoCommandsInItsScript() {
 		one.acquire(this.key, this.a);
-		redis.command("CONFIG", "RESETSTAT");
-		one.release(this.key, this.a);
-		assertThat(redis.command("INFO", "commandstats")).contains("cmdstat_get:calls=1,", "cmdstat_del:calls=1,")
-			.doesNotContain("zpopmin", "cmdstat_mget:", "cmdstat_time:");
+		assertThat(ScriptMonitor.record(redis, "1h" + this.a, () -> one.release(this.key, this.a)))
+			.containsExactly(List.of("GET", "DEL"));
 	}
 
 	@Test

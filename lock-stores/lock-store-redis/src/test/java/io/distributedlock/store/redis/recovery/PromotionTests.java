@@ -66,6 +66,44 @@ class PromotionTests {
 	}
 
 	@BothClients
+	@Tag("gate")
+	void detachedLocksAndKeptKeysSurviveThePromotionOfAStalledReplica(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		TcpProxy address = this.deployment.linkTo(primary);
+		LockEngine holder = this.deployment.instance(client, address.port());
+		LockEngine rival = this.deployment.instance(client, address.port());
+		LockRequest permit = Deployment.request("permits").withPermits(2);
+		LockRequest released = LockRequest.of("released", 7);
+		replica.link().holdTraffic();
+		holder.detachedLocks().acquire(LockRequest.of("detached", 7));
+		holder.detachedLocks().release(released, holder.detachedLocks().acquire(released).token());
+		for (LockRequest request : List.of(Deployment.request("kept"), permit, permit)) {
+			holder.acquire(request.withMinHold(Duration.ofMinutes(1))).release();
+		}
+		replica.replace(primary, address);
+		assertThat(List.of(Deployment.request("detached"), Deployment.request("kept"), permit))
+			.noneMatch((request) -> Deployment.acquires(rival, request));
+		assertThat(Deployment.acquires(rival, Deployment.request("released"))).isTrue();
+	}
+
+	@BothClients
+	void instanceThatHasRenewedADetachedLockRestoresIt(String client) {
+		RedisServerProcess primary = this.deployment.server();
+		Replica replica = this.deployment.replicaOf(primary, 1);
+		TcpProxy address = this.deployment.linkTo(primary);
+		LockEngine first = this.deployment.instance(client, primary.port());
+		LockEngine second = this.deployment.instance(client, address.port());
+		LockRequest request = LockRequest.of("detached", 7);
+		replica.link().holdTraffic();
+		String token = first.detachedLocks().acquire(request).token();
+		assertThat(second.detachedLocks().renew(request, token)).isPresent();
+		replica.replace(primary, address);
+		assertThat(Deployment.acquires(second, Deployment.request("detached"))).isFalse();
+		assertThat(second.detachedLocks().release(request, token)).isTrue();
+	}
+
+	@BothClients
 	void stalledReplicaIsNotAwaitedUntilItAcknowledgesAgain(String client) {
 		RedisServerProcess primary = this.deployment.server();
 		Replica replica = this.deployment.replicaOf(primary, 1);

@@ -174,8 +174,8 @@ final class FailoverExperiment implements AutoCloseable {
 		List<Lease> got = new ArrayList<>();
 		while (got.isEmpty()) {
 			tryTo(second, request("fresh", 0)).ifPresent(got::add);
-			if (System.nanoTime() - died > Duration.ofSeconds(30).toNanos()) {
-				throw new AssertionError("Locking does not work again after 30 s");
+			if (System.nanoTime() - died > Duration.ofSeconds(90).toNanos()) {
+				throw new AssertionError("Locking does not work again after 90 s");
 			}
 		}
 		this.recoveries.add((System.nanoTime() - died) / 1_000_000);

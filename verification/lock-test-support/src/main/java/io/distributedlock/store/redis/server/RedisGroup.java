@@ -137,7 +137,8 @@ public final class RedisGroup implements AutoCloseable {
 	 * @return the primary now
 	 */
 	public RedisServerProcess awaitPrimaryOtherThan(RedisServerProcess old) {
-		return await().atMost(LONG)
+		// After a pause of two seconds, a Sentinel starts no failover for 30 s (TILT).
+		return await().atMost(LONG.multipliedBy(3))
 			.ignoreExceptions()
 			.until(this::primaryOfSentinels,
 					(now) -> now != old && now.command("INFO", "replication").contains("role:master"));

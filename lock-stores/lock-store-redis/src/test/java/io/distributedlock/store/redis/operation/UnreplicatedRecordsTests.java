@@ -1,0 +1,136 @@
+package io.distributedlock.store.redis.operation;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Detached locks and kept keys on a primary that has lost its replica (rule R18).
+ */
+class UnreplicatedRecordsTests extends KeeperFixture {
+
+	private final RecordKeeper keeper = new RecordKeeper(this.context, this.dispatcher, () -> true, TIMEOUT);
+
+	/** Ahead of the real time, so that a record is due for a check even after a reply. */
+	private long now = System.nanoTime() + Duration.ofMinutes(5).toNanos();
+
+	@BeforeEach
+	void loseReplica() {
+		meet("a");
+		replicasOnline(1);
+		replicasOnline(0);
+		this.primaries.started();
+	}
+
+	private List<String> period() {
+		this.now += Duration.ofMillis(250).toNanos();
+		this.keeper.tick(this.now);
+		return serve().stream().filter((operation) -> !operation.equals(VISIT)).toList();
+	}
+
+	private HeldRecord detach(String id) {
+		HeldRecord record = hold(id);
+		this.keeper.detach(record.attempt);
+		return record;
+	}
+
+	private HeldRecord keep(HeldRecord record) {
+		EndingRecord.begin(this.context, record.attempt, TTL).released();
+		return record;
+	}
+
+	@Test
+	void newPrimaryReceivesDetachedLocksAndKeptKeysAfterTheHeldLocks() {
+		detach("detached");
+		keep(hold("kept"));
+		hold("held");
+		meet("b");
+		assertThat(period()).startsWith("RECOVER held").hasSize(3).contains("RECOVER detached", "RECOVER kept");
+	}
+
+	@Test
+	void keptRecordHasTheKindAndTheTokensOfItsLock() {
+		keep(hold("kept"));
+		keep(hold("permit", HeldRecord.PERMIT, System.nanoTime(), TTL));
+		List<HeldRecord> kept = this.records.unreplicated().all();
+		assertThat(kept).map((record) -> record.kind).containsExactly(HeldRecord.KEPT, HeldRecord.KEPT_PERMIT);
+		assertThat(kept).map(HeldRecord::isShare).containsExactly(false, true);
+		assertThat(kept).allMatch((record) -> record.firstToken == 7 && record.lastToken == 7);
+		assertThat(this.records.all()).isEmpty();
+	}
+
+	@Test
+	void nothingIsKeptWhileAllReplicasAcknowledge() {
+		replicasOnline(1);
+		detach("detached");
+		keep(hold("kept"));
+		assertThat(this.records.isIdle()).isTrue();
+	}
+
+	@Test
+	void recordIsKeptUntilTheReplicaHasReturned() {
+		detach("detached");
+		assertThat(period()).containsExactly("CHECK detached");
+		replicasOnline(1);
+		assertThat(period()).containsExactly("CHECK detached");
+		assertThat(this.records.isIdle()).isTrue();
+	}
+
+	@Test
+	void releaseByAnotherInstanceIsNoticed() {
+		detach("detached");
+		reply("CHECK detached", "M");
+		reply("RECOVER detached", "M");
+		assertThat(period()).containsExactly("CHECK detached", "RECOVER detached");
+		assertThat(this.records.isIdle()).isTrue();
+	}
+
+	@Test
+	void releasesByAnotherInstanceCauseNoCheckOfAllRecords() {
+		hold("held");
+		for (String id : List.of("first", "second")) {
+			detach(id);
+			reply("CHECK " + id, "M");
+			reply("RECOVER " + id, "M");
+		}
+		period();
+		assertThat(period()).containsExactly("CHECK held");
+	}
+
+	@Test
+	void releaseEndsADetachedLockButNotAKeptKey() {
+		for (HeldRecord record : List.of(detach("detached"), keep(hold("kept")))) {
+			EndingRecord.begin(this.context, record.attempt, Duration.ZERO).released();
+		}
+		meet("b");
+		assertThat(period()).containsExactlyInAnyOrder("LEASE detached", "RECOVER kept");
+	}
+
+	@Test
+	void renewedLockIsDiscardedLast() {
+		HeldRecord renewed = detach("renewed");
+		HeldRecord other = detach("other");
+		this.context.keepIfUnreplicated(renewed);
+		assertThat(this.records.unreplicated().all()).containsExactly(other, renewed);
+	}
+
+	@Test
+	void manyRecordsNeedLimitedMemoryAndDoNotDelayTheChecksOfHeldLocks() {
+		List<HeldRecord> detached = new ArrayList<>();
+		for (int i = 0; i < 10 * UnreplicatedRecords.CAPACITY; i++) {
+			detached.add(detach("detached:" + i));
+		}
+		hold("held");
+		assertThat(this.records.unreplicated().all())
+			.isEqualTo(detached.subList(9 * UnreplicatedRecords.CAPACITY, detached.size()));
+		for (int i = 0; i < 3; i++) {
+			assertThat(period()).startsWith("CHECK held").hasSize(1 + RecordSampler.UNREPLICATED_PER_PERIOD);
+		}
+	}
+
+}
