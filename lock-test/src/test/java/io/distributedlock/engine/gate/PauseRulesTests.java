@@ -246,6 +246,18 @@ class PauseRulesTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void endlessPausesEndTheAcquisitionOfADetachedLock() {
+		onAcquisition(this.faults, () -> {
+			this.clock.jump(Duration.ofMillis(500));
+			return Fault.failBefore(paused(Duration.ofMillis(1)));
+		});
+		assertThat(catchThrowable(() -> this.engine.detachedLocks().acquire(stock().withTtl(Duration.ofMinutes(1)))))
+			.isInstanceOf(LockStoreException.class);
+		assertThat(since(this.start)).isGreaterThanOrEqualTo(StorePausedException.LONGEST_DELAY);
+		assertThat(this.faults.count(CommandKind.ACQUIRE)).isBetween(2L, 20L);
+	}
+
+	@Test
 	void pauseGrantsNoLocalLock() throws Exception {
 		FaultyLockStore store = this.clock.faulty(this.server.connect("jvm-3"));
 		LockEngine degrading = engine(

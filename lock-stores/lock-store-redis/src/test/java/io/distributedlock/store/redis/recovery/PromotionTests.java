@@ -205,6 +205,23 @@ class PromotionTests {
 		Deployment.assertExcludeUntilReleased(leases, rival);
 	}
 
+	@BothClients
+	void oneMissingRecordOfManyInAClusterIsNoticedBeforeTheNextRenewal(String client) {
+		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
+		LockEngine holder = this.deployment.instance(cluster.connections(client));
+		List<Lease> leases = IntStream.range(0, 1000)
+			.mapToObj((i) -> Deployment.hold(holder, Deployment.request("many" + i).withTtl(Duration.ofMinutes(5))))
+			.toList();
+		for (int i = 0; i < 5; i++) {
+			Lease lease = leases.get(i);
+			for (RedisServerProcess node : cluster.nodes().subList(0, 3)) {
+				node.command("KEYS", "*:l:" + lease.key().id()).lines().forEach((key) -> node.command("DEL", key));
+			}
+			Deployment.eventually().atMost(Duration.ofSeconds(4)).until(() -> !lease.isHeld());
+		}
+		assertThat(leases).filteredOn(Lease::isHeld).hasSize(995);
+	}
+
 	private static int waitsForTwentyLocks(RedisServerProcess primary, LockEngine instance) {
 		primary.command("CONFIG", "RESETSTAT");
 		IntStream.range(0, 20).forEach((i) -> Deployment.lockOnce(instance));
