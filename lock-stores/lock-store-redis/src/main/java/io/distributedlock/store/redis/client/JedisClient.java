@@ -108,7 +108,7 @@ public final class JedisClient implements BlockingClient {
 		if (primary != null) {
 			return Servers.primary(Objects.requireNonNull(theirs.getSentinelConfiguration()), primary);
 		}
-		return isCluster(application) ? null : theirs.getStandaloneConfiguration();
+		return isCluster(application) ? null : standalone(theirs);
 	}
 
 	private JedisConnectionFactory open(JedisConnectionFactory theirs, JedisClientConfiguration settings,
@@ -199,6 +199,25 @@ public final class JedisClient implements BlockingClient {
 			throw new IllegalArgumentException(application + " has no server configuration");
 		}
 		return servers;
+	}
+
+	/**
+	 * Depending on its version and settings, the factory connects to the address of its
+	 * getters or to that of its configuration. They can differ only in a subclass.
+	 */
+	private static RedisStandaloneConfiguration standalone(JedisConnectionFactory theirs) {
+		RedisStandaloneConfiguration server = Objects.requireNonNull(theirs.getStandaloneConfiguration());
+		if (!server.getHostName().equals(theirs.getHostName()) || server.getPort() != theirs.getPort()) {
+			throw new IllegalArgumentException("The server for locks is ambiguous. The getters of "
+					+ theirs.getClass().getName() + " return " + theirs.getHostName() + ":" + theirs.getPort()
+					+ ", but its configuration names " + ServerNames.address(server)
+					+ ". Pass a RedisStandaloneConfiguration with the intended address to its constructor.");
+		}
+		return server;
+	}
+
+	public static int database(RedisConnectionFactory application) {
+		return ((JedisConnectionFactory) application).getDatabase();
 	}
 
 	/**

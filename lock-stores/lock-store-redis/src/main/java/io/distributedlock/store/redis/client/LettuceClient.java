@@ -42,6 +42,7 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
+import org.springframework.data.redis.connection.RedisPassword;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
@@ -243,10 +244,24 @@ public final class LettuceClient implements AutoCloseable {
 		if (application.getSocketConfiguration() != null) {
 			return application.getSocketConfiguration();
 		}
-		// The one configuration that has no getter.
+		// getStandaloneConfiguration() returns localhost:6379 for a factory that was
+		// created with a plain RedisConfiguration, and there is no other getter.
 		Object configuration = new DirectFieldAccessor(application).getPropertyValue("configuration");
-		return (configuration instanceof RedisStaticMasterReplicaConfiguration nodes) ? nodes
-				: application.getStandaloneConfiguration();
+		if (configuration instanceof RedisStaticMasterReplicaConfiguration nodes) {
+			return nodes;
+		}
+		if (configuration instanceof RedisStandaloneConfiguration server
+				&& server.getHostName().equals(application.getHostName())
+				&& server.getPort() == application.getPort()) {
+			return server;
+		}
+		// The factory connects to what these getters return, also in a subclass.
+		RedisStandaloneConfiguration server = new RedisStandaloneConfiguration(application.getHostName(),
+				application.getPort());
+		server.setUsername((configuration instanceof RedisConfiguration.WithAuthentication login) ? login.getUsername()
+				: application.getStandaloneConfiguration().getUsername());
+		server.setPassword(RedisPassword.of(application.getPassword()));
+		return server;
 	}
 
 	private static RedisStandaloneConfiguration firstNode(RedisStaticMasterReplicaConfiguration nodes) {
