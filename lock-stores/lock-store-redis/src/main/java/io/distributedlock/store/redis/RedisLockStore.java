@@ -77,10 +77,10 @@ import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.Connector;
+import io.distributedlock.store.redis.startup.DeferredStartupException;
 import io.distributedlock.store.redis.startup.RedisStartup;
 import io.distributedlock.store.redis.startup.StoreConnection;
 import io.distributedlock.store.redis.startup.Transports;
-import io.distributedlock.store.redis.startup.UnknownLayoutException;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -414,7 +414,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	 * @throws StoreException if Redis cannot be used for locks at all
 	 */
 	public List<String> check() {
-		if (this.connector.awaitsWrites()) {
+		if (this.connector.isDeferred()) {
 			return List.of(String.valueOf(this.connector.failure().getMessage()));
 		}
 		return this.startup.check(connection(), this);
@@ -645,7 +645,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 				StoreConnection connection = startup.connect();
 				return new RedisLockStore(this.name, startup, () -> connection);
 			}
-			catch (UnknownLayoutException ex) {
+			catch (DeferredStartupException ex) {
 				return buildEvenIfUnavailable(UnaryOperator.identity());
 			}
 		}

@@ -1,28 +1,28 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Predicate;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
+import io.distributedlock.store.redis.sentinel.Election.Candidate;
+import io.distributedlock.store.redis.sentinel.Votes.Vote;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.data.redis.connection.RedisNode;
 
 /**
- * Decides which server is the primary when Sentinels disagree (rule R16). One tracker
- * lives as long as the store, so a store that is suspended and resumed does not return to
- * a former primary either.
+ * Decides which server is the primary (rule R16). The rule is in {@link #successor}. One
+ * tracker lives as long as the store, so a store that is suspended and resumed does not
+ * return to a former primary.
  * <p>
- * Safe because every transition happens in {@link #update} under the mutex. The result is
- * published in one volatile field.
+ * Safe because every transition happens in {@link #transition} under the mutex. The
+ * results are published in volatile fields.
  */
 public final class PrimaryTracker {
 
@@ -32,19 +32,20 @@ public final class PrimaryTracker {
 	 */
 	static final Duration LONGEST_PAUSE = Duration.ofSeconds(3);
 
-	/** Sentinels exchange their configuration every two seconds. */
-	static final Duration LONGEST_DISAGREEMENT = Duration.ofSeconds(5);
-
 	/** Shorter than the pause of a new primary, which begins after it has been named. */
 	static final Duration CONFIRMATION_VALIDITY = Duration.ofMillis(1250);
 
 	private final ReentrantLock mutex = new ReentrantLock();
 
-	/** The last report of each Sentinel that responds. */
-	private final Map<String, SentinelReport> reports = new HashMap<>();
+	private final Votes votes = new Votes();
 
-	/** The last report of each Sentinel, also if it has stopped responding since. */
-	private final Map<String, SentinelReport> history = new HashMap<>();
+	private final ServerStatuses servers = new ServerStatuses();
+
+	/**
+	 * The servers on which locks may be held, with their epochs. That is the primary.
+	 * Until one is selected, other instances may use any server that has been named.
+	 */
+	private final Map<RedisNode, Long> inUse = new HashMap<>();
 
 	/**
 	 * When each Sentinel began to promote a replica of the current primary. The entry of
@@ -55,8 +56,9 @@ public final class PrimaryTracker {
 	/** When each Sentinel was last queried. */
 	private final Map<String, Long> queriedAt = new ConcurrentHashMap<>();
 
-	/** When the query was sent that the last report of each Sentinel answers. */
-	private final Map<String, Long> reportedAt = new HashMap<>();
+	private int sentinels;
+
+	private boolean selecting;
 
 	/** The latest time at which a majority had named the primary, or null. */
 	private volatile @Nullable Long majorityAt;
@@ -65,15 +67,7 @@ public final class PrimaryTracker {
 
 	private volatile boolean monitored;
 
-	private long epoch = SentinelReport.NO_EPOCH;
-
-	/** When a Sentinel last named the current primary. */
-	private long confirmedAt;
-
-	/** When a Sentinel last named another server than before, or null if none has. */
-	private @Nullable Long switchedAt;
-
-	private volatile @Nullable String disagreement;
+	private volatile Dispute dispute = Dispute.NONE;
 
 	private volatile Term term = new Term(null, true);
 
@@ -81,8 +75,12 @@ public final class PrimaryTracker {
 		return this.term;
 	}
 
+	Dispute dispute() {
+		return this.dispute;
+	}
+
 	public @Nullable String disagreement() {
-		return this.disagreement;
+		return this.dispute.description();
 	}
 
 	/**
@@ -102,6 +100,26 @@ public final class PrimaryTracker {
 	}
 
 	/**
+	 * Begins a period in which the Sentinels are queried. Each of them is silent until it
+	 * has responded again.
+	 * @param sentinels how many Sentinels are configured
+	 */
+	void connect(int sentinels, long now) {
+		transition(now, () -> {
+			this.sentinels = sentinels;
+			this.selecting = this.term.primary() != null;
+			this.votes.markAllSilent(now);
+			this.servers.discardOutdated(now);
+			this.promotions.clear();
+		});
+	}
+
+	/** Permits the first selection, after the Sentinels have had time to respond. */
+	@Nullable Change beginSelection(long now) {
+		return transition(now, () -> this.selecting = true);
+	}
+
+	/**
 	 * Records the start of a query, because its reply may be delayed.
 	 */
 	void querying(String sentinel, long now) {
@@ -109,151 +127,167 @@ public final class PrimaryTracker {
 	}
 
 	/**
-	 * Processes the outcome of a query.
-	 * @param sentinel which Sentinel was queried
+	 * Processes the outcome of a query of a Sentinel.
 	 * @param report its report, or null if it has none
-	 * @param sentinels how many Sentinels are configured
-	 * @param now the value of {@link System#nanoTime()}
-	 * @return the change of term, or null if the term continues
 	 */
-	@Nullable Change update(String sentinel, @Nullable SentinelReport report, int sentinels, long now) {
+	@Nullable Change update(String sentinel, @Nullable SentinelReport report, long now) {
+		return transition(now, () -> {
+			if (report == null) {
+				this.votes.markSilent(sentinel, now);
+			}
+			else {
+				this.votes.put(sentinel, report, this.queriedAt.getOrDefault(sentinel, now), now);
+			}
+		});
+	}
+
+	/** Processes the outcome of a query of a disputed server. */
+	@Nullable Change observe(RedisNode server, ServerStatus status, long now) {
+		return transition(now, () -> this.servers.put(server, status, now));
+	}
+
+	/**
+	 * Applies an event, and returns the change of term, or null if the term continues.
+	 */
+	private @Nullable Change transition(long now, Runnable event) {
 		this.mutex.lock();
 		try {
+			event.run();
 			Term before = this.term;
-			RedisNode primary = before.primary();
-			this.reports.remove(sentinel);
-			if (report != null) {
-				SentinelReport previous = this.history.put(sentinel, report);
-				this.reports.put(sentinel, report);
-				this.reportedAt.put(sentinel, this.queriedAt.getOrDefault(sentinel, now));
-				if (previous != null && !previous.primary().equals(report.primary())) {
-					this.switchedAt = now;
-				}
-				if (primary == null || (!report.primary().equals(primary)
-						&& (report.epoch() > this.epoch || hasSwitched(previous, report, primary)
-								|| isUndisputed(report, sentinels, now) || isElected(report, sentinels, now)))) {
-					primary = report.primary();
-					this.epoch = report.epoch();
-					this.promotions.clear();
-				}
-				if (report.primary().equals(primary)) {
-					confirm(sentinel, report, now);
-				}
-			}
+			RedisNode primary = select(before.primary(), now);
+			this.dispute = findDispute(primary, now);
+			this.servers.retain(this.dispute.servers());
 			if (primary == null) {
 				return null;
 			}
-			countConfirmations(primary, sentinels, now);
-			boolean paused = this.promotions.values()
-				.stream()
-				.anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
-			if (primary.equals(before.primary()) && paused == before.paused()) {
+			countConfirmations(primary, now);
+			Term next = new Term(primary, isPaused(primary, now));
+			if (next.equals(before)) {
 				return null;
 			}
-			this.term = new Term(primary, paused);
-			return new Change(before, this.term);
+			this.term = next;
+			return new Change(before, next);
 		}
 		finally {
 			this.mutex.unlock();
 		}
 	}
 
-	private void countConfirmations(RedisNode primary, int sentinels, long now) {
-		List<Long> ages = new ArrayList<>();
-		int mostReplicas = 0;
-		for (Map.Entry<String, SentinelReport> last : this.history.entrySet()) {
-			if (last.getValue().primary().equals(primary)) {
-				ages.add(now - this.reportedAt.getOrDefault(last.getKey(), now));
-				mostReplicas = Math.max(mostReplicas, last.getValue().replicas());
+	private @Nullable RedisNode select(@Nullable RedisNode primary, long now) {
+		updateEpochs(primary);
+		Candidate successor = this.selecting ? successor(now) : null;
+		if (successor == null || (primary != null && successor.names().contains(primary))) {
+			return primary;
+		}
+		this.inUse.clear();
+		this.inUse.put(successor.server(), successor.epoch());
+		this.promotions.clear();
+		return successor.server();
+	}
+
+	/** An epoch can also fall, because {@code SENTINEL MONITOR} resets it. */
+	private void updateEpochs(@Nullable RedisNode primary) {
+		List<SentinelReport> reports = this.votes.responding();
+		if (primary == null) {
+			reports.forEach((report) -> this.inUse.putIfAbsent(report.primary(), report.epoch()));
+		}
+		this.inUse.replaceAll((server, epoch) -> reports.stream()
+			.filter((report) -> this.servers.areSame(report.primary(), server))
+			.mapToLong(SentinelReport::epoch)
+			.max()
+			.orElse(epoch));
+	}
+
+	/**
+	 * Returns the winner among the responding Sentinels, unless a silent Sentinel could
+	 * change the result and other instances may still use another server. A Sentinel that
+	 * has only just become silent can prevent a move, but cannot cause one.
+	 */
+	private @Nullable Candidate successor(long now) {
+		List<SentinelReport> responding = this.votes.responding();
+		Candidate winner = election(responding).winner();
+		Candidate recentWinner = election(this.votes.recent(now)).winner();
+		if (winner == null || recentWinner == null || !this.servers.areSame(winner.server(), recentWinner.server())) {
+			return null;
+		}
+		boolean conclusive = winner.majority() || responding.size() == this.sentinels;
+		return (conclusive || replacesServersInUse(winner)) ? winner : null;
+	}
+
+	private boolean replacesServersInUse(Candidate winner) {
+		for (Map.Entry<RedisNode, Long> used : this.inUse.entrySet()) {
+			boolean failed = this.servers.hasFailed(used.getKey()) && this.servers.isWorking(winner.server());
+			if (!failed && winner.epoch() <= used.getValue() && !this.servers.areSame(winner.server(), used.getKey())) {
+				return false;
 			}
 		}
-		Collections.sort(ages);
-		this.majorityAt = (ages.size() > sentinels / 2) ? now - ages.get(sentinels / 2) : null;
-		this.replicas = mostReplicas;
+		return true;
+	}
+
+	private Election election(List<SentinelReport> reports) {
+		return new Election(reports, this.sentinels, this.servers);
+	}
+
+	private Dispute findDispute(@Nullable RedisNode primary, long now) {
+		Set<RedisNode> leaders = new HashSet<>();
+		election(this.votes.responding()).leaders().forEach((leader) -> leaders.addAll(leader.names()));
+		Set<RedisNode> disputed = new HashSet<>(leaders);
+		disputed.addAll(this.inUse.keySet());
+		if (disputed.size() <= 1) {
+			return Dispute.NONE;
+		}
+		// A report with a lower epoch may use another name of a disputed server.
+		this.votes.recent(now).forEach((report) -> disputed.add(report.primary()));
+		if (primary == null) {
+			return new Dispute(Set.copyOf(disputed), Disagreements.atStartup(this.votes.all()));
+		}
+		List<Vote> dissenters = this.votes.all()
+			.stream()
+			.filter((vote) -> vote.responds() && leaders.contains(vote.report().primary()))
+			.filter((vote) -> !this.servers.areSame(vote.report().primary(), primary))
+			.toList();
+		boolean lasting = this.servers.containsAll(disputed) && this.votes.areSettled(now) && !dissenters.isEmpty();
+		return new Dispute(Set.copyOf(disputed), lasting ? Disagreements.whileRunning(dissenters, primary) : null);
+	}
+
+	private void countConfirmations(RedisNode primary, long now) {
+		List<Vote> confirmations = this.votes.all()
+			.stream()
+			.filter((vote) -> this.servers.areSame(vote.report().primary(), primary))
+			.toList();
+		List<Long> ages = confirmations.stream().map((vote) -> now - vote.queriedAt()).sorted().toList();
+		this.majorityAt = (ages.size() > this.sentinels / 2) ? now - ages.get(this.sentinels / 2) : null;
+		this.replicas = confirmations.stream().mapToInt((vote) -> vote.report().replicas()).max().orElse(0);
 		this.monitored = true;
 	}
 
-	/**
-	 * Detects a failover without comparing with the known epoch, which may be unreadable
-	 * or may stem from Sentinels that have since been set up again.
-	 */
-	private boolean hasSwitched(@Nullable SentinelReport previous, SentinelReport report, RedisNode primary) {
-		return previous != null && previous.primary().equals(primary) && previous.epoch() <= report.epoch()
-				&& this.reports.values().stream().allMatch((other) -> other.epoch() <= report.epoch())
-				&& (report.epoch() == SentinelReport.NO_EPOCH
-						|| this.reports.values().stream().noneMatch(report::disputes));
-	}
-
-	/**
-	 * Detects Sentinels that were set up again with another primary and a lower epoch.
-	 */
-	private boolean isUndisputed(SentinelReport report, int sentinels, long now) {
-		return now - this.confirmedAt >= LONGEST_DISAGREEMENT.toNanos() && this.reports.size() > sentinels / 2
-				&& this.reports.values()
-					.stream()
-					.allMatch((other) -> other.primary().equals(report.primary()) || isOutvoted(other));
-	}
-
-	/** Without epochs, only a lasting majority shows that a report is not outdated. */
-	private boolean isElected(SentinelReport report, int sentinels, long now) {
-		long votes = this.reports.size() - this.reports.values().stream().filter(report::disputes).count();
-		return report.epoch() == this.epoch && !isOutvoted(report)
-				&& (this.epoch != SentinelReport.NO_EPOCH || (isSettled(now) && votes > sentinels / 2));
-	}
-
-	private boolean isSettled(long now) {
-		return this.switchedAt == null || now - this.switchedAt >= LONGEST_DISAGREEMENT.toNanos();
-	}
-
-	// The highest epoch wins, then the most votes, then the lowest address. A Sentinel
-	// that stops responding keeps its vote, so that a timeout does not move the locks.
-	private boolean isOutvoted(SentinelReport report) {
-		Comparator<SentinelReport> rank = Comparator
-			.comparingLong((SentinelReport vote) -> this.history.values().stream().filter(vote::disputes).count())
-			.thenComparing((vote) -> vote.primary().asString());
-		Predicate<SentinelReport> better = (other) -> rank.compare(other, report) < 0;
-		return report.epoch() != SentinelReport.NO_EPOCH
-				&& (this.reports.values().stream().anyMatch((other) -> other.epoch() > report.epoch())
-						|| this.history.values().stream().filter(report::disputes).anyMatch(better));
-	}
-
-	private void confirm(String sentinel, SentinelReport report, long now) {
-		this.epoch = Math.max(this.epoch, report.epoch());
-		if (!isOutvoted(report)) {
-			this.confirmedAt = now;
-			this.disagreement = this.reports.entrySet()
-				.stream()
-				.filter((other) -> isSettled(now) && report.disputes(other.getValue()))
-				.map((other) -> ("The Sentinel at %s names %s as the primary, but locks use %s, which others name. Instances"
-						+ " that reach different Sentinels can hold the same lock. On that Sentinel, run SENTINEL REMOVE and"
-						+ " SENTINEL MONITOR with the latter address. If these are two servers, attach the first with REPLICAOF.")
-					.formatted(other.getKey(), other.getValue().primary(), report.primary()))
-				.findFirst()
-				.orElse(null);
+	private boolean isPaused(RedisNode primary, long now) {
+		for (Vote vote : this.votes.all()) {
+			if (vote.responds() && this.servers.areSame(vote.report().primary(), primary)) {
+				if (vote.report().promoting()) {
+					this.promotions.putIfAbsent(vote.sentinel(), now);
+				}
+				else {
+					this.promotions.remove(vote.sentinel());
+				}
+			}
 		}
-		if (report.promoting()) {
-			this.promotions.putIfAbsent(sentinel, now);
-		}
-		else {
-			this.promotions.remove(sentinel);
-		}
-	}
-
-	/**
-	 * Discards the reports, because the Sentinels are no longer queried.
-	 */
-	void discardReports() {
-		this.mutex.lock();
-		try {
-			this.reports.clear();
-			this.promotions.clear();
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		return this.promotions.values().stream().anyMatch((since) -> now - since < LONGEST_PAUSE.toNanos());
 	}
 
 	record Change(Term ended, Term next) {
+	}
+
+	/**
+	 * The servers that compete for the role of the primary.
+	 *
+	 * @param servers the servers to query; empty if there is only one
+	 * @param description the text for the operator, or null if no action is needed
+	 */
+	record Dispute(Set<RedisNode> servers, @Nullable String description) {
+
+		static final Dispute NONE = new Dispute(Set.of(), null);
+
 	}
 
 }

@@ -11,11 +11,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.PrimarySource;
+import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.Sentinel;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,9 @@ public final class SentinelPrimarySource implements PrimarySource {
 	/** Long enough for a distant Sentinel, whose first report takes four round trips. */
 	private static final Duration FIRST_VOTE = Duration.ofSeconds(3);
 
+	/** The wait for the remaining Sentinels, one of which may know a higher epoch. */
+	private static final Duration AFTER_MAJORITY = Duration.ofMillis(250);
+
 	private final Sentinel.Group group;
 
 	private final PrimaryTracker tracker;
@@ -47,11 +52,16 @@ public final class SentinelPrimarySource implements PrimarySource {
 
 	private final List<SentinelMonitor> monitors;
 
+	private final ServerMonitors servers;
+
 	/** The server that each Sentinel has named last. */
 	private final Map<Sentinel, RedisNode> reported = new ConcurrentHashMap<>();
 
 	/** The Sentinels whose last query failed. */
 	private final Map<Sentinel, RuntimeException> failures = new ConcurrentHashMap<>();
+
+	/** The disputed servers that this source has queried. */
+	private final Set<RedisNode> examined = ConcurrentHashMap.newKeySet();
 
 	/** Opens with the first report, or when all Sentinels have failed. */
 	private final CountDownLatch firstOutcome = new CountDownLatch(1);
@@ -59,25 +69,34 @@ public final class SentinelPrimarySource implements PrimarySource {
 	/** Opens when a majority names the primary, or all Sentinels have been queried. */
 	private final CountDownLatch enoughOutcomes = new CountDownLatch(1);
 
+	private final CountDownLatch allOutcomes = new CountDownLatch(1);
+
+	/** Opens when a primary is selected, or when the servers of a tie are examined. */
+	private final CountDownLatch selection = new CountDownLatch(1);
+
 	private final AtomicBoolean warned = new AtomicBoolean();
 
 	private final Set<String> disagreements = ConcurrentHashMap.newKeySet();
 
 	private volatile @Nullable Runnable listener;
 
+	private volatile boolean selecting;
+
 	/**
 	 * Creates the source.
 	 * @param group the Sentinels, which are closed with this source
 	 * @param tracker the tracker of the store
+	 * @param opener connects to a server about which the Sentinels disagree
 	 * @param timeout the command timeout
 	 * @param connectTimeout how long the setup of a connection may take
 	 */
-	public SentinelPrimarySource(Sentinel.Group group, PrimaryTracker tracker, Duration timeout,
-			Duration connectTimeout) {
+	public SentinelPrimarySource(Sentinel.Group group, PrimaryTracker tracker,
+			Function<RedisNode, RedisTransport> opener, Duration timeout, Duration connectTimeout) {
 		this.group = group;
 		this.tracker = tracker;
 		this.timeout = timeout;
 		this.firstQueryTimeout = connectTimeout.plus(timeout.multipliedBy(COMMANDS_PER_QUERY));
+		this.servers = new ServerMonitors(() -> tracker.dispute().servers(), opener, this::observe);
 		Outcomes outcomes = new Outcomes();
 		this.monitors = group.members()
 			.stream()
@@ -93,27 +112,49 @@ public final class SentinelPrimarySource implements PrimarySource {
 	/**
 	 * One report is sufficient, but it may be outdated. Further reports are therefore
 	 * awaited for a part of the command timeout, and longer if no primary is known yet.
+	 * @throws TiedSentinelsException if no primary can be selected
 	 */
 	@Override
 	public void start(Runnable listener) {
 		this.listener = listener;
-		this.tracker.discardReports();
-		long vote = Math.max(this.timeout.toNanos() / 2, (current().primary() != null) ? 0 : FIRST_VOTE.toNanos());
+		this.tracker.connect(this.monitors.size(), System.nanoTime());
 		for (SentinelMonitor monitor : this.monitors) {
 			DaemonThreads.create(monitor, "distributed-lock-redis-sentinel").start();
 		}
+		boolean responded = await(this.firstOutcome, this.firstQueryTimeout) && !this.reported.isEmpty();
+		if (!responded) {
+			throw noReport();
+		}
+		if (current().primary() == null) {
+			selectFirstPrimary();
+		}
+		else {
+			await(this.enoughOutcomes, this.timeout.dividedBy(2));
+		}
+	}
+
+	private void selectFirstPrimary() {
+		if (await(this.enoughOutcomes, Collections.max(List.of(FIRST_VOTE, this.timeout.dividedBy(2))))) {
+			await(this.allOutcomes, AFTER_MAJORITY);
+		}
+		PrimaryTracker.Change change = this.tracker.beginSelection(System.nanoTime());
+		this.selecting = true;
+		apply(change);
+		await(this.selection, FIRST_VOTE);
+		String tie = this.tracker.disagreement();
+		if (current().primary() == null) {
+			throw (tie != null) ? new TiedSentinelsException(tie) : noReport();
+		}
+	}
+
+	private boolean await(CountDownLatch latch, Duration limit) {
 		try {
-			if (this.firstOutcome.await(this.firstQueryTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
-				this.enoughOutcomes.await(vote, TimeUnit.NANOSECONDS);
-			}
+			return latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
 			throw StoreFailures.notExecutedRetryable("Interrupted while waiting for the Sentinels at " + addresses(),
 					ex);
-		}
-		if (this.reported.isEmpty()) {
-			throw noReport();
 		}
 	}
 
@@ -142,42 +183,58 @@ public final class SentinelPrimarySource implements PrimarySource {
 	}
 
 	private void update(Sentinel sentinel, @Nullable SentinelReport report) {
-		int sentinels = this.monitors.size();
-		PrimaryTracker.Change change = this.tracker.update(sentinel.address(), report, sentinels, System.nanoTime());
-		if (change != null) {
-			Objects.requireNonNull(this.listener).run();
-			log(sentinel, change.ended(), change.next());
-		}
+		apply(this.tracker.update(sentinel.address(), report, System.nanoTime()));
 		if (report != null) {
 			this.reported.put(sentinel, report.primary());
+			this.firstOutcome.countDown();
+			RedisNode primary = Objects.requireNonNullElse(current().primary(), report.primary());
+			if (Collections.frequency(this.reported.values(), primary) > this.monitors.size() / 2) {
+				this.enoughOutcomes.countDown();
+			}
 		}
 		boolean allQueried = this.group.members()
 			.stream()
 			.allMatch((member) -> this.reported.containsKey(member) || this.failures.containsKey(member));
-		if (allQueried || Collections.frequency(this.reported.values(), current().primary()) > sentinels / 2) {
-			this.enoughOutcomes.countDown();
+		if (allQueried) {
+			List.of(this.firstOutcome, this.enoughOutcomes, this.allOutcomes).forEach(CountDownLatch::countDown);
 		}
-		if (allQueried || report != null) {
-			this.firstOutcome.countDown();
+	}
+
+	private void observe(RedisNode server, ServerStatus status) {
+		PrimaryTracker.Change change = this.tracker.observe(server, status, System.nanoTime());
+		this.examined.add(server);
+		apply(change);
+	}
+
+	/** Acts on the state of the tracker after an event. */
+	private void apply(PrimaryTracker.@Nullable Change change) {
+		if (change != null) {
+			Objects.requireNonNull(this.listener).run();
+			log(change.ended(), change.next());
 		}
-		String disagreement = this.tracker.disagreement();
-		if (disagreement != null && this.enoughOutcomes.getCount() == 0 && this.disagreements.add(disagreement)) {
+		this.servers.adjust();
+		boolean selected = current().primary() != null;
+		PrimaryTracker.Dispute dispute = this.tracker.dispute();
+		if (this.selecting && (selected || this.examined.containsAll(dispute.servers()))) {
+			this.selection.countDown();
+		}
+		String disagreement = dispute.description();
+		if (selected && disagreement != null && this.disagreements.add(disagreement)) {
 			logger.warn("The Sentinels of '{}' disagree. {}", this.group.primaryName(), disagreement);
 		}
 	}
 
-	private void log(Sentinel sentinel, Term ended, Term next) {
+	private void log(Term ended, Term next) {
 		if (ended.primary() == null) {
 			return;
 		}
 		String name = this.group.primaryName();
 		if (!ended.primary().equals(next.primary())) {
-			logger.info("The Sentinel at {} names {} as the primary of '{}'. Locks no longer use {}.",
-					sentinel.address(), next.primary(), name, ended.primary());
+			logger.info("The Sentinels name {} as the primary of '{}'. Locks no longer use {}.", next.primary(), name,
+					ended.primary());
 		}
 		else if (next.paused()) {
-			logger.info("The Sentinel at {} is promoting a replica of '{}'. Lock commands wait for the new primary.",
-					sentinel.address(), name);
+			logger.info("A Sentinel is promoting a replica of '{}'. Lock commands wait for the new primary.", name);
 		}
 		else {
 			logger.warn("The failover of '{}' was aborted or has not completed in time. Locks continue to use {}"
@@ -188,6 +245,7 @@ public final class SentinelPrimarySource implements PrimarySource {
 	@Override
 	public void close() {
 		this.monitors.forEach(SentinelMonitor::stop);
+		this.servers.close();
 		this.group.closer().run();
 	}
 

@@ -10,16 +10,13 @@ import org.springframework.data.redis.connection.RedisNode;
  * What one Sentinel reports about the primary.
  *
  * @param primary the server that it names
- * @param epoch the configuration epoch, which every failover increases, or
- * {@link #NO_EPOCH}
+ * @param epoch the configuration epoch, which every failover increases; 0 if the user may
+ * not run {@code SENTINEL MASTER}
  * @param promoting whether this Sentinel leads a failover and has not yet seen the
  * replica become the primary
  * @param replicas how many replicas it knows, including those that are down
  */
 record SentinelReport(RedisNode primary, long epoch, boolean promoting, int replicas) {
-
-	/** The epoch if the user may not run {@code SENTINEL MASTER}. */
-	static final long NO_EPOCH = -1;
 
 	/** Not {@code wait_start}: a Sentinel in that state may never be elected. */
 	private static final Set<String> PROMOTING = Set.of("select_slave", "send_slaveof_noone", "wait_promotion");
@@ -32,16 +29,11 @@ record SentinelReport(RedisNode primary, long epoch, boolean promoting, int repl
 	 * @param address the reply to a later {@code SENTINEL GET-MASTER-ADDR-BY-NAME}
 	 */
 	static SentinelReport of(Map<String, String> description, List<String> address) {
-		String epoch = description.get("config-epoch");
 		boolean promoting = PROMOTING.contains(description.getOrDefault("failover-state", "none"))
 				&& address.get(0).equals(description.get("ip")) && address.get(1).equals(description.get("port"));
 		return new SentinelReport(new RedisNode(address.get(0), Integer.parseInt(address.get(1))),
-				(epoch != null) ? Long.parseLong(epoch) : NO_EPOCH, promoting,
+				Long.parseLong(description.getOrDefault("config-epoch", "0")), promoting,
 				Integer.parseInt(description.getOrDefault("num-slaves", "0")));
-	}
-
-	boolean disputes(SentinelReport other) {
-		return this.epoch == other.epoch && !this.primary.equals(other.primary);
 	}
 
 }

@@ -43,7 +43,7 @@ public final class Connector {
 	/** Never null while {@code connection} is null. */
 	private volatile @Nullable StoreException failure;
 
-	private volatile boolean rejectedWrites;
+	private volatile boolean deferred;
 
 	private volatile long loggedAt;
 
@@ -66,7 +66,7 @@ public final class Connector {
 				throw ex;
 			}
 			this.failure = ex;
-			this.rejectedWrites = ex instanceof UnknownLayoutException;
+			this.deferred = ex instanceof DeferredStartupException;
 			logger.warn("The application starts although Redis is unavailable. The lock store retries every second,"
 					+ " and grants no lock until it has connected. {}", ex.getMessage());
 			resume();
@@ -85,10 +85,10 @@ public final class Connector {
 				"The Redis lock store has not completed its startup. " + cause.getMessage(), cause.getCause());
 	}
 
-	/** Returns whether the startup waits only until Redis accepts writes. */
-	public boolean awaitsWrites() {
+	/** Returns whether the startup waits only for writes or for the Sentinels. */
+	public boolean isDeferred() {
 		return this.connection == null
-				&& (this.failure instanceof UnknownLayoutException || this.rejectedWrites && failure().isRetryable());
+				&& (this.failure instanceof DeferredStartupException || this.deferred && failure().isRetryable());
 	}
 
 	/** Runs an action now, or on the worker as soon as there is a connection. */

@@ -1,7 +1,6 @@
 package io.distributedlock.store.redis.startup;
 
 import java.time.Duration;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.distributedlock.spi.StoreException;
@@ -24,6 +23,7 @@ import io.distributedlock.store.redis.replica.JedisReplicaCalls;
 import io.distributedlock.store.redis.replica.LettuceReplicaCalls;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.sentinel.SentinelPrimarySource;
+import io.distributedlock.store.redis.sentinel.TiedSentinelsException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -72,7 +72,13 @@ public final class Transports {
 	}
 
 	public static int database(RedisConnectionFactory application) {
-		return RedisConfiguration.getDatabaseOrElse(servers(application), () -> 0);
+		if (isCluster(application)) {
+			return 0;
+		}
+		if (LETTUCE && Lettuce.handles(application)) {
+			return Lettuce.database(application);
+		}
+		return (JEDIS && JedisClient.handles(application)) ? JedisClient.database(application) : 0;
 	}
 
 	private static @Nullable RedisConfiguration servers(RedisConnectionFactory application) {
@@ -107,7 +113,7 @@ public final class Transports {
 	private static boolean isConnectionFailure(RuntimeException ex) {
 		Throwable cause = ex.getCause();
 		return ex instanceof StoreException failure && failure.isRetryable()
-				&& (cause == null || !RedisErrors.of(cause).isAnswer());
+				&& !(ex instanceof DeferredStartupException) && (cause == null || !RedisErrors.of(cause).isAnswer());
 	}
 
 	/**
@@ -120,12 +126,12 @@ public final class Transports {
 	public static TransportSupervisor open(RedisConnectionFactory application, int database, PrimaryTracker tracker,
 			Duration timeout, boolean mayWait) {
 		if (LETTUCE && Lettuce.handles(application)) {
-			return follow(application, tracker, () -> Lettuce.sentinels(application, timeout), timeout,
-					(primary) -> Lettuce.open(application, primary, database, timeout, mayWait));
+			return follow(application, tracker, () -> Lettuce.sentinels(application, timeout), timeout, mayWait,
+					(primary, waits) -> Lettuce.open(application, primary, database, timeout, waits));
 		}
 		if (JEDIS && JedisClient.handles(application)) {
-			return follow(application, tracker, () -> Jedis.sentinels(application, timeout), timeout,
-					(primary) -> Jedis.open(application, primary, database, timeout, mayWait));
+			return follow(application, tracker, () -> Jedis.sentinels(application, timeout), timeout, mayWait,
+					(primary, waits) -> Jedis.open(application, primary, database, timeout, waits));
 		}
 		if (mayWait) {
 			throw RedisErrors.unusable(StoreFailures
@@ -141,15 +147,25 @@ public final class Transports {
 	 * Opens a transport that follows the primary. In a Cluster, the client does that.
 	 */
 	private static TransportSupervisor follow(RedisConnectionFactory application, PrimaryTracker tracker,
-			Supplier<Sentinel.@Nullable Group> sentinels, Duration timeout,
-			Function<@Nullable RedisNode, RedisTransport> opener) {
+			Supplier<Sentinel.@Nullable Group> sentinels, Duration timeout, boolean mayWait, Opener opener) {
 		Supplier<PrimarySource> sources = () -> {
 			Sentinel.Group group = sentinels.get();
-			return (group != null)
-					? new SentinelPrimarySource(group, tracker, timeout, connectTimeout(application, timeout))
-					: PrimarySource.configured();
+			return (group != null) ? new SentinelPrimarySource(group, tracker, (server) -> opener.open(server, false),
+					timeout, connectTimeout(application, timeout)) : PrimarySource.configured();
 		};
-		return new TransportSupervisor(isCluster(application) ? null : sources, opener, timeout);
+		try {
+			return new TransportSupervisor(isCluster(application) ? null : sources,
+					(primary) -> opener.open(primary, mayWait), timeout);
+		}
+		catch (TiedSentinelsException ex) {
+			throw new DeferredStartupException(String.valueOf(ex.getMessage()), null);
+		}
+	}
+
+	private interface Opener {
+
+		RedisTransport open(@Nullable RedisNode server, boolean mayWait);
+
 	}
 
 	/**
@@ -218,6 +234,10 @@ public final class Transports {
 
 		static Duration connectTimeout(RedisConnectionFactory application, Duration timeout) {
 			return LettuceClient.connectTimeout((LettuceConnectionFactory) application, timeout);
+		}
+
+		static int database(RedisConnectionFactory application) {
+			return ((LettuceConnectionFactory) application).getDatabase();
 		}
 
 		static RedisConfiguration servers(RedisConnectionFactory application) {

@@ -1,14 +1,14 @@
 package io.distributedlock.store.redis.sentinel;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
 import io.distributedlock.store.redis.client.PrimarySource.Term;
+import io.distributedlock.store.redis.sentinel.ServerStatus.Role;
 import io.distributedlock.test.contract.Seeds;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,9 +26,44 @@ class PrimaryTrackerTests {
 
 	private static final RedisNode B = new RedisNode("b", 1);
 
-	private PrimaryTracker tracker = new PrimaryTracker();
+	private static final ServerStatus REPLICA = new ServerStatus(Role.REPLICA, "replica");
+
+	private PrimaryTracker tracker;
 
 	private long now;
+
+	@BeforeEach
+	void start() {
+		start(3);
+	}
+
+	private void start(int sentinels) {
+		this.tracker = new PrimaryTracker();
+		this.tracker.connect(sentinels, this.now);
+		this.tracker.beginSelection(this.now);
+	}
+
+	private static ServerStatus working(String id) {
+		return new ServerStatus(Role.PRIMARY, id);
+	}
+
+	/**
+	 * Queries both servers at the start and the end of a period, and returns the primary.
+	 */
+	private RedisNode observeFor(Duration period, ServerStatus a, ServerStatus b) {
+		for (Duration step : List.of(Duration.ZERO, period)) {
+			elapse(step);
+			this.tracker.observe(B, b, this.now);
+			this.tracker.observe(A, a, this.now);
+		}
+		return this.tracker.current().primary();
+	}
+
+	private void reportAll(RedisNode primary, long epoch) {
+		for (int sentinel = 0; sentinel < 3; sentinel++) {
+			report(sentinel, primary, epoch);
+		}
+	}
 
 	private Term report(int sentinel, RedisNode primary, long epoch) {
 		return update(sentinel, new SentinelReport(primary, epoch, false, 0));
@@ -39,7 +74,7 @@ class PrimaryTrackerTests {
 	}
 
 	private Term update(int sentinel, SentinelReport report) {
-		this.tracker.update("sentinel-" + sentinel, report, 3, this.now);
+		this.tracker.update("sentinel-" + sentinel, report, this.now);
 		return this.tracker.current();
 	}
 
@@ -59,45 +94,23 @@ class PrimaryTrackerTests {
 	@Test
 	void outdatedSentinelIsIgnoredEvenIfNoOtherResponds() {
 		Term term = report(0, B, 2);
-		this.tracker.discardReports();
+		this.tracker.connect(3, this.now);
 		elapse(Duration.ofMinutes(1));
 		assertThat(report(1, A, 1)).isSameAs(term);
 		assertThat(promoting(1, A, 1)).isSameAs(term);
 	}
 
 	@Test
-	void switchIsFollowedWithoutEpochs() {
-		report(0, A, SentinelReport.NO_EPOCH);
-		report(1, A, SentinelReport.NO_EPOCH);
-		assertThat(report(0, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
-		assertThat(report(1, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+	void switchIsFollowedWithoutEpochsAsSoonAsAMajorityKnowsOfIt() {
+		reportAll(A, 0);
+		assertThat(report(0, B, 0).primary()).isEqualTo(A);
+		assertThat(report(1, B, 0).primary()).isEqualTo(B);
+		assertThat(report(2, A, 0).primary()).isEqualTo(B);
 	}
 
 	@Test
-	void switchIsFollowedWithoutEpochsAfterAFailedQueryOrASuspension() {
-		report(0, A, SentinelReport.NO_EPOCH);
-		update(0, null);
-		assertThat(report(0, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
-		this.tracker.discardReports();
-		assertThat(report(0, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(A);
-	}
-
-	@Test
-	void majorityOverridesAnOutdatedFirstReportWithoutEpochs() {
-		report(0, A, SentinelReport.NO_EPOCH);
-		report(1, B, SentinelReport.NO_EPOCH);
-		assertThat(report(2, B, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
-		assertThat(report(0, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
-	}
-
-	@Test
-	void majorityThatHasNotYetLearntOfASwitchIsIgnored() {
-		for (int sentinel = 0; sentinel < 3; sentinel++) {
-			report(sentinel, A, SentinelReport.NO_EPOCH);
-		}
-		report(0, B, SentinelReport.NO_EPOCH);
-		elapse(Duration.ofSeconds(2));
-		assertThat(report(1, A, SentinelReport.NO_EPOCH).primary()).isEqualTo(B);
+	void reportWithoutAnEpochDoesNotLoseAgainstAnInitialEpoch() {
+		assertThat(SentinelReport.of(Map.of(), List.of("a", "1"))).isEqualTo(new SentinelReport(A, 0, false, 0));
 	}
 
 	@Test
@@ -119,17 +132,102 @@ class PrimaryTrackerTests {
 		update(0, null);
 		report(1, B, 0);
 		assertThat(report(2, B, 0).primary()).isEqualTo(A);
-		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		elapse(Votes.SETTLING_TIME);
 		assertThat(report(2, B, 0).primary()).isEqualTo(B);
 	}
 
 	@Test
-	void majorityAndThenTheLowestAddressWinWithinAnEpoch() {
-		report(0, B, 0);
-		assertThat(report(1, A, 0).primary()).isEqualTo(A);
-		assertThat(report(0, B, 0).primary()).isEqualTo(A);
-		assertThat(report(2, B, 0).primary()).isEqualTo(B);
-		assertThat(report(1, A, 0).primary()).isEqualTo(B);
+	void workingPrimaryIsKeptInATieAndLeftForAMajority() {
+		Term term = report(0, B, 0);
+		report(1, A, 0);
+		observeFor(Duration.ofMinutes(1), working("a"), working("b"));
+		assertThat(report(1, A, 0)).isSameAs(term);
+		assertThat(report(2, A, 0).primary()).isEqualTo(A);
+	}
+
+	@Test
+	void silentSentinelDoesNotCompleteAMajority() {
+		Term term = report(0, A, 0);
+		report(1, B, 0);
+		update(1, null);
+		assertThat(report(2, B, 0)).isSameAs(term);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "UNREACHABLE, 0", "UNREACHABLE, 7", "REPLICA, 0", "REPLICA, 7" })
+	void failedServerIsLeftForTheOneThatTheRemainingSentinelsName(Role role, int epoch) {
+		report(0, A, epoch);
+		report(1, B, 0);
+		update(0, null);
+		assertThat(observeFor(Duration.ofMinutes(1), working("a"), working("b"))).isEqualTo(A);
+		ServerStatus failed = new ServerStatus(role, null);
+		assertThat(observeFor(ServerStatuses.FAILURE_PERIOD.minusSeconds(1), failed, working("b"))).isEqualTo(A);
+		assertThat(observeFor(Duration.ofSeconds(1), failed, working("b"))).isEqualTo(B);
+	}
+
+	@Test
+	void deadServerIsNotLeftWhileASentinelNamesItOrTheOtherServerDoesNotWork() {
+		report(0, A, 0);
+		report(1, B, 0);
+		assertThat(observeFor(Duration.ofMinutes(1), ServerStatus.UNREACHABLE, working("b"))).isEqualTo(A);
+		update(0, null);
+		assertThat(observeFor(Duration.ofMinutes(1), ServerStatus.UNREACHABLE, REPLICA)).isEqualTo(A);
+	}
+
+	@Test
+	void replicaLosesATieButNotAMajority() {
+		report(0, A, 0);
+		report(1, A, 0);
+		report(2, B, 0);
+		assertThat(observeFor(Duration.ofMinutes(1), REPLICA, working("b"))).isEqualTo(A);
+		update(1, null);
+		assertThat(observeFor(Votes.SETTLING_TIME, REPLICA, working("b"))).isEqualTo(B);
+	}
+
+	@Test
+	void instanceThatStartsInATieDoesNotGuessWhenASentinelStops() {
+		startInATie();
+		update(0, null);
+		assertThat(observeFor(Duration.ofMinutes(1), working("a"), working("b"))).isNull();
+		assertThat(this.tracker.disagreement()).contains("sentinel-0 last named a:1", "sentinel-1 names b:1");
+		assertThat(observeFor(ServerStatuses.FAILURE_PERIOD, ServerStatus.UNREACHABLE, working("b"))).isEqualTo(B);
+		assertThat(this.tracker.disagreement()).isNull();
+	}
+
+	@Test
+	void twoNamesOfOneServerAreNoTieAndConfirmItTogether() {
+		startInATie();
+		assertThat(observeFor(Duration.ZERO, working("same"), working("same"))).isIn(A, B);
+		assertThat(this.tracker.isConfirmed(this.now)).isTrue();
+		assertThat(this.tracker.disagreement()).isNull();
+	}
+
+	private void startInATie() {
+		this.tracker = new PrimaryTracker();
+		this.tracker.connect(3, this.now);
+		report(0, A, 0);
+		report(1, B, 0);
+		this.tracker.beginSelection(this.now);
+		assertThat(this.tracker.current().primary()).isNull();
+	}
+
+	@Test
+	void failureBeforeASuspensionDoesNotCount() {
+		startInATie();
+		observeFor(Duration.ZERO, ServerStatus.UNREACHABLE, working("b"));
+		update(0, null);
+		elapse(Duration.ofMinutes(1));
+		this.tracker.connect(3, this.now);
+		report(1, B, 0);
+		this.tracker.beginSelection(this.now);
+		assertThat(observeFor(Duration.ZERO, ServerStatus.UNREACHABLE, working("b"))).isNull();
+	}
+
+	@Test
+	void serversAreNotQueriedBecauseOfAnOutdatedSentinel() {
+		reportAll(A, 1);
+		report(0, B, 2);
+		assertThat(this.tracker.dispute().servers()).isEmpty();
 	}
 
 	@Test
@@ -143,17 +241,12 @@ class PrimaryTrackerTests {
 
 	@Test
 	void outdatedSentinelWithoutAnEpochDoesNotUndoAFailover() {
-		for (int sentinel = 0; sentinel < 3; sentinel++) {
-			report(sentinel, A, SentinelReport.NO_EPOCH);
-		}
-		update(1, null);
+		reportAll(A, 0);
+		report(0, B, 0);
+		Term term = report(2, B, 0);
 		update(2, null);
-		Term term = report(0, B, SentinelReport.NO_EPOCH);
-		for (int second = 0; second < 20; second++) {
-			elapse(Duration.ofSeconds(1));
-			report(0, B, SentinelReport.NO_EPOCH);
-			assertThat(report(1, A, SentinelReport.NO_EPOCH)).isSameAs(term);
-		}
+		observeFor(Duration.ofMinutes(1), working("a"), working("b"));
+		assertThat(report(1, A, 0)).isSameAs(term);
 	}
 
 	@Test
@@ -170,13 +263,11 @@ class PrimaryTrackerTests {
 
 	@Test
 	void majorityIsFollowedAfterAllSentinelsHaveLostTheirEpochs() {
-		for (int sentinel = 0; sentinel < 3; sentinel++) {
-			report(sentinel, A, 7);
-		}
+		reportAll(A, 7);
 		report(0, A, 0);
 		report(1, B, 0);
 		report(2, B, 0);
-		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		elapse(Votes.SETTLING_TIME);
 		report(0, A, 0);
 		assertThat(report(1, B, 0).primary()).isEqualTo(B);
 		assertThat(report(0, A, 0).primary()).isEqualTo(B);
@@ -202,48 +293,18 @@ class PrimaryTrackerTests {
 	void disagreementIsReportedUntilItEnds() {
 		report(0, A, 0);
 		report(1, B, 0);
-		report(0, A, 0);
+		assertThat(this.tracker.disagreement()).isNull();
+		observeFor(Duration.ZERO, working("a"), working("b"));
 		assertThat(this.tracker.disagreement()).contains("sentinel-1 names b:1", "locks use a:1");
-		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		elapse(Votes.SETTLING_TIME);
 		report(1, A, 0);
 		assertThat(this.tracker.disagreement()).isNull();
 		report(1, B, 0);
-		elapse(PrimaryTracker.LONGEST_DISAGREEMENT);
+		observeFor(Duration.ZERO, working("a"), working("b"));
+		assertThat(this.tracker.disagreement()).isNull();
+		elapse(Votes.SETTLING_TIME);
 		report(0, A, 0);
 		assertThat(this.tracker.disagreement()).isNotNull();
-	}
-
-	/**
-	 * Sentinels restart with any server and epoch. Once they are stable, an instance that
-	 * has seen all of that uses the same server as one that has just started.
-	 */
-	@Test
-	void oldAndNewInstancesAgreeRegardlessOfTheOrderOfReports() {
-		long first = Seeds.fixed(0);
-		for (long seed = first; seed < first + 2000; seed++) {
-			Random random = new Random(seed);
-			SentinelReport[] named = new SentinelReport[3];
-			this.tracker = new PrimaryTracker();
-			for (int step = 0; step < 12; step++) {
-				int sentinel = (step < 3) ? step : random.nextInt(3);
-				named[sentinel] = new SentinelReport(new RedisNode("server", 1 + random.nextInt(3)), random.nextInt(3),
-						false, 0);
-				update(sentinel, random.nextBoolean() ? named[sentinel] : null);
-			}
-			RedisNode old = settle(named, random, 20);
-			this.tracker = new PrimaryTracker();
-			assertThat(settle(named, random, 1)).as("seed %d", seed).isEqualTo(old);
-		}
-	}
-
-	private RedisNode settle(SentinelReport[] named, Random random, int seconds) {
-		List<Integer> order = new ArrayList<>(List.of(0, 1, 2));
-		for (int second = 0; second < seconds; second++) {
-			Collections.shuffle(order, random);
-			order.forEach((sentinel) -> update(sentinel, named[sentinel]));
-			elapse(Duration.ofSeconds(1));
-		}
-		return this.tracker.current().primary();
 	}
 
 	@Test
@@ -265,8 +326,9 @@ class PrimaryTrackerTests {
 
 	@Test
 	void halfOfTheSentinelsDoesNotConfirmThePrimary() {
+		start(4);
 		for (int sentinel = 0; sentinel < 4; sentinel++) {
-			this.tracker.update("sentinel-" + sentinel, new SentinelReport(A, 1, false, 0), 4, this.now);
+			this.tracker.update("sentinel-" + sentinel, new SentinelReport(A, 1, false, 0), this.now);
 			assertThat(this.tracker.isConfirmed(this.now)).isEqualTo(sentinel >= 2);
 		}
 	}
@@ -376,7 +438,7 @@ class PrimaryTrackerTests {
 		for (int episode = 0; episode < 500; episode++) {
 			long seed = first + episode;
 			Random random = new Random(seed);
-			this.tracker = new PrimaryTracker();
+			start(3);
 			int[] known = new int[3];
 			int latest = 0;
 			int highest = -1;
@@ -387,7 +449,10 @@ class PrimaryTrackerTests {
 					case 0 -> known[sentinel] = ++latest;
 					case 1 -> known[sentinel] = Math.max(known[sentinel], known[random.nextInt(3)]);
 					case 2 -> update(sentinel, null);
-					case 3 -> this.tracker.discardReports();
+					case 3 -> {
+						this.tracker.connect(3, this.now);
+						this.tracker.beginSelection(this.now);
+					}
 					default -> {
 						highest = Math.max(highest, known[sentinel]);
 						Term term = update(sentinel, new SentinelReport(new RedisNode("server", known[sentinel] + 1),

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -214,18 +215,97 @@ class SentinelConnectionTests {
 		return proxy;
 	}
 
-	/**
-	 * The command timeout of this store exceeds the time for which it awaits the vote.
-	 */
+	@Test
+	void sentinelThatJoinsWithAnotherServerDoesNotMoveAHeldLock() throws IOException {
+		RedisServerProcess joining = sentinel(this.former, 0);
+		joining.command("SENTINEL", "REMOVE", "main");
+		sentinel(this.current, 0);
+		LockKey key = LockKey.of("payout", 7);
+		try (StoreFixture holder = connect(); StoreFixture rival = connect()) {
+			assertThat(holder.acquire(key, AttemptId.random())).isInstanceOf(AcquireReply.Granted.class);
+			reconfigure(joining, this.former);
+			await().until(() -> rival.store().disagreement() != null);
+			assertThat(rival.acquire(key, AttemptId.random())).isInstanceOf(AcquireReply.Refused.class);
+			assertThat(this.former.command("DBSIZE")).isEqualTo(":0");
+		}
+	}
+
+	@Test
+	void storeThatStartsInATieNamesTheSentinelsAndGrantsNothingUntilItEnds() throws IOException {
+		RedisServerProcess wrong = sentinel(this.former, 0);
+		RedisServerProcess right = sentinel(this.current, 0);
+		String[] votes = { wrong.port() + " names 127.0.0.1:" + this.former.port(),
+				right.port() + " names 127.0.0.1:" + this.current.port() };
+		try (StoreFixture store = connect()) {
+			assertThat(store.store().check()).singleElement().asString().contains(votes);
+			assertThat(catchThrowable(() -> locksOn(store, this.current))).hasMessageContainingAll(votes);
+			await().untilAsserted(() -> assertThat(store.store().disagreement()).contains(votes));
+			reconfigure(wrong, this.current);
+			awaitLocksOn(store, this.current);
+			assertThat(store.store().disagreement()).isNull();
+			assertThat(this.former.command("INFO", "commandstats")).doesNotContain("cmdstat_eval");
+			await().untilAsserted(() -> assertThat(this.former.command("CLIENT", "LIST").lines()).hasSize(1));
+		}
+	}
+
+	@Test
+	void twoNamesOfOneServerAreNoTie() throws IOException {
+		try (TcpProxy alias = new TcpProxy(this.current.port())) {
+			sentinel(this.current, 0);
+			this.configuration.sentinel("127.0.0.1", start(alias.port(), 0).port());
+			try (StoreFixture store = connect()) {
+				awaitLocksOn(store, this.current);
+				assertThat(store.store().disagreement()).isNull();
+			}
+		}
+	}
+
 	@Test
 	@Tag("long")
-	void tieIsDecidedWithoutAHungSentinel() throws IOException {
+	void twoHostNamesAreNoTieWithoutThePermissionForInfo() throws IOException {
+		this.current.command("ACL", "SETUSER", "data", "on", ">other", "+@all", "-info", "~*", "&*");
+		this.configuration.setUsername("data");
+		this.configuration.setPassword("other");
+		sentinel(this.current, 0);
+		RedisServerProcess byName = sentinel(this.current, 0, "sentinel resolve-hostnames yes",
+				"sentinel announce-hostnames yes");
+		byName.command("SENTINEL", "REMOVE", "main");
+		assertThat(byName.command("SENTINEL", "MONITOR", "main", "localhost", String.valueOf(this.current.port()), "2"))
+			.isEqualTo("+OK");
+		try (StoreFixture store = connect()) {
+			awaitLocksOn(store, this.current);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	@Tag("long")
+	void remainingSentinelIsFollowedAfterThePrimaryIsStoppedOrDemoted(boolean stopped) throws IOException {
+		RedisServerProcess retired = sentinel(this.former, 3);
+		RedisServerProcess remaining = sentinel(this.former, 3);
+		try (StoreFixture store = connect()) {
+			reconfigure(remaining, this.current);
+			retired.kill();
+			assertThat(locksOn(store, this.former)).isTrue();
+			if (stopped) {
+				this.former.kill();
+			}
+			else {
+				this.former.command("REPLICAOF", "127.0.0.1", String.valueOf(FreePorts.reserve()));
+			}
+			awaitLocksOn(store, this.current);
+		}
+	}
+
+	@Test
+	@Tag("long")
+	void tieAtStartupEndsWhenTheWrongServerBecomesAReplica() throws IOException {
 		sentinel(this.former, 0);
 		sentinel(this.current, 0);
-		sentinel(this.current, 0).freeze();
 		try (StoreFixture store = connect()) {
-			assertThat(locksOn(store, (this.former.port() < this.current.port()) ? this.former : this.current))
-				.isTrue();
+			assertThat(store.store().startupFailure()).hasMessageContaining("REPLICAOF");
+			this.former.command("REPLICAOF", "127.0.0.1", String.valueOf(FreePorts.reserve()));
+			awaitLocksOn(store, this.current);
 		}
 	}
 

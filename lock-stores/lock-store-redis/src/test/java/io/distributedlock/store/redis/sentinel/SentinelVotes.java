@@ -15,8 +15,10 @@ public final class SentinelVotes {
 	/** Lets some Sentinels name the primary. The reports do not expire during a test. */
 	public static void cast(PrimaryTracker tracker, int votes, int replicas) {
 		long now = System.nanoTime() + Duration.ofHours(1).toNanos();
+		tracker.connect(3, now);
+		tracker.beginSelection(now);
 		for (int i = 0; i < votes; i++) {
-			tracker.update("sentinel-" + i, new SentinelReport(new RedisNode("a", 1), 1, false, replicas), 3, now);
+			tracker.update("sentinel-" + i, new SentinelReport(new RedisNode("a", 1), 1, false, replicas), now);
 		}
 	}
 
