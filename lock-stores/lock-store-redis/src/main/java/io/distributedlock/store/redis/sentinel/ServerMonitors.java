@@ -39,11 +39,12 @@ final class ServerMonitors {
 
 	synchronized void adjust() {
 		Set<RedisNode> servers = this.closed ? Set.of() : this.disputed.get();
-		for (RedisNode server : List.copyOf(this.running.keySet())) {
+		this.running.forEach((server, monitor) -> {
 			if (!servers.contains(server)) {
-				this.running.remove(server).stop();
+				monitor.stop();
 			}
-		}
+		});
+		this.running.keySet().retainAll(servers);
 		servers.forEach((server) -> this.running.computeIfAbsent(server, this::start));
 	}
 

@@ -21,8 +21,11 @@ final class ServerStatuses {
 
 	void put(RedisNode server, ServerStatus status, long now) {
 		Observation last = this.observations.get(server);
-		boolean stillFailing = last != null && last.status().role() != Role.PRIMARY && status.role() != Role.PRIMARY;
-		this.observations.put(server, new Observation(status, stillFailing ? last.failingSince() : now, now));
+		long failingSince = now;
+		if (last != null && last.status().role() != Role.PRIMARY && status.role() != Role.PRIMARY) {
+			failingSince = last.failingSince();
+		}
+		this.observations.put(server, new Observation(status, failingSince, now));
 	}
 
 	void retain(Set<RedisNode> servers) {

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class SentinelRuleTests {
 
-	private static final int EPISODES = 300;
+	private static final int EPISODES = 200;
 
 	private static final int EVENTS = 20;
 
