@@ -4,6 +4,7 @@
  * N instances acquire the lock at most once each. The last instance starts at any time, and the others are already running.
  * One more running instance, the operator, can force one release (FORCE). The primary changes EVENTS times. It then has a
  * new id and any earlier state, including the empty one, which covers restarts and promoted replicas. FLUSH adds one flush.
+ * With MIGRATION, a Cluster has moved any of the keys to another shard, and the new primary does not know that.
  *
  * Each script is one step. A holder's check, which restores a missing record, is delayed arbitrarily until its deadline.
  * Its reply can be lost, and it can be executed repeatedly, also after the release and on a later primary.
@@ -25,7 +26,7 @@
  *   BUG_NOPAUSE        a new id starts no pause
  *   BUG_NOSHORT        a starting instance starts no pause
  *   BUG_NOPAUSEMARK    the pause does not move the mark ahead of the clock, so a recent verification bypasses it
- *   BUG_CACHE          a recent verification remains valid on a new primary, although that lacks the script
+ *   BUG_CACHE          a recent verification remains valid on a new primary, which lacks the script or is another node
  *   BUG_BUCKET         an id from another bucket is adopted without the end of its pause
  *   BUG_FLUSHPAUSE     a missing server key always starts a pause
  *   BUG_LENGTHEN       an instance that already knows the id lengthens a short pause
@@ -297,6 +298,11 @@ end:
   do
   :: d_step { id <= EVENTS -> savedServerKey = serverKey; savedRecord = record; savedMark = mark }
   :: d_step { id <= EVENTS -> savedServerKey = 0; savedRecord = 0; savedMark = 0 }
+#ifdef MIGRATION
+  :: d_step { id <= EVENTS -> savedServerKey = 0 }
+  :: d_step { id <= EVENTS -> savedRecord = 0 }
+  :: d_step { id <= EVENTS -> savedMark = 0 }
+#endif
   :: d_step {
        id <= EVENTS -> id++; serverKey = savedServerKey; record = savedRecord; mark = savedMark; pause = NONE;
        for (k : 0 .. N - 1) { wiped[k] = false };

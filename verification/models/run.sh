@@ -113,11 +113,13 @@ quick|pass|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFORCE|25683|two instances: a hol
 quick|pass|recovery|S|-DPROP=3 -DN=2 -DSKEW -DFORCE|25968|two instances: tokens exceed those of confirmed holders
 quick|pass|recovery|S|-DPROP=4 -DN=2 -DCUTOFF -DFORCE|25555|two instances: a released lock does not return
 quick|pass|recovery|S|-DPROP=5 -DN=2 -DFLUSH|15330|two instances: a flush starts no full pause and no restoration
+quick|pass|recovery|S|-DPROP=1 -DN=2 -DMIGRATION -DFORCE|32306|failover during a slot migration: one holder
 quick|pass|recovery|S|-DSENTINEL -DPROP=1|173|no acquisition on a former primary after the pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSE|823|no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOSHORT|2845|a starting instance starts no pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOPAUSEMARK|1338|the pause does not raise the mark
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_CACHE|2784|a verification remains valid on a new primary
+quick|fail|recovery|S|-DPROP=1 -DN=2 -DMIGRATION -DBUG_CACHE|2089|a verification remains valid on another Cluster node
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_BUCKET|278|an id from another bucket is adopted without its pause
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DFORCE -DBUG_OVERWRITE|2495|a later token is overwritten
 quick|fail|recovery|S|-DPROP=1 -DN=2 -DBUG_NOOVERWRITE|1114|an earlier token is not overwritten

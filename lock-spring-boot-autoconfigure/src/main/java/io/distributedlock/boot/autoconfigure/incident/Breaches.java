@@ -17,6 +17,7 @@ import io.distributedlock.LossReason;
 import io.distributedlock.boot.autoconfigure.common.Background;
 import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.incident.ServerHistory.Reading;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spring.event.LockBreachEvent;
@@ -115,7 +116,8 @@ public final class Breaches implements LockListener, AutoCloseable {
 		String name = lease.key().name();
 		LockSettings settings = engine.settingsInForce().getOrDefault(name, LockSettings.DEFAULTS);
 		boolean outage = sinceFailure != null && sinceFailure.compareTo(settings.ttl()) < 0;
-		return Diagnosis.of(reason, this.remedies.of(name, settings), held, outage);
+		boolean cluster = this.history.before(lease.store(), Duration.ZERO).filter(Reading::isOfCluster).isPresent();
+		return Diagnosis.of(reason, this.remedies.of(name, settings), held, outage, cluster);
 	}
 
 	private void open(Investigation investigation) {

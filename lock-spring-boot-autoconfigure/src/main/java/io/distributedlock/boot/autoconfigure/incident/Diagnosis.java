@@ -22,14 +22,22 @@ record Diagnosis(Cause cause, String explanation) {
 			+ " That fails if its instance is paused or cut off from Redis, if the lock is detached, or if scripts"
 			+ " cannot call TIME. Check the network, and /actuator/locks/advice for pauses of this JVM.";
 
+	private static final String OPEN_SLOTS = " Run redis-cli --cluster check <host>:<port>, which lists"
+			+ " unfinished migrations as open slots.";
+
+	private static final String SLOT_WITHOUT_KEYS = " A Cluster also loses the lock if CLUSTER SETSLOT ends the migration"
+			+ " of its slot while the lock is on the other shard. End an interrupted migration with"
+			+ " redis-cli --cluster fix <host>:<port> instead.";
+
 	/**
 	 * As far as the engine knows it without the server.
 	 * @param held the time from the acquisition to the loss
 	 * @param outage whether the store failed to respond before the loss
+	 * @param cluster whether the store is a Redis Cluster
 	 */
-	static Diagnosis of(LossReason reason, Remedies.OfLock lock, Duration held, boolean outage) {
+	static Diagnosis of(LossReason reason, Remedies.OfLock lock, Duration held, boolean outage, boolean cluster) {
 		return switch (reason) {
-			case EXPIRED, OWNER_GONE -> new Diagnosis(Cause.EXPIRED, expiry(lock, outage));
+			case EXPIRED, OWNER_GONE -> new Diagnosis(Cause.EXPIRED, expiry(lock, outage, cluster));
 			case MAX_HOLD -> new Diagnosis(Cause.MAX_HOLD,
 					"The lock was held for longer than its max-hold."
 							+ " Add a timeout to the critical section, or allow more time. "
@@ -44,7 +52,7 @@ record Diagnosis(Cause cause, String explanation) {
 		};
 	}
 
-	private static String expiry(Remedies.OfLock lock, boolean outage) {
+	private static String expiry(Remedies.OfLock lock, boolean outage, boolean cluster) {
 		if (!Boolean.TRUE.equals(lock.inForce().renew())) {
 			return "Renewal is disabled, and the critical section took longer than the ttl."
 					+ " /actuator/locks/advice shows how long it took. "
@@ -53,7 +61,8 @@ record Diagnosis(Cause cause, String explanation) {
 		if (outage) {
 			return "The lock could not be renewed because of an outage of the store."
 					+ " Check the availability of the store and of the network, and its connection pool."
-					+ " A lock survives only an outage that is shorter than its remaining ttl.";
+					+ " A lock survives only an outage that is shorter than its remaining ttl."
+					+ (cluster ? " An interrupted migration of the lock's slot has the same effect." + OPEN_SLOTS : "");
 		}
 		return "The lock was not renewed within its ttl. /actuator/locks/advice reports pauses"
 				+ " of this JVM and a slow store. A longer ttl tolerates both. "
@@ -73,9 +82,8 @@ record Diagnosis(Cause cause, String explanation) {
 					+ "s earlier and lost the lock." + NOT_RESTORED + (now.persistent() ? ""
 							: " To retain locks on the server, set appendonly yes and appendfsync always in redis.conf."));
 		}
-		if (then == null && now.promoted()) {
-			return new Diagnosis(Cause.FAILOVER,
-					"A replica that had not received the lock was promoted to primary." + NOT_RESTORED);
+		if (now.promoted() && (then == null || !then.promoted())) {
+			return failover(before.isOfCluster());
 		}
 		if (then == null) {
 			return new Diagnosis(Cause.UNKNOWN,
@@ -94,10 +102,17 @@ record Diagnosis(Cause cause, String explanation) {
 							+ within
 							+ ". Run CONFIG SET maxmemory-policy noeviction, or use a dedicated server for locks.");
 		}
-		return new Diagnosis(Cause.DELETED,
-				"The server had no restart, failover, flush or eviction of locks" + within
-						+ ", so the lock's key was deleted or the server's clock jumped forward."
-						+ " Check for jobs that delete keys by pattern.");
+		return new Diagnosis(Cause.DELETED, "The server had no restart, failover, flush or eviction of locks" + within
+				+ ", so the lock's key was deleted or the server's clock jumped forward."
+				+ " Check for jobs that delete keys by pattern." + (before.isOfCluster() ? SLOT_WITHOUT_KEYS : ""));
+	}
+
+	private static Diagnosis failover(boolean cluster) {
+		String evidence = cluster
+				? "A replica was promoted to primary without the lock. Either it had not received the lock, or a"
+						+ " migration of the lock's slot had already moved the lock to another shard." + OPEN_SLOTS
+				: "A replica that had not received the lock was promoted to primary.";
+		return new Diagnosis(Cause.FAILOVER, evidence + NOT_RESTORED);
 	}
 
 }

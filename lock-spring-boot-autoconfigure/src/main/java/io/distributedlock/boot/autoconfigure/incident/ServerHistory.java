@@ -80,6 +80,11 @@ public final class ServerHistory implements LockListener, AutoCloseable {
 			return Duration.ofNanos(System.nanoTime() - this.takenAt);
 		}
 
+		/** Only a Redis Cluster reports several servers. */
+		boolean isOfCluster() {
+			return this.servers.size() > 1;
+		}
+
 		/** Returns what the same run of a server said then. */
 		public Optional<StoreServer> of(StoreServer now) {
 			return this.servers.stream().filter((then) -> then.id().equals(now.id())).findFirst();

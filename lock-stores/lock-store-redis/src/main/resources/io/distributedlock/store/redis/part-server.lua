@@ -3,8 +3,8 @@
 -- The server key contains the id of the primary that was met last, the end of its pause, and the latest possible end.
 -- 'known' is s if the client is starting, else r, and then "id=end of the pause," for each primary that the client knows.
 -- Returns the report for the client: '!' time, end of the pause, and the view. Then it returns the view (id, online replicas,
--- eviction policy), the end of the pause, and whether it has written anything. If the server cannot be identified, it returns
--- only the reply to the client.
+-- eviction policy, and in a Cluster the node), the end of the pause, and whether it has written anything. If the server cannot
+-- be identified, it returns only the reply to the client.
 local function meet_server(mark_key, server_key, time, known)
   local PAUSE, FIRST_PAUSE, YOUNG_SECONDS = 1500000, 500000, 30
   local info = redis.pcall('INFO')
@@ -55,6 +55,8 @@ local function meet_server(mark_key, server_key, time, known)
   end
   local policy = field('maxmemory') ~= '0' and string.match(field('maxmemory_policy') or '', '^%l+%-%l+$') or ''
   local view = id .. ',' .. replicas .. ',' .. policy
+  local node = field('cluster_enabled') == '1' and redis.pcall('CLUSTER', 'MYID')
+  if type(node) == 'string' then view = view .. ',' .. node end
   return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored
 end
 

@@ -2,9 +2,11 @@ package io.distributedlock.store.redis.client;
 
 import java.net.InetAddress;
 import java.util.Set;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
@@ -43,6 +45,20 @@ interface BlockingClient extends AutoCloseable {
 	 */
 	default @Nullable CallerConnections callerConnections() {
 		return null;
+	}
+
+	/**
+	 * Verifies that a new client can use its server.
+	 */
+	default void verify(RedisConnection connection) {
+		connection.ping();
+	}
+
+	/**
+	 * Runs a command for a key. In a Cluster, a failure updates the client's topology.
+	 */
+	default <T> T execute(byte[] key, Supplier<T> command) {
+		return command.get();
 	}
 
 	/**

@@ -47,7 +47,7 @@ public final class BlockingTransport implements RedisTransport {
 		this.replicaCalls = replicaCalls;
 		this.threads = new CommandThreads(client);
 		try (RedisConnection connection = client.connections().getConnection()) {
-			connection.ping();
+			client.verify(connection);
 			CallerConnections direct = client.callerConnections();
 			this.callerConnections = (direct != null && direct.supports(connection.getNativeConnection())) ? direct
 					: null;
@@ -102,7 +102,7 @@ public final class BlockingTransport implements RedisTransport {
 		try {
 			reply = (this.callerConnections != null)
 					? this.callerConnections.runWhenAvailable(script, withSource, keys, arguments, wanted)
-					: runOnFactory(script, withSource, keys, arguments);
+					: this.client.execute(keys.get(0), () -> runOnFactory(script, withSource, keys, arguments));
 		}
 		catch (RuntimeException ex) {
 			answer.accept(null, ex);

@@ -23,6 +23,7 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.RedisProtocol;
 
 import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -119,7 +120,8 @@ public final class JedisClient implements BlockingClient {
 			public int getDatabase() {
 				return JedisClient.this.database;
 			}
-		} : new JedisConnectionFactory(Objects.requireNonNull(theirs.getClusterConfiguration()), settings);
+		} : new JedisConnectionFactory(
+				JedisClusterCalls.configure(Objects.requireNonNull(theirs.getClusterConfiguration())), settings);
 		if (single && !this.cluster) {
 			withoutSharedClient(ours);
 		}
@@ -255,6 +257,21 @@ public final class JedisClient implements BlockingClient {
 	@Override
 	public int parallelism() {
 		return PARALLELISM;
+	}
+
+	/**
+	 * A Cluster client has already read the slots. Its ping would require every node.
+	 */
+	@Override
+	public void verify(RedisConnection connection) {
+		if (!this.cluster) {
+			connection.ping();
+		}
+	}
+
+	@Override
+	public <T> T execute(byte[] key, Supplier<T> command) {
+		return this.cluster ? JedisClusterCalls.execute(this, key, command) : command.get();
 	}
 
 	/**

@@ -11,6 +11,7 @@ import java.util.function.BooleanSupplier;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.protocol.ScriptText;
+import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisServerAsyncCommands;
@@ -91,7 +92,7 @@ public final class LettuceTransport implements RedisTransport {
 			byte[] key = keys.get(0);
 			Runnable last = () -> {
 				if (wanted.getAsBoolean()) {
-					send(nodes, script, withSource, keys, arguments, refreshingTopology(answer));
+					send(nodes, script, withSource, keys, arguments, refreshingTopology(key, answer));
 				}
 			};
 			send(nodes, script, withSource, keys, arguments, (said, error) -> {
@@ -99,7 +100,7 @@ public final class LettuceTransport implements RedisTransport {
 					whenConnected(nodes, key, last);
 				}
 				else {
-					refreshingTopology(answer).accept(said, error);
+					refreshingTopology(key, answer).accept(said, error);
 				}
 			});
 			return;
@@ -119,6 +120,7 @@ public final class LettuceTransport implements RedisTransport {
 	/**
 	 * Lettuce 7.7 or later opens a connection to a node for the first command that needs
 	 * it, and rejects that one and all others until it is open. None of them was sent.
+	 * After a redirection, that node is another one, and the dispatcher repeats the call.
 	 */
 	private static void whenConnected(StatefulRedisClusterConnection<byte[], byte[]> nodes, byte[] key,
 			Runnable action) {
@@ -133,18 +135,23 @@ public final class LettuceTransport implements RedisTransport {
 
 	/**
 	 * Lettuce looks for a new primary only after some failed reconnects, or when its next
-	 * periodic refresh is due. Callers wait for it.
+	 * periodic refresh is due. Callers wait for it. The error of a missing connection
+	 * receives the address of the node, which Lettuce omits.
 	 */
-	private BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> refreshingTopology(
+	private BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> refreshingTopology(byte[] key,
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
 		return (said, error) -> {
-			if (error != null) {
-				RedisErrors kind = RedisErrors.of(error);
-				if (!kind.isAnswer() || kind == RedisErrors.CLUSTERDOWN) {
-					this.client.refreshTopology();
-				}
+			if (error == null) {
+				answer.accept(said, null);
+				return;
 			}
-			answer.accept(said, error);
+			RedisErrors kind = RedisErrors.of(error);
+			if (!kind.isAnswer() || kind.isRoutingFailure()) {
+				this.client.refreshTopology();
+			}
+			RedisURI node = kind.isAnswer() ? null : this.client.primaryOf(SlotHash.getSlot(key));
+			answer.accept(null,
+					(node != null) ? RedisErrors.translate(error, node.getHost() + ':' + node.getPort()) : error);
 		};
 	}
 

@@ -152,7 +152,10 @@ public interface RedisTransport extends AutoCloseable {
 	 * @param sent whether the command was passed to this transport
 	 */
 	default StoreException timedOut(boolean sent) {
-		return RedisErrors.timedOut(address(), sent);
+		StoreException failure = RedisErrors.timedOut(address(), sent);
+		return cluster() ? StoreFailures.reworded(failure,
+				failure.getMessage() + " If only some locks are affected, find the failed node with CLUSTER NODES.",
+				failure.getCause()) : failure;
 	}
 
 	/**
@@ -161,8 +164,11 @@ public interface RedisTransport extends AutoCloseable {
 	 * not run.
 	 */
 	default StoreException failed(Throwable error) {
-		StoreException failure = RedisErrors.translate(error, address());
-		return (cluster() && !pipelines()) ? StoreFailures.asOutcomeUnknown(failure) : failure;
+		if (!cluster()) {
+			return RedisErrors.translate(error, address());
+		}
+		StoreException failure = RedisErrors.translateInCluster(error, address());
+		return pipelines() ? failure : StoreFailures.asOutcomeUnknown(failure);
 	}
 
 	/**

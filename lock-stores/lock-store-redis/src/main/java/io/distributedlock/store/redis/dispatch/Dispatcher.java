@@ -51,6 +51,8 @@ public final class Dispatcher implements AutoCloseable {
 
 	private final Lanes lanes;
 
+	private final Rerouting rerouting;
+
 	private final Set<Transmission> underWay = ConcurrentHashMap.newKeySet();
 
 	private final Queue<Retry> retries = new ConcurrentLinkedQueue<>();
@@ -72,6 +74,7 @@ public final class Dispatcher implements AutoCloseable {
 		this.primaries = primaries;
 		this.serverCheck = new ServerCheck(primaries, transport.address(), (operations) -> send(operations, () -> {
 		}));
+		this.rerouting = new Rerouting(primaries, transport);
 		this.lanes = new Lanes(transport, primaries, this.window, this::send);
 		this.watch = new DeadlineWatch("distributed-lock-redis-deadlines", logger.getName(), transport::timedOut,
 				(sent) -> StoreFailures.closed("The lock store is closed.", sent), this::tick);
@@ -236,6 +239,7 @@ public final class Dispatcher implements AutoCloseable {
 		long now = System.nanoTime();
 		this.lastAnswer = now;
 		this.window.replied(call.sentAt(), now);
+		this.rerouting.replied(call.bucket());
 		try {
 			if (this.serverCheck.accepts(call, call.view, answer, now)) {
 				Primary primary = (call.view != null) ? call.view.primary() : this.primaries.of(call.bucket());
@@ -315,7 +319,7 @@ public final class Dispatcher implements AutoCloseable {
 			call.withSource = true;
 			transmit(call);
 		}
-		else if (kind == RedisErrors.TRYAGAIN && call.lastDeadline() - now > RETRY_DELAY) {
+		else if (this.rerouting.repeats(call, kind, now) && call.lastDeadline() - now > RETRY_DELAY) {
 			this.retries.add(new Retry(now + RETRY_DELAY, () -> transmit(call)));
 			this.watch.wakeUp();
 		}

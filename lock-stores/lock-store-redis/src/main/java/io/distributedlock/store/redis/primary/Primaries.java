@@ -32,7 +32,7 @@ public final class Primaries {
 
 	private static final Logger logger = LoggerFactory.getLogger(Primaries.class);
 
-	/** Limits how long a slot that has moved shares the trust in its former primary. */
+	/** Limits the trust after a slot has moved, if scripts cannot identify the node. */
 	private static final long BUCKET_TRUST = Duration.ofSeconds(10).toNanos();
 
 	private final RedisDialect dialect;

@@ -37,6 +37,9 @@ public final class Primary {
 
 	private volatile String view;
 
+	/** Limits the trust to one Cluster node, because calls follow redirections. */
+	private volatile String node = "";
+
 	Primary(ServerReport report) {
 		this.id = report.id();
 		this.view = report.view();
@@ -50,12 +53,13 @@ public final class Primary {
 		this.clock.observe(report.time(), sentAt, receivedAt);
 		this.pauseEnd.accumulateAndGet(report.pauseEnd(), Math::max);
 		this.replicas.reported(report.replicas());
+		this.node = report.node();
 		this.view = report.view();
 	}
 
 	void verified(long sentAt, long receivedAt) {
 		this.roundTrip.accumulateAndGet(receivedAt - sentAt, Math::min);
-		View trusted = new View(this, Ascii.bytes(this.clock.at(sentAt + TRUST) + this.id), false);
+		View trusted = new View(this, Ascii.bytes(this.clock.at(sentAt + TRUST) + this.id + this.node), false);
 		this.trust.set(new Trust(sentAt, sentAt + TRUST / 2, trusted));
 	}
 

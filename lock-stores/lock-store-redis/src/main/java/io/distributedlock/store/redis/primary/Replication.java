@@ -107,6 +107,11 @@ public final class Replication {
 			unavailable(error);
 			return null;
 		}
+		if (this.transport.cluster() && RedisErrors.of(error) == RedisErrors.READONLY) {
+			// A failover has ended the wait. The caller repeats its attempt on the
+			// successor.
+			return StoreFailures.asOutcomeUnknown(RedisErrors.paused(Duration.ZERO, this.transport.address()));
+		}
 		return RedisErrors.unacknowledged(error, this.transport.address());
 	}
 

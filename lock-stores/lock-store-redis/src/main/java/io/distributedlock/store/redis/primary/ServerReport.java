@@ -13,12 +13,21 @@ import io.distributedlock.store.redis.protocol.Answer;
  * @param id changes with every restart and promotion
  * @param replicas the number of replicas that are online
  * @param evictionPolicy the policy, or an empty string if the server cannot evict keys
+ * @param node the id of the Cluster node, or an empty string if scripts cannot read one
  */
-public record ServerReport(long time, long pauseEnd, String id, int replicas, String evictionPolicy) {
+public record ServerReport(long time, long pauseEnd, String id, int replicas, String evictionPolicy, String node) {
+
+	/**
+	 * Creates the report of a server that is not a Cluster node.
+	 */
+	public ServerReport(long time, long pauseEnd, String id, int replicas, String evictionPolicy) {
+		this(time, pauseEnd, id, replicas, evictionPolicy, "");
+	}
 
 	public static ServerReport of(Answer answer) {
+		boolean hasNode = answer.textToEnd(4).contains(",");
 		return new ServerReport(answer.number(0), answer.number(1), answer.text(2), (int) answer.number(3),
-				answer.text(4));
+				answer.text(4), hasNode ? answer.text(5) : "");
 	}
 
 	/**
@@ -32,7 +41,7 @@ public record ServerReport(long time, long pauseEnd, String id, int replicas, St
 	 * Returns the text that a script compares with the current state of the server.
 	 */
 	String view() {
-		return this.id + ',' + this.replicas + ',' + this.evictionPolicy;
+		return this.id + ',' + this.replicas + ',' + this.evictionPolicy + (this.node.isEmpty() ? "" : ',' + this.node);
 	}
 
 }

@@ -23,7 +23,9 @@ public enum RedisErrors {
 
 	NOSCRIPT(false, true, "Redis does not retain the scripts that it receives. Check whether a proxy drops EVAL."),
 
-	TRYAGAIN(false, true, "Redis Cluster is migrating this lock's slot. The error is temporary; retry."),
+	TRYAGAIN(false, true,
+			"Redis Cluster is migrating this lock's slot. If the error persists, the migration was"
+					+ " interrupted. Run redis-cli --cluster fix <host>:<port> to end it."),
 
 	READONLY(false, true,
 			"The Redis server is a replica and rejects writes. After a failover, the error is temporary."
@@ -170,6 +172,14 @@ public enum RedisErrors {
 	}
 
 	/**
+	 * Returns whether a Cluster client may have selected a node that no longer serves the
+	 * slot, or has no connection to the right node yet.
+	 */
+	public boolean isRoutingFailure() {
+		return this == MOVED || this == CLUSTERDOWN || this == REJECTED || this == UNREACHABLE;
+	}
+
+	/**
 	 * Tells whether it may pass without anybody changing a setting.
 	 */
 	public boolean isRetryable() {
@@ -235,6 +245,12 @@ public enum RedisErrors {
 		if (code.find()) {
 			return valueOf(code.group(1));
 		}
+		if (message.startsWith("ASK ")) {
+			return MOVED;
+		}
+		if (message.startsWith("Cannot determine a partition")) {
+			return CLUSTERDOWN;
+		}
 		if (message.contains("max number of clients")) {
 			return MAXCLIENTS;
 		}
@@ -242,7 +258,8 @@ public enum RedisErrors {
 				|| message.contains("can't access one of the channels") || message.contains("has no permissions to")) {
 			return NOPERM;
 		}
-		if (message.contains("WAIT cannot be used with")) {
+		if (message.contains("WAIT cannot be used with")
+				|| message.contains("instance state changed (master -> replica")) {
 			return READONLY;
 		}
 		if (message.contains("bad lua script for redis cluster")) {
@@ -264,7 +281,8 @@ public enum RedisErrors {
 			return message.startsWith("ERR Protocol") ? OTHER : SCRIPT;
 		}
 		if (message.contains("Commands are rejected") || message.contains("Connection is closed")
-				|| message.contains("Currently not connected")) {
+				|| message.contains("Currently not connected") || message.contains("not known in the cluster view")
+				|| message.equals("Pool not open")) {
 			return REJECTED;
 		}
 		if (message.contains("Connection disconnected") || message.contains("Connection closed")) {
@@ -281,6 +299,15 @@ public enum RedisErrors {
 			return known;
 		}
 		return of(error).exception(deepestMessage(error), address, error);
+	}
+
+	/**
+	 * Creates the exception for an error of a Cluster client. Such a client follows
+	 * redirections, so it reports one only if the nodes disagree about the slot.
+	 */
+	public static StoreException translateInCluster(Throwable error, String address) {
+		return (of(error) == MOVED) ? TRYAGAIN.exception(deepestMessage(error), address, error)
+				: translate(error, address);
 	}
 
 	/**

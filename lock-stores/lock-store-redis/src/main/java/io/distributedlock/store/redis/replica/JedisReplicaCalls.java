@@ -106,7 +106,11 @@ public final class JedisReplicaCalls extends ReplicaRouter {
 		@Nullable NodeAddress[] slots = new NodeAddress[ClusterSlotHashUtil.SLOT_COUNT];
 		try (Connection connection = this.connections.borrowVerified(node)) {
 			connection.sendCommand(Command.CLUSTER, "SLOTS");
-			for (Object element : (List<?>) connection.getOne()) {
+			List<?> ranges = (List<?>) connection.getOne();
+			if (ranges.isEmpty()) {
+				throw new IllegalStateException("The node has left the Cluster");
+			}
+			for (Object element : ranges) {
 				List<?> range = (List<?>) element;
 				List<?> primary = (List<?>) range.get(2);
 				Arrays.fill(slots, number(range.get(0)), number(range.get(1)) + 1,

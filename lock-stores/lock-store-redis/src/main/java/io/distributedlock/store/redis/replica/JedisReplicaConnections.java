@@ -75,7 +75,7 @@ final class JedisReplicaConnections {
 
 	/** Sends a command that Jedis routes itself, so that it finds the node of a key. */
 	void discover(byte[] key) {
-		cluster().pttl(key);
+		this.shared.execute(key, () -> cluster().pttl(key));
 	}
 
 	Connection borrowVerified(ConnectionPool node) {

@@ -148,7 +148,7 @@ final class ReplicaBatch {
 		RedisErrors kind = RedisErrors.of(error);
 		return switch (kind) {
 			case READONLY, MASTERDOWN, NOAUTH, MAXCLIENTS -> false;
-			default -> kind.isAnswer() || ReplicaRouter.isRedirection(error);
+			default -> kind.isAnswer();
 		};
 	}
 

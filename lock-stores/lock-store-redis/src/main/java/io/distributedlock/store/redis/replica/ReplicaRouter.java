@@ -140,7 +140,7 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			after(RETRY_MILLIS).execute(() -> route(call.redirected(false)));
 		}
 		else {
-			fail(call, error);
+			call.answer().script(null, RedisErrors.notSent(error, this.cluster ? node.toString() : this.address));
 		}
 	}
 
@@ -150,7 +150,8 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			refresh(call.key());
 		}
 		if (mayRetry(call) && this.cluster && isRedirection(error)) {
-			submit(node.target(String.valueOf(error.getMessage())), call.redirected(kind != RedisErrors.MOVED));
+			String redirection = String.valueOf(error.getMessage());
+			submit(node.target(redirection), call.redirected(redirection.startsWith("ASK ")));
 		}
 		else if (mayRetry(call) && repeats(call, kind)) {
 			route(call.redirected(false));
@@ -168,7 +169,7 @@ abstract class ReplicaRouter implements ReplicaCalls {
 		call.answer().script(null, RedisErrors.notSent(error, this.address));
 	}
 
-	static boolean isRedirection(Throwable error) {
+	private static boolean isRedirection(Throwable error) {
 		String message = String.valueOf(error.getMessage());
 		return message.startsWith("MOVED ") || message.startsWith("ASK ");
 	}

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -43,6 +44,9 @@ public final class ServerProbe {
 	 * quarters.
 	 */
 	private static final int SAMPLES = 32;
+
+	/** The timeouts before any node has replied. A failed node can have most slots. */
+	private static final int FIRST_TIMEOUTS = 9;
 
 	/** Enough to meet one that is not with the mark, even if its server has most keys. */
 	private static final int KEYS_TO_FIND = 32;
@@ -201,7 +205,7 @@ public final class ServerProbe {
 
 	private Findings tryOut(RedisDialect dialect) {
 		StoreException last = null;
-		for (int i = 0; i < TRIES; i++) {
+		for (int i = 0; i < (this.transport.cluster() ? 1 : TRIES); i++) {
 			try {
 				return new Findings(run(true, dialect).stream().filter((refusal) -> !refusal.isOptional()).toList(),
 						null);
@@ -290,18 +294,29 @@ public final class ServerProbe {
 	 * not answer must not keep the others from it.
 	 */
 	private List<Refusal> run(boolean withSource, RedisDialect dialect) {
-		Set<Refusal> refusals = new LinkedHashSet<>(runOnce(withSource, dialect));
-		int silent = 0;
-		for (int i = 1; this.transport.cluster() && i < SAMPLES && silent < TRIES; i++) {
+		if (!this.transport.cluster()) {
+			return runOnce(withSource, dialect).stream().distinct().toList();
+		}
+		Set<Refusal> refusals = new LinkedHashSet<>();
+		StoreException failure = null;
+		boolean replied = false;
+		int timeouts = 0;
+		for (int i = 0; i < (replied ? SAMPLES : 4 * SAMPLES) && timeouts < (replied ? TRIES : FIRST_TIMEOUTS); i++) {
 			try {
 				refusals.addAll(runOnce(withSource, dialect));
+				replied = true;
 			}
 			catch (StoreException ex) {
 				if (!ex.isRetryable()) {
 					throw ex;
 				}
-				silent++;
+				failure = ex;
+				replied |= RedisErrors.of(ex) == RedisErrors.NOSCRIPT;
+				timeouts += RedisErrors.isTimeout(ex) ? 1 : 0;
 			}
+		}
+		if (!replied) {
+			throw Objects.requireNonNull(failure);
 		}
 		return List.copyOf(refusals);
 	}

@@ -19,7 +19,7 @@ public final class ClusterKeys {
 	private ClusterKeys() {
 	}
 
-	static int slot(LockKey key) {
+	public static int slot(LockKey key) {
 		return SlotHash.getSlot(LAYOUT.record(key.id()));
 	}
 

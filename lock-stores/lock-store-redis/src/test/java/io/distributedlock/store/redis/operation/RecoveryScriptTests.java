@@ -117,6 +117,29 @@ class RecoveryScriptTests {
 	}
 
 	@Test
+	void trustInAClusterNodeDoesNotApplyToAnotherNode() {
+		try (RedisServerProcess node = RedisServerProcess.start("--cluster-enabled", "yes")) {
+			node.command("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+			Awaitility.await().until(() -> node.command("CLUSTER", "INFO").contains("cluster_state:ok"));
+			String nodeId = node.command("CLUSTER", "MYID");
+			List<String> keys = List.of("{b}:mark", "{b}:server");
+			assertThat(Report.of(eval(node, LockScript.RECOVER, false, keys, "7", "one", "", "s")).view())
+				.endsWith(",0,," + nodeId);
+			node.command("SET", "{b}:mark", String.valueOf(TOKEN));
+			assertThat(acquireOnNode(node, FUTURE + FORMER + "0".repeat(40))).startsWith("#");
+			assertThat(acquireOnNode(node, FUTURE + FORMER + nodeId)).endsWith("\nG");
+			node.command("ACL", "SETUSER", "default", "-cluster");
+			assertThat(Report.of(eval(node, LockScript.RECOVER, false, keys, "7", "one", "", "s")).view())
+				.endsWith(",0,");
+		}
+	}
+
+	private String acquireOnNode(RedisServerProcess node, String view) {
+		return eval(node, LockScript.LEASE, true, List.of("{b}:mark", "{b}:l:stock", "{b}:server"), "one",
+				"1000,1000,7,lock:i:", "00010001" + FUTURE + "n" + TTL, "1h" + this.holder, view);
+	}
+
+	@Test
 	void pauseThatHasEndedIsNotLengthened() {
 		redis.command("SET", SERVER, id + ",1," + (now() + PAUSE));
 		assertThat(visit("r").pauseEnd()).isEqualTo(1);

@@ -70,6 +70,13 @@ class PrimariesTests extends PrimaryFixture {
 	}
 
 	@Test
+	void viewsNameTheClusterNode() {
+		meet(0, new ServerReport(TIME, 0, "a", 1, "", "node"));
+		assertThat(argument(0, NOW)).matches("\\d{16}anode");
+		assertThat(argument(0, LATER)).startsWith("0a,1,,node ");
+	}
+
+	@Test
 	void pauseEndsTheTrust() {
 		meet(0, report("a", 0));
 		meet(0, paused("a"));

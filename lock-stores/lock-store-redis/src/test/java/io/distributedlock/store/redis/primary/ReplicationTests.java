@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.StorePausedException;
+import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
 import io.distributedlock.store.redis.replica.ReplicaRule;
@@ -150,6 +152,23 @@ class ReplicationTests extends PrimaryFixture {
 				.matches(StoreException::isRetryable);
 		}
 		assertThat(demanded()).isEqualTo(2);
+	}
+
+	@Test
+	void clusterFailoverDuringTheWaitIsAPauseWithAnUnknownOutcome() {
+		Replication cluster = new Replication(ONLINE, new ScriptedTransport() {
+
+			@Override
+			public boolean cluster() {
+				return true;
+			}
+
+		}, DIALECT, this.sentinels, null);
+		Throwable demoted = new IllegalStateException("READONLY This is a replica");
+		assertThat(cluster.failed(demoted)).isInstanceOf(StorePausedException.class)
+			.matches(StoreException::mayHaveExecuted);
+		assertThat(cluster.failed(DISCONNECTED)).isNotInstanceOf(StorePausedException.class);
+		assertThat(this.replication.failed(demoted)).isNotInstanceOf(StorePausedException.class);
 	}
 
 	@Test

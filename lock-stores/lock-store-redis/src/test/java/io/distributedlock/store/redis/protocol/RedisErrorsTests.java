@@ -57,6 +57,11 @@ class RedisErrorsTests {
 					ERR ACL failure in script: User locks has no permissions to run the 'time' command|NOPERM
 					ERR Script attempted to access keys that do not hash to the same slot|CROSSSLOT
 					MOVED 3999 127.0.0.1:6381|MOVED
+					ASK 3999 127.0.0.1:6381|MOVED
+					Cannot determine a partition for slot 3999.|CLUSTERDOWN
+					Connection to 127.0.0.1:6381 not allowed. This partition is not known in the cluster view.|REJECTED
+					Pool not open|REJECTED
+					UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)|READONLY
 					ERR user_script:1: attempt to index a nil value script: 0a, on @user_script:1.|SCRIPT
 					Currently not connected. Commands are rejected.|REJECTED
 					Connection disconnected|CONNECTION

@@ -36,12 +36,16 @@ public final class RedisClusterGroup implements AutoCloseable {
 	public static RedisClusterGroup start() {
 		RedisClusterGroup group = new RedisClusterGroup();
 		for (int i = 0; i < 2 * SHARDS; i++) {
-			group.nodes.add(RedisServerProcess.start("--cluster-enabled", "yes", "--cluster-node-timeout", "1000",
-					"--cluster-replica-validity-factor", "0", "--cluster-require-full-coverage", "no",
-					"--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1"));
+			group.nodes.add(startNode());
 		}
 		group.join();
 		return group;
+	}
+
+	static RedisServerProcess startNode() {
+		return RedisServerProcess.start("--cluster-enabled", "yes", "--cluster-node-timeout", "1000",
+				"--cluster-replica-validity-factor", "0", "--cluster-require-full-coverage", "no",
+				"--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1");
 	}
 
 	private void join() {
