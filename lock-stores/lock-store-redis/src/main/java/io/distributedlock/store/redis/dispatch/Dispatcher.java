@@ -319,7 +319,7 @@ public final class Dispatcher implements AutoCloseable {
 			call.withSource = true;
 			transmit(call);
 		}
-		else if (this.rerouting.repeats(call, kind, now) && call.lastDeadline() - now > RETRY_DELAY) {
+		else if (this.rerouting.repeats(call, kind, now) && call.lastDeadline() - now > 3 * RETRY_DELAY) {
 			this.retries.add(new Retry(now + RETRY_DELAY, () -> transmit(call)));
 			this.watch.wakeUp();
 		}

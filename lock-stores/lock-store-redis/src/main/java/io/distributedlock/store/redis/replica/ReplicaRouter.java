@@ -136,7 +136,8 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			// At maxclients, a shared connection is better than none.
 			other.submit(call.redirected(call.asking()));
 		}
-		else if (mayRetry(call) && this.cluster) {
+		else if (mayRetry(call) && this.cluster && !RedisErrors.of(error).isRoutingFailure()) {
+			// The dispatcher repeats the routing failures.
 			after(RETRY_MILLIS).execute(() -> route(call.redirected(false)));
 		}
 		else {

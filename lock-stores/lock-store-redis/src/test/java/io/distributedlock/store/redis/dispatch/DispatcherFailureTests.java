@@ -66,7 +66,7 @@ class DispatcherFailureTests {
 		try (Dispatcher dispatcher = dispatcher(transport)) {
 			EmptyOperation operation = new EmptyOperation(LONG);
 			dispatcher.submit(operation);
-			transport.answers().get(0).accept(null, new IllegalStateException("CLUSTERDOWN The cluster is down"));
+			transport.answers().get(0).accept(null, new IllegalStateException("LOADING Redis is loading"));
 			assertFails(operation, mayHaveExecuted);
 		}
 	}

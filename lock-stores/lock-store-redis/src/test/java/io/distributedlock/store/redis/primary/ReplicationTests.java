@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StorePausedException;
-import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
+import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import io.distributedlock.store.redis.sentinel.SentinelVotes;
 import org.junit.jupiter.api.Test;
