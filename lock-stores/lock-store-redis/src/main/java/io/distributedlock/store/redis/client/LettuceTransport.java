@@ -90,9 +90,10 @@ public final class LettuceTransport implements RedisTransport {
 			BooleanSupplier wanted, BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
 		if (this.connection instanceof StatefulRedisClusterConnection<byte[], byte[]> nodes) {
 			byte[] key = keys.get(0);
+			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> result = refreshingTopology(key, answer);
 			Runnable last = () -> {
 				if (wanted.getAsBoolean()) {
-					send(nodes, script, withSource, keys, arguments, refreshingTopology(key, answer));
+					send(nodes, script, withSource, keys, arguments, result);
 				}
 			};
 			send(nodes, script, withSource, keys, arguments, (said, error) -> {
@@ -100,7 +101,7 @@ public final class LettuceTransport implements RedisTransport {
 					whenConnected(nodes, key, last);
 				}
 				else {
-					refreshingTopology(key, answer).accept(said, error);
+					result.accept(said, error);
 				}
 			});
 			return;
@@ -140,6 +141,8 @@ public final class LettuceTransport implements RedisTransport {
 	 */
 	private BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> refreshingTopology(byte[] key,
 			BiConsumer<@Nullable List<byte[]>, @Nullable Throwable> answer) {
+		int slot = SlotHash.getSlot(key);
+		RedisURI expected = this.client.primaryOf(slot);
 		return (said, error) -> {
 			if (error == null) {
 				answer.accept(said, null);
@@ -149,10 +152,20 @@ public final class LettuceTransport implements RedisTransport {
 			if (!kind.isAnswer() || kind.isRoutingFailure()) {
 				this.client.refreshTopology();
 			}
-			RedisURI node = kind.isAnswer() ? null : this.client.primaryOf(SlotHash.getSlot(key));
-			answer.accept(null,
-					(node != null) ? RedisErrors.translate(error, node.getHost() + ':' + node.getPort()) : error);
+			answer.accept(null, kind.isAnswer() ? error : withNode(error, expected, this.client.primaryOf(slot)));
 		};
+	}
+
+	private static Throwable withNode(Throwable error, @Nullable RedisURI expected, @Nullable RedisURI current) {
+		if (expected == null) {
+			return error;
+		}
+		boolean moved = current != null && !address(current).equals(address(expected));
+		return moved ? new FormerNodeException(error) : RedisErrors.translate(error, address(expected));
+	}
+
+	private static String address(RedisURI node) {
+		return node.getHost() + ':' + node.getPort();
 	}
 
 	public static AsyncCommand<byte[], byte[], List<byte[]>> command(ScriptText script, boolean withSource,

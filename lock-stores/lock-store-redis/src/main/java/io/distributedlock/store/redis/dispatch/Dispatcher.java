@@ -16,6 +16,7 @@ import java.util.function.LongUnaryOperator;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DeadlineWatch;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.store.redis.client.FormerNodeException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.primary.Primaries;
@@ -357,7 +358,8 @@ public final class Dispatcher implements AutoCloseable {
 	 * failure to connect.
 	 */
 	private boolean mayBeStale(RedisErrors kind, Throwable error) {
-		return kind == RedisErrors.CONNECTION && !this.transport.pipelines() && !(error instanceof StoreException);
+		boolean noticedLate = !this.transport.pipelines() && !(error instanceof StoreException);
+		return kind == RedisErrors.CONNECTION && (noticedLate || error instanceof FormerNodeException);
 	}
 
 	public long pendingCopyNanos(String id) {

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
+import io.distributedlock.store.redis.client.FormerNodeException;
 import io.distributedlock.store.redis.client.LettuceClient;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.lettuce.core.RedisURI;
@@ -17,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * other commands.
  */
 public final class LettuceReplicaCalls extends ReplicaRouter {
+
+	private static final int TOPOLOGY_CHECKS = 5;
+
+	private static final long CHECK_MILLIS = 100;
 
 	private final LettuceClient topology;
 
@@ -68,6 +73,35 @@ public final class LettuceReplicaCalls extends ReplicaRouter {
 	@Override
 	boolean repeats(ReplicaCall call, RedisErrors error) {
 		return error == RedisErrors.REJECTED;
+	}
+
+	/**
+	 * A connection is also lost if a node stops after its removal from the Cluster. Only
+	 * a refreshed topology distinguishes that from an outage.
+	 */
+	@Override
+	void report(NodeAddress node, ReplicaCall call, Throwable error) {
+		boolean lost = this.topology.isCluster() && RedisErrors.of(error) == RedisErrors.CONNECTION;
+		if (lost) {
+			reportAfterRefresh(node, call, error, TOPOLOGY_CHECKS);
+		}
+		else {
+			super.report(node, call, error);
+		}
+	}
+
+	private void reportAfterRefresh(NodeAddress node, ReplicaCall call, Throwable error, int checks) {
+		NodeAddress current = primaryOf(call.key());
+		if (current != null && !current.equals(node)) {
+			super.report(node, call, new FormerNodeException(error));
+		}
+		else if (checks == 0) {
+			super.report(node, call, error);
+		}
+		else {
+			refresh(call.key());
+			after(CHECK_MILLIS).execute(() -> reportAfterRefresh(node, call, error, checks - 1));
+		}
 	}
 
 	@Override

@@ -158,8 +158,13 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			route(call.redirected(false));
 		}
 		else {
-			call.answer().script(null, error);
+			report(node, call, error);
 		}
+	}
+
+	/** Reports the error of a script that is not repeated here. */
+	void report(NodeAddress node, ReplicaCall call, Throwable error) {
+		call.answer().script(null, error);
 	}
 
 	private boolean mayRetry(ReplicaCall call) {
