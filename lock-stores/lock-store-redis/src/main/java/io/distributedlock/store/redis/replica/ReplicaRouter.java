@@ -136,11 +136,12 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			// At maxclients, a shared connection is better than none.
 			other.submit(call.redirected(call.asking()));
 		}
-		else if (mayRetry(call) && this.cluster) {
+		else if (mayRetry(call) && this.cluster && !RedisErrors.of(error).isRoutingFailure()) {
+			// The dispatcher repeats the routing failures.
 			after(RETRY_MILLIS).execute(() -> route(call.redirected(false)));
 		}
 		else {
-			fail(call, error);
+			call.answer().script(null, RedisErrors.notSent(error, this.cluster ? node.toString() : this.address));
 		}
 	}
 
@@ -150,14 +151,20 @@ abstract class ReplicaRouter implements ReplicaCalls {
 			refresh(call.key());
 		}
 		if (mayRetry(call) && this.cluster && isRedirection(error)) {
-			submit(node.target(String.valueOf(error.getMessage())), call.redirected(kind != RedisErrors.MOVED));
+			String redirection = String.valueOf(error.getMessage());
+			submit(node.target(redirection), call.redirected(redirection.startsWith("ASK ")));
 		}
 		else if (mayRetry(call) && repeats(call, kind)) {
 			route(call.redirected(false));
 		}
 		else {
-			call.answer().script(null, error);
+			report(node, call, error);
 		}
+	}
+
+	/** Reports the error of a script that is not repeated here. */
+	void report(NodeAddress node, ReplicaCall call, Throwable error) {
+		call.answer().script(null, error);
 	}
 
 	private boolean mayRetry(ReplicaCall call) {
@@ -168,7 +175,7 @@ abstract class ReplicaRouter implements ReplicaCalls {
 		call.answer().script(null, RedisErrors.notSent(error, this.address));
 	}
 
-	static boolean isRedirection(Throwable error) {
+	private static boolean isRedirection(Throwable error) {
 		String message = String.valueOf(error.getMessage());
 		return message.startsWith("MOVED ") || message.startsWith("ASK ");
 	}
