@@ -6,7 +6,9 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
@@ -86,17 +88,32 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 			if (autoCommit) {
 				return found;
 			}
-			boolean doubtful = looks > 1 && names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection);
+			boolean doubtful = names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection);
+			List<String> schemas = doubtful ? dialect.sql().schemasWithTable(connection, names.given()) : List.of();
 			connection.commit();
 			// While this connection is not given back, the pool gives another one.
-			Database other = doubtful
+			Database other = (doubtful && looks > 1)
 					? OwnThread.callWithin(PATIENCE, "distributed-lock-look", () -> look(source, names, looks - 1))
 					: null;
-			return (other != null) ? other : found;
+			return (other != null) ? other : found.unlessAmbiguous(schemas);
 		}
 		catch (SQLException ex) {
 			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", null);
 		}
+	}
+
+	/** Rule D23: an instance that guessed would not see the locks of the others. */
+	private Database unlessAmbiguous(List<String> schemas) {
+		if (schemas.size() > 1) {
+			String table = this.tables.given();
+			throw StoreFailures.notExecuted("PostgreSQL at " + this.sessions.address() + " has a table " + table
+					+ " in each of the schemas " + String.join(", ", schemas) + ". The pool has auto-commit disabled,"
+					+ " and its connections have no schema or have lost it in a rollback. Instances could use different"
+					+ " tables, so a lock could have two holders. On all instances, set distributed-lock.jdbc.table to"
+					+ " the table of this application: "
+					+ schemas.stream().map((schema) -> schema + "." + table).collect(Collectors.joining(" or ")), null);
+		}
+		return this;
 	}
 
 	/**

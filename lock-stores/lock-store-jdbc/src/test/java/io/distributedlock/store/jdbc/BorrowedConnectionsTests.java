@@ -21,6 +21,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AcquireReply.Refused;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.testsupport.TestTimes;
 import org.junit.jupiter.api.AfterAll;
@@ -36,6 +37,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
@@ -159,8 +161,25 @@ class BorrowedConnectionsTests {
 	}
 
 	@Test
+	void thatHaveAllLostTheSchemaFailTheStartupUntilTheTableIsQualified() throws SQLException {
+		StoreFixture holder = store(pool((pool) -> pool.setSchema("shop")));
+		assertThat(holder.acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Granted.class);
+		HikariDataSource lost = pool((pool) -> pool.setSchema("shop"));
+		forAll(lost, Connection::rollback);
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.of(lost))
+			.withMessageContaining("distributed-lock.jdbc.table")
+			.withMessageEndingWith("public.distributed_lock or shop.distributed_lock");
+		StoreFixture other = new StoreFixture(StoreFixture.builder(lost).table("shop.distributed_lock").build());
+		this.open.add(other);
+		assertThat(other.acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Refused.class);
+	}
+
+	@Test
 	void areNotWaitedForAnyMoreWhenTheStoreHasStarted() {
 		HikariDataSource pool = pool((one) -> one.setMaximumPoolSize(1));
+		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
+			Databases.execute(plain, "DROP SCHEMA shop CASCADE");
+		}
 		this.open.add(StoreFixture.builder(pool).listen(false).build());
 		await().atMost(TestTimes.TIMEOUT.dividedBy(2))
 			.until(() -> pool.getHikariPoolMXBean().getThreadsAwaitingConnection() == 0
@@ -193,10 +212,7 @@ class BorrowedConnectionsTests {
 	private StoreFixture store(DataSource source) {
 		StoreFixture fixture = StoreFixture.of(source);
 		this.open.add(fixture);
-		assertThat(fixture.store.check()).singleElement()
-			.asString()
-			.contains("in each of the schemas public, shop")
-			.endsWith("distributed-lock.jdbc.table=shop.distributed_lock");
+		assertThat(fixture.store.check()).isEmpty();
 		return fixture;
 	}
 

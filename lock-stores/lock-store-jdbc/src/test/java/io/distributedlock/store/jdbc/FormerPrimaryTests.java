@@ -165,6 +165,29 @@ class FormerPrimaryTests {
 		assertThat(log.list).anyMatch((event) -> event.getFormattedMessage().contains("stop the former primary"));
 	}
 
+	@Test
+	void startupFailsWhileThePoolReachesTwoWritableServers() throws SQLException {
+		promote(false);
+		List<Connection> connections = new ArrayList<>();
+		for (int i = 0; i < POOL_SIZE; i++) {
+			connections.add(this.pool.getConnection());
+		}
+		// Their replacements lead to the new primary.
+		connections.subList(0, 2).forEach(this.pool::evictConnection);
+		for (Connection connection : connections.subList(2, POOL_SIZE)) {
+			connection.close();
+		}
+		eventually().until(() -> this.pool.getHikariPoolMXBean().getIdleConnections() == POOL_SIZE);
+		try (StoreFixture starting = store(false, NEVER)) {
+			// A pause of the machine can make one check inconclusive.
+			eventually()
+				.untilAsserted(() -> assertThatExceptionOfType(StoreException.class).isThrownBy(starting.store::check)
+					.withMessageContaining("two different PostgreSQL servers"));
+			makeFormerPrimaryReadOnly();
+			eventually().ignoreExceptions().until(() -> starting.store.check().isEmpty());
+		}
+	}
+
 	/** The limit that docs/reference/stores/database.md states. */
 	@Test
 	void writableFormerPrimaryGrantsLocksUntilItIsMadeReadOnly() {

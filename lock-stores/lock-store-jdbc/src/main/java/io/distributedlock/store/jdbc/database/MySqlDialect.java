@@ -97,6 +97,12 @@ class MySqlDialect implements SqlDialect {
 	}
 
 	@Override
+	public String truncationRepair() {
+		// Any session can disable the strict mode.
+		return "MODIFY lock_key VARCHAR(512) CHARACTER SET ascii COLLATE ascii_bin NOT NULL";
+	}
+
+	@Override
 	public String storageRepair() {
 		return "SELECT 'ENGINE = InnoDB' FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?"
 				+ " AND ENGINE IN ('MyISAM', 'Aria', 'MEMORY')";

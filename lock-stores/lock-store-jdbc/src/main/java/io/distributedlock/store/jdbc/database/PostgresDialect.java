@@ -171,18 +171,6 @@ public final class PostgresDialect implements SqlDialect {
 					+ " has fsync = off. After a crash of its host, it can lose held locks and grant them to"
 					+ " other callers. Set fsync = on.");
 		}
-		if (session.hadAutoCommit() || names.given().contains(".")) {
-			return advice;
-		}
-		// The schema was looked up on a connection that a rollback may have reset.
-		List<String> schemas = schemasWithTable(session.connection(), names.given());
-		if (schemas.size() > 1) {
-			advice.add("PostgreSQL at " + address + " has a table " + names.given() + " in each of the schemas "
-					+ String.join(", ", schemas)
-					+ ". The pool has auto-commit disabled, so its connections can lose the schema that the"
-					+ " pool has set. This instance stores locks in " + names.locks()
-					+ ". On all instances, set distributed-lock.jdbc.table=" + names.locks());
-		}
 		return advice;
 	}
 
@@ -200,7 +188,8 @@ public final class PostgresDialect implements SqlDialect {
 		}
 	}
 
-	private static List<String> schemasWithTable(Connection connection, String table) throws SQLException {
+	@Override
+	public List<String> schemasWithTable(Connection connection, String table) throws SQLException {
 		List<String> schemas = new ArrayList<>();
 		try (PreparedStatement statement = connection
 			.prepareStatement("SELECT n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"

@@ -105,6 +105,26 @@ public interface SqlDialect {
 	}
 
 	/**
+	 * Returns the schemas in which a connection that has lost its schema may belong.
+	 * @param connection any connection
+	 * @param table the unqualified name of the lock table
+	 * @return the accessible schemas that contain such a table
+	 * @throws SQLException if the query fails
+	 */
+	default List<String> schemasWithTable(Connection connection, String table) throws SQLException {
+		return List.of();
+	}
+
+	/**
+	 * Returns how to restore a shortened {@code lock_key}, if the database can truncate
+	 * values without an error.
+	 * @return a clause of {@code ALTER TABLE}, or {@code null} if long values fail
+	 */
+	default @Nullable String truncationRepair() {
+		return null;
+	}
+
+	/**
 	 * Returns whether statements in the schema file end with a line that contains only a
 	 * slash.
 	 * @return {@code false} if they end with a semicolon

@@ -1,13 +1,12 @@
 package io.distributedlock.store.jdbc.signal;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Set;
 
 import io.distributedlock.store.jdbc.database.OwnThread;
+import io.distributedlock.store.jdbc.database.PostgresServerId;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Sessions;
 import org.slf4j.Logger;
@@ -25,20 +24,13 @@ final class ListenerServerCheck {
 	/** A busy pool must not delay notifications for longer. */
 	private static final Duration BORROW_TIMEOUT = Duration.ofMillis(100);
 
-	/**
-	 * The start time identifies a server, also behind a proxy or a moving address. The
-	 * volatile function makes Pgpool-II send the query to the primary.
-	 */
-	private static final String QUERY = "SELECT (EXTRACT(EPOCH FROM pg_postmaster_start_time()) * 1000000)::BIGINT,"
-			+ " current_setting('transaction_read_only'), clock_timestamp()";
-
 	private final Sessions sessions;
 
 	private final Duration timeout;
 
 	private final String threadName;
 
-	private Set<Server> reported = Set.of();
+	private Set<PostgresServerId> reported = Set.of();
 
 	ListenerServerCheck(Sessions sessions, Duration timeout, String threadName) {
 		this.sessions = sessions;
@@ -60,8 +52,8 @@ final class ListenerServerCheck {
 	 * @throws SQLException if the connection has to be replaced
 	 */
 	void requireServerOfPool(Connection connection) throws SQLException {
-		Server own = writableServer(connection);
-		Server other = OwnThread.callWithin(BORROW_TIMEOUT, this.threadName, this::serverOfPool);
+		PostgresServerId own = writableServer(connection);
+		PostgresServerId other = OwnThread.callWithin(BORROW_TIMEOUT, this.threadName, this::serverOfPool);
 		if (other == null || other.readOnly() || other.equals(own)) {
 			return;
 		}
@@ -75,31 +67,21 @@ final class ListenerServerCheck {
 		throw new SQLException("The pool now connects to a different server.");
 	}
 
-	private static Server writableServer(Connection connection) throws SQLException {
-		Server server = server(connection);
+	private static PostgresServerId writableServer(Connection connection) throws SQLException {
+		PostgresServerId server = PostgresServerId.of(connection);
 		if (server.readOnly()) {
 			throw new SQLException("The server is read-only.", "25006");
 		}
 		return server;
 	}
 
-	private Server serverOfPool() {
+	private PostgresServerId serverOfPool() {
 		try (Session session = this.sessions.openForUpkeep(this.timeout)) {
-			return server(session.connection());
+			return PostgresServerId.of(session.connection());
 		}
 		catch (SQLException ex) {
 			throw new IllegalStateException("Could not identify the server of the pool", ex);
 		}
-	}
-
-	private static Server server(Connection connection) throws SQLException {
-		try (Statement statement = connection.createStatement(); ResultSet result = statement.executeQuery(QUERY)) {
-			result.next();
-			return new Server(result.getLong(1), result.getString(2).equals("on"));
-		}
-	}
-
-	private record Server(long startTime, boolean readOnly) {
 	}
 
 }

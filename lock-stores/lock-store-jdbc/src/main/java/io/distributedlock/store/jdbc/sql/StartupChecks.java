@@ -12,6 +12,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
@@ -65,6 +66,9 @@ public final class StartupChecks {
 					: StoreFailures.reworded(ex, ex.getMessage() + " " + String.join(" ", changes), ex);
 		}
 		advice.addAll(checkDefinitions());
+		if (this.tables.dialect() == Dialect.POSTGRESQL) {
+			new SingleWriterCheck(this.sessions, this.options.commandTimeout()).run();
+		}
 		advice.addAll(this.reader.check());
 		return advice;
 	}

@@ -101,13 +101,24 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 							+ " expiry times or fencing tokens would be wrong." + RESTORE);
 				}
 				if (column.equals("lock_key") && size > 0 && size < LockKey.MAX_ID_LENGTH) {
-					this.warnings.add("The column lock_key of " + table + " has only " + size + " characters. Longer"
-							+ " keys fail, or are unsafe if the database truncates them." + RESTORE);
+					shortKey(table, size);
 				}
 				present.add(column);
 			}
 		}
 		return present;
+	}
+
+	private void shortKey(String table, int size) {
+		String finding = "The column lock_key of " + table + " has only " + size + " characters";
+		String repair = this.dialect.truncationRepair();
+		if (repair != null) {
+			this.errors.add(finding + ". The database can truncate longer keys, so a lock could have two holders."
+					+ " Run: ALTER TABLE " + table + " " + repair + ";");
+		}
+		else {
+			this.warnings.add(finding + ", so locks with longer keys fail." + RESTORE);
+		}
 	}
 
 	private void checkStorage(Session session, String table, @Nullable String schema, String name) throws SQLException {
@@ -116,9 +127,8 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 			try (PreparedStatement statement = Sql.of(query, schema, name).prepare(session.connection());
 					ResultSet repair = statement.executeQuery()) {
 				if (repair.next()) {
-					this.warnings
-						.add("The table " + table + " lacks transactions or loses its rows in a crash, so a lock"
-								+ " can have two holders. Run: ALTER TABLE " + table + " " + repair.getString(1) + ";");
+					this.errors.add("The table " + table + " lacks transactions or loses its rows in a crash, so a lock"
+							+ " can have two holders. Run: ALTER TABLE " + table + " " + repair.getString(1) + ";");
 				}
 			}
 		}

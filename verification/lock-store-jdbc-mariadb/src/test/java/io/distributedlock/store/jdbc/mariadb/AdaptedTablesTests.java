@@ -58,6 +58,14 @@ class AdaptedTablesTests {
 		onMySqlAndMariaDb("fails", "two holders", SURROGATE_KEY);
 	}
 
+	@Test
+	@Tag("gate")
+	void lockKeyThatTheDatabaseCanTruncateFailsTheStartup() throws SQLException {
+		try (HikariDataSource pool = MariaDbServer.shared().pool("mariadb", "&sessionVariables=sql_mode=''")) {
+			assertOutcome(pool, "fails", "truncate", "ALTER TABLE $ MODIFY lock_key VARCHAR(191) COLLATE ascii_bin");
+		}
+	}
+
 	@ParameterizedTest
 	@CsvFileSource(resources = "/adapted-tables-mysql.csv", delimiter = '|')
 	void onMySqlAndMariaDb(String outcome, String text, String change) throws SQLException {
@@ -141,7 +149,7 @@ class AdaptedTablesTests {
 	private static void assertOutcome(DataSource pool, String outcome, String text, String change) throws SQLException {
 		run(pool, change.replace("$", "distributed_lock"));
 		String result = start(pool);
-		assertThat(result).containsPattern("^(" + outcome.replace(" or ", "|") + ")").contains(text);
+		assertThat(result).startsWith(outcome).contains(text);
 		List<String> repairs = REPAIR.matcher(result).results().map(MatchResult::group).toList();
 		if (!repairs.isEmpty()) {
 			run(pool, String.join(";", repairs));
