@@ -18,6 +18,8 @@
  *
  * Switches: NC clients, NR rounds, B tokens in a block. RESTARTS: so many times a server comes back empty; it offers its clock
  * then, which has passed all marks meanwhile. DELAY: a server comes back only when all who held a grant there are gone.
+ * RESTORE: a restarted server pauses, and a valid client that has received its vote restores the record (rule R18).
+ * recovery.pml has the steps of that restoration. Without DELAY and RESTORE, the holder misses the pause.
  * Planted bugs: BUG_NOWB (tokens count without being written back), BUG_COUNTLATE (a confirmation counts although the
  * offer was above T), BUG_NOGUARD (servers confirm without a look at who holds), BUG_ONE (one confirmation is enough),
  * BUG_NOCLOCK (a server that comes back empty starts at zero), BUG_LATEVALID (validity is not looked at).
@@ -56,6 +58,12 @@ bool holds[NC];   /* has a grant that counts */
 bool valid[NC];   /* its time is not over */
 byte round[NC];
 byte restarts;
+#ifdef RESTORE
+bool known[N];    /* the client that holds there has received the reply */
+#define KNOW(n, value) known[n] = value
+#else
+#define KNOW(n, value) skip
+#endif
 
 #ifdef BUG_NOWB
 #define ENOUGH (T > 0)
@@ -97,7 +105,7 @@ inline ask(n) {
      holder[n] = me;
      offer[n] = (mark[n] + 1 > clk -> mark[n] + 1 : clk);
      mark[n] = offer[n] + B - 1;
-     if :: said[n] = YES; yes++ :: said[n] = NO fi         /* done, and the answer comes or gets lost */
+     if :: said[n] = YES; yes++; KNOW(n, true) :: said[n] = NO; KNOW(n, false) fi   /* done, and the answer comes or gets lost */
   :: holder[n] != 0 -> said[n] = NO
   fi
 }
@@ -184,15 +192,20 @@ inline restart(n) {
   if :: clk <= mark[1] -> clk = mark[1] + 1 :: else fi;
   if :: clk <= mark[2] -> clk = mark[2] + 1 :: else fi;
 #endif
-  holder[n] = 0; mark[n] = 0
+#ifdef RESTORE
+  if :: holder[n] != 0 && known[n] && !gone(holder[n]) :: else -> holder[n] = 0; known[n] = false fi;
+#else
+  holder[n] = 0;
+#endif
+  mark[n] = 0
 }
 
 /* Expiry, and restarts without data. */
 active proctype server() {
   do
-  :: atomic { holder[0] != 0 && gone(holder[0]) -> holder[0] = 0 }
-  :: atomic { holder[1] != 0 && gone(holder[1]) -> holder[1] = 0 }
-  :: atomic { holder[2] != 0 && gone(holder[2]) -> holder[2] = 0 }
+  :: atomic { holder[0] != 0 && gone(holder[0]) -> holder[0] = 0; KNOW(0, false) }
+  :: atomic { holder[1] != 0 && gone(holder[1]) -> holder[1] = 0; KNOW(1, false) }
+  :: atomic { holder[2] != 0 && gone(holder[2]) -> holder[2] = 0; KNOW(2, false) }
   :: atomic { restarts < RESTARTS && MAYRESTART(0) -> restart(0) }
   :: atomic { restarts < RESTARTS && MAYRESTART(1) -> restart(1) }
   :: atomic { restarts < RESTARTS && MAYRESTART(2) -> restart(2) }

@@ -79,7 +79,7 @@ full |pass|redlock|S     |-DUNTIMELY|5094487|no time is kept: no token twice
 quick|fail|redlock|S     |-DBUG_NOWB|334|tokens not written back
 quick|fail|redlock|S     |-DBUG_ONE|187386|one confirmation is enough
 quick|fail|redlock|S     |-DBUG_LATEVALID|34462|validity not looked at
-full |fail|redlock|S     |-DRESTARTS=1|3816413|a limit, not a bug: server restarted empty without delay
+full |fail|redlock|S     |-DRESTARTS=1|3816413|a limit, not a bug: the holder misses the pause of a restarted server
 quick|fail|redlock|S     |-DRESTARTS=1 -DDELAY -DBUG_NOCLOCK|400464|server restarted empty offers no clock
 quick|fail|redlock|S     |-DUNTIMELY -DBUG_NOWB|180|no time is kept, tokens not written back
 quick|fail|redlock|S     |-DUNTIMELY -DBUG_NOGUARD|47273|no time is kept, confirmed without a look at the holder

@@ -51,17 +51,11 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * many servers say so that no majority can have it. Anything else is unknown.</li>
  * </ul>
  *
- * <h2>What the operator has to do</h2> A server that was restarted without its data has
- * forgotten who holds the lock, and could help a second holder to a majority. Keep it
- * away for longer than the longest ttl (30 s by default) before it starts again, for
- * example with {@code ExecStartPre=/bin/sleep 60} in its systemd unit; or let it write
- * each command to disk before it answers ({@code appendfsync always}). No client can do
- * this for it. Tokens rise even then, unless the clocks of the servers differ by more
- * than the restart takes.
- * <p>
- * In a rolling restart without persistence, also let each server run for the longest ttl
- * plus ten seconds before you stop the next one. Every held lock has then been restored
- * on it. Keys that are kept after their release are not restored.
+ * <h2>Restarts</h2> A server that has restarted does not vote for 1.5 s, and the holders
+ * restore their records in that pause. A holder that is paused or cut off from the server
+ * at that time can lose its lock to a second caller. Keys that are kept after their
+ * release are not restored. {@code appendfsync always} prevents both. Tokens rise even
+ * without it, unless the clocks of the servers differ by more than the restart takes.
  *
  * <h2>What it cannot do</h2> There is no queue that all servers agree on, so waiting
  * callers of other JVMs ask again and again, and nobody is served in order. Callers of

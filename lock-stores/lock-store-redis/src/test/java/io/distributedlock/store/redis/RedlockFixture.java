@@ -3,6 +3,8 @@ package io.distributedlock.store.redis;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
@@ -19,6 +21,10 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.TestTimes;
+
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -42,6 +48,20 @@ public final class RedlockFixture implements AutoCloseable {
 
 	public RedlockFixture(List<RedisServerProcess> servers) {
 		this.servers = servers;
+		servers.forEach(RedlockFixture::skipFirstPause);
+	}
+
+	/** Saves the half second for which the first store would wait for a new server. */
+	private static void skipFirstPause(RedisServerProcess server) {
+		Matcher runId = Pattern.compile("run_id:(\\w{12})").matcher(server.command("INFO", "server"));
+		if (runId.find()) {
+			server.command("SET", "lock:server", runId.group(1) + "0".repeat(12) + ",0,0");
+		}
+	}
+
+	public static RedisConnectionFactory factory(String client, int port) {
+		return client.equals("jedis") ? new JedisConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", port))
+				: StoreFixture.lettuceFactory(port);
 	}
 
 	public List<RedisServerProcess> servers() {
@@ -53,8 +73,11 @@ public final class RedlockFixture implements AutoCloseable {
 	}
 
 	public RedlockLockStore.Builder builder() {
-		return RedlockLockStore
-			.builder(this.servers.stream().map((server) -> StoreFixture.lettuceFactory(server.port())).toList())
+		return builder("lettuce");
+	}
+
+	public RedlockLockStore.Builder builder(String client) {
+		return RedlockLockStore.builder(this.servers.stream().map((server) -> factory(client, server.port())).toList())
 			.commandTimeout(TIMEOUT)
 			.nodeTimeout(TIMEOUT);
 	}

@@ -29,7 +29,8 @@ final class HeldRecord {
 
 	final AttemptId attempt;
 
-	final long firstToken;
+	/** Changes only when Redlock writes back the tokens of its quorum. */
+	volatile long firstToken;
 
 	volatile long lastToken;
 

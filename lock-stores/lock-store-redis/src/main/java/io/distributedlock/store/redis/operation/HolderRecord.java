@@ -19,6 +19,15 @@ public record HolderRecord(AttemptId attempt, String content) {
 		return Long.parseLong(this.content, TOKEN_DIGITS, 2 * TOKEN_DIGITS, 10);
 	}
 
+	long firstToken() {
+		return Long.parseLong(this.content, 0, TOKEN_DIGITS, 10);
+	}
+
+	/** Returns the number of tokens from the first to the last. */
+	long tokens() {
+		return lastToken() - firstToken() + 1;
+	}
+
 	String text() {
 		return LeaseOperation.HEAD + this.attempt + this.content;
 	}

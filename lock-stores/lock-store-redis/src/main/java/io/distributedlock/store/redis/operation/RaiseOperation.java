@@ -55,10 +55,21 @@ public final class RaiseOperation extends StoreOperation<Boolean> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'Y' -> complete(true);
+			case 'Y' -> raised(sentAt);
 			case 'N' -> complete(false);
 			default -> fail(context().failure(answer));
 		}
+	}
+
+	private void raised(long sentAt) {
+		HeldRecord record = prolong(this.attempt, sentAt, this.ttl);
+		if (record != null) {
+			record.lastToken = this.last;
+			if (this.first != SAME_FIRST) {
+				record.firstToken = this.first;
+			}
+		}
+		complete(true);
 	}
 
 }

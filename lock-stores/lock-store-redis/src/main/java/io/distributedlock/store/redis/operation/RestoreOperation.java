@@ -43,8 +43,14 @@ public final class RestoreOperation extends StoreOperation<Boolean> {
 
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
+		// After a restart, a restored placeholder would displace the holder's record.
+		context().records().remove(this.placeholder);
 		switch (answer.kind()) {
-			case 'Y' -> complete(true);
+			case 'Y' -> {
+				hold(HeldRecord.EXCLUSIVE, this.record.attempt(), this.record.firstToken(), this.record.tokens(),
+						sentAt, this.ttl);
+				complete(true);
+			}
 			case 'N' -> complete(false);
 			default -> fail(context().failure(answer));
 		}

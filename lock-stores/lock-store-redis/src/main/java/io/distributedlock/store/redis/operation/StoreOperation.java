@@ -51,7 +51,7 @@ abstract class StoreOperation<R> extends Operation<R> {
 	/**
 	 * Remembers a record that the script has written, before the caller learns of it.
 	 */
-	final void hold(char kind, AttemptId attempt, long firstToken, int tokens, long sentAt, Duration ttl) {
+	final void hold(char kind, AttemptId attempt, long firstToken, long tokens, long sentAt, Duration ttl) {
 		if (this.context.keepsRecords()) {
 			HeldRecord record = new HeldRecord(id(), kind, attempt, firstToken, sentAt);
 			record.lastToken = firstToken + tokens - 1;

@@ -1,39 +1,33 @@
 package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-
-import org.jspecify.annotations.Nullable;
 
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.spi.internal.StorePausedException;
 
 /**
  * Asks a quorum for a grant, in one {@link Round} or, after a split vote, in a few.
  * <p>
  * A vote is split if nobody can have won it: some servers granted the lock to one, some
  * to another. If each then answered "taken", a caller that does not wait would be refused
- * a lock that nobody holds. So each takes back what it got, pauses for a random time, and
- * asks again, a few times and only while there is time. What is refused after that is up
- * to the engine, which asks again with jitter.
+ * a lock that nobody holds. So each takes back what it got, and the rivals repeat the
+ * vote in turn. A repetition that does not fit into the command's timeout is postponed to
+ * the engine's next command, for which every caller waits.
  * <p>
  * A vote that failed leaves nothing behind: what was granted, or may have been, is taken
  * back at once and as long as it takes, also from servers that answer later.
  */
 final class RedlockAcquire {
 
-	private static final int MOST_ROUNDS = 4;
+	private static final int MOST_ROUNDS = 8;
 
 	private static final long SHORTEST_PAUSE = 300_000;
 
@@ -54,7 +48,7 @@ final class RedlockAcquire {
 	}
 
 	CompletableFuture<AcquireReply> start() {
-		round(0);
+		round(this.context.attempts().takePostponedRound(this.command.attempt()));
 		return this.result;
 	}
 
@@ -82,8 +76,8 @@ final class RedlockAcquire {
 		/** Whether the vote has failed, and is neither reported nor repeated yet. */
 		private boolean undecided;
 
-		/** The nanoseconds until the latest reply, which excludes servers that hang. */
-		private volatile long roundTrip;
+		/** Whether a server has or may have granted the lock in a failed vote. */
+		private boolean traces;
 
 		Round(AttemptId id, int number) {
 			super(RedlockAcquire.this.context.nodes(), RedlockAcquire.this.command.key(), id,
@@ -101,7 +95,6 @@ final class RedlockAcquire {
 				.acquire(new AcquireCommand(asked.key(), attempt(), asked.ttl(), asked.tokens(),
 						asked.repeated() || this.number > 0, asked.timeout()), until)
 				.thenApply((reply) -> {
-					this.roundTrip = System.nanoTime() - this.startedAt;
 					if (reply instanceof AcquireReply.Granted granted) {
 						return Offer.of(granted.firstToken(), granted.tokens());
 					}
@@ -132,33 +125,43 @@ final class RedlockAcquire {
 
 		@Override
 		void impossible() {
-			if (nodes().preventQuorum(count(Said.FAILED))) {
-				giveUp(nodes().outage("The lock could not be acquired", failures(), false));
-				return;
-			}
 			takeBack();
 			this.undecided = true;
 			decide();
 		}
 
 		/**
-		 * Reports or repeats a failed vote, which can appear split until the last reply.
-		 * Rivals repeat it in turn, in the order of the servers that they have won.
+		 * Reports or repeats a failed vote, as soon as its cause is known.
 		 */
 		private void decide() {
-			boolean split = isSplit();
-			if (split && !hasAllAnswers()) {
+			FailedVote vote = new FailedVote(nodes(), voters(), ttl(), this.number > 0);
+			FailedVote.Cause cause = vote.cause();
+			this.undecided = cause == FailedVote.Cause.UNKNOWN;
+			switch (cause) {
+				case OUTAGE -> report(nodes().outage("The lock could not be acquired", failures(), false));
+				case PAUSED -> report(vote.shortestPause());
+				case TAKEN -> reject(vote);
+				case SPLIT -> repeatOrReject(vote);
+				case UNKNOWN -> {
+					// The next reply calls this method again.
+				}
+			}
+		}
+
+		private void repeatOrReject(FailedVote vote) {
+			int next = this.number + 1;
+			if (next >= MOST_ROUNDS) {
+				reject(vote);
 				return;
 			}
-			this.undecided = false;
-			long rank = voters().stream().takeWhile((v) -> v.said != Said.YES).filter((v) -> v.said == Said.NO).count();
-			AcquireReply.Refused refused = new AcquireReply.Refused(holder(), freeIn(), false,
-					holder() == null && holders().containsKey(""));
-			then(() -> {
-				if (!split || !againLater(this.number + 1, rank, this.roundTrip)) {
-					RedlockAcquire.this.result.complete(refused);
-				}
-			});
+			long roundTrip = vote.quorumRoundTrip();
+			long pause = pauseBefore(next, vote.rank(), roundTrip);
+			then(() -> repeat(next, pause, roundTrip));
+		}
+
+		private void reject(FailedVote vote) {
+			AcquireReply rejection = vote.rejection();
+			then(() -> RedlockAcquire.this.result.complete(rejection));
 		}
 
 		@Override
@@ -167,29 +170,31 @@ final class RedlockAcquire {
 		}
 
 		private void giveUp(StoreException failure) {
-			StoreException told = takeBack() ? StoreFailures.asOutcomeUnknown(failure) : failure;
+			takeBack();
+			report(failure);
+		}
+
+		private void report(StoreException failure) {
+			StoreException told = this.traces ? StoreFailures.asOutcomeUnknown(failure) : failure;
 			then(() -> RedlockAcquire.this.result.completeExceptionally(told));
 		}
 
 		/**
 		 * Takes back what the servers have granted or may have.
-		 * @return whether there is or may be something
 		 */
-		private boolean takeBack() {
-			boolean traces = false;
+		private void takeBack() {
 			for (Voter voter : voters()) {
 				if (voter.mayHold()) {
-					traces = true;
+					this.traces = true;
 					if (voter.said != Said.NOTHING) {
 						takeBack(voter);
 					}
 				}
 			}
-			if (traces) {
+			if (this.traces) {
 				RedlockAcquire.this.context.attempts().replace(RedlockAcquire.this.command.attempt());
 			}
 			settleIfDone();
-			return traces;
 		}
 
 		private void takeBack(Voter voter) {
@@ -220,77 +225,35 @@ final class RedlockAcquire {
 			}
 		}
 
-		/** A caller that has won no server has blocked no rival, and need not repeat. */
-		private boolean isSplit() {
-			long lasting = voters().stream().filter((voter) -> voter.said == Said.NO && lasts(voter.offer())).count();
-			return holders().values().stream().allMatch((votes) -> votes < nodes().quorum())
-					&& !nodes().preventQuorum((int) lasting + count(Said.FAILED))
-					&& (this.number > 0 || count(Said.YES) + count(Said.NOTHING) > 0);
-		}
-
-		/** A simultaneous rival has a new record, and yields if it has the longer ttl. */
-		private boolean lasts(Offer taken) {
-			long age = ttl().minus(taken.freeIn()).toMillis();
-			long margin = TimeUnit.NANOSECONDS.toMillis(nodes().nodeTimeout() / 2);
-			return taken.holder() == null || age > margin || (this.number > 0 && -age > margin);
-		}
-
-		private Map<String, Integer> holders() {
-			Map<String, Integer> holders = new HashMap<>();
-			for (Voter voter : voters()) {
-				if (voter.said == Said.NO) {
-					String holder = voter.offer().holder();
-					holders.merge((holder != null) ? holder : "", 1, Integer::sum);
-				}
-			}
-			return holders;
-		}
-
-		private @Nullable String holder() {
-			return holders().entrySet()
-				.stream()
-				.max(Map.Entry.comparingByValue())
-				.map(Map.Entry::getKey)
-				.filter((holder) -> !holder.isEmpty())
-				.orElse(null);
-		}
-
-		/**
-		 * Returns when so many servers are free that a quorum is, as far as they have
-		 * said it.
-		 */
-		private Duration freeIn() {
-			List<Duration> times = new ArrayList<>();
-			for (Voter voter : voters()) {
-				if (voter.said == Said.NO) {
-					times.add(voter.offer().freeIn());
-				}
-				else if (voter.said != Said.FAILED) {
-					times.add(Duration.ZERO);
-				}
-			}
-			Collections.sort(times);
-			return times.get(Math.min(nodes().quorum(), times.size()) - 1);
-		}
-
 	}
 
 	/**
-	 * Asks again after a pause, unless the vote could time out and appear as an outage.
+	 * Rivals are two round trips apart, or half a node timeout, which a request needs at
+	 * most to reach a server. The random part separates rivals of the same rank.
 	 */
-	private boolean againLater(int number, long rank, long roundTrip) {
-		long timeout = this.command.timeout().toNanos();
-		long turn = Math.min(roundTrip, timeout / 16) * (1 + 2 * rank);
-		long pause = turn + ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE, FIRST_PAUSE << number);
-		if (number >= MOST_ROUNDS || this.deadline - System.nanoTime() - pause < Math.max(3 * roundTrip, timeout / 3)) {
-			return false;
+	private long pauseBefore(int number, int rank, long roundTrip) {
+		long turn = Math.min(roundTrip, this.context.nodes().nodeTimeout() / 4);
+		return turn * (1 + 2L * rank) + ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE, FIRST_PAUSE << number);
+	}
+
+	/**
+	 * Votes again after a pause. A vote without time for its two steps and a reserve
+	 * would appear as an outage, and is therefore postponed.
+	 */
+	private void repeat(int number, long pause, long roundTrip) {
+		long needed = Math.max(3 * roundTrip, this.command.timeout().toNanos() / 3);
+		if (this.deadline - System.nanoTime() - pause < needed) {
+			this.context.attempts().postponeRound(this.command.attempt(), number);
+			this.result.completeExceptionally(new StorePausedException(
+					"Simultaneous callers have each won a minority of the Redlock servers. The error is temporary; retry.",
+					Duration.ofNanos(pause)));
+			return;
 		}
 		try {
 			this.context.timer().schedule(() -> round(number), pause, TimeUnit.NANOSECONDS);
-			return true;
 		}
 		catch (RejectedExecutionException ex) {
-			return false;
+			this.result.completeExceptionally(StoreFailures.closed("The lock store is closed.", false));
 		}
 	}
 

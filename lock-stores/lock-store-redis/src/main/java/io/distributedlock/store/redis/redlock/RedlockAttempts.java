@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.spi.AcquireReply.Granted;
 import io.distributedlock.spi.AttemptId;
@@ -63,6 +64,18 @@ final class RedlockAttempts {
 	void granted(AttemptId attempt, Granted reply, Duration ttl) {
 		this.aliases.computeIfAbsent(attempt, (id) -> new Alias(id, System.nanoTime() + GRACE)).granted = reply;
 		keep(attempt, ttl);
+	}
+
+	/** Records the number of the vote with which the attempt's next command begins. */
+	void postponeRound(AttemptId attempt, int number) {
+		this.aliases.computeIfAbsent(attempt, (id) -> new Alias(id, System.nanoTime() + GRACE)).postponedRound
+			.set(number);
+	}
+
+	/** Returns the number of a postponed vote once, and otherwise zero. */
+	int takePostponedRound(AttemptId attempt) {
+		Alias alias = this.aliases.get(attempt);
+		return (alias != null) ? alias.postponedRound.getAndSet(0) : 0;
 	}
 
 	@Nullable Granted granted(AttemptId attempt) {
@@ -133,6 +146,8 @@ final class RedlockAttempts {
 	private static final class Alias {
 
 		private final AttemptId id;
+
+		private final AtomicInteger postponedRound = new AtomicInteger();
 
 		private volatile long until;
 

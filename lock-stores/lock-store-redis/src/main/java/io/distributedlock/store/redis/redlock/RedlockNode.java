@@ -2,7 +2,6 @@ package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
@@ -30,7 +30,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
-import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
@@ -39,11 +39,11 @@ import io.distributedlock.store.redis.operation.AcquireOperation;
 import io.distributedlock.store.redis.operation.ExtendOperation;
 import io.distributedlock.store.redis.operation.ForceReleaseOperation;
 import io.distributedlock.store.redis.operation.InspectOperation;
+import io.distributedlock.store.redis.operation.KeepOperation;
 import io.distributedlock.store.redis.operation.RaiseOperation;
 import io.distributedlock.store.redis.operation.ReleaseOperation;
 import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
-import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
@@ -81,7 +81,7 @@ final class RedlockNode implements AutoCloseable {
 
 	private final AtomicBoolean probing = new AtomicBoolean();
 
-	private volatile @Nullable Link link;
+	private volatile @Nullable RedlockLink link;
 
 	private volatile boolean silent;
 
@@ -136,24 +136,29 @@ final class RedlockNode implements AutoCloseable {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));
 			throw StoreFailures.reworded(ex, this.trouble, ex);
 		}
-		Primaries primaries = Primaries.unverified(transport, dialect);
-		Dispatcher dispatcher = new Dispatcher(transport, primaries,
-				new Heartbeat(transport, this.settings.options().commandTimeout()));
-		StoreContext context = new StoreContext(primaries, transport.address(), this.settings.options(), () -> false,
-				dispatcher, false);
-		Link opened = new Link(transport, dispatcher, context, dialect);
+		RedlockLink opened = RedlockLink.of(transport, dialect, this.settings.options());
 		try {
 			examiner.accept(opened.info(this.retry));
+			start(opened);
 		}
 		catch (RuntimeException ex) {
 			opened.close();
 			throw ex;
 		}
-		dispatcher.start();
 		adopt(opened);
 		if (this.excluded) {
 			// Closed meanwhile.
 			exclude(this.trouble);
+		}
+	}
+
+	private void start(RedlockLink opened) {
+		try {
+			opened.start(this.settings.options().commandTimeout());
+		}
+		catch (StoreException ex) {
+			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));
+			throw StoreFailures.reworded(ex, this.trouble, ex);
 		}
 	}
 
@@ -167,6 +172,7 @@ final class RedlockNode implements AutoCloseable {
 			.replace("Set spring.data.redis.cluster.nodes instead of spring.data.redis.host or .url", standalone)
 			.replace("If it persists, point spring.data.redis at the primary, at Sentinel or at the Cluster",
 					standalone)
+			.replace("distributed-lock.redis.url", "distributed-lock.redlock.nodes")
 			.replace("distributed-lock.redis.prefix", "distributed-lock.redlock.prefix")
 			.replace("spring.data.redis.*", "distributed-lock.redlock.nodes")
 			.replace("spring.data.redis.", "distributed-lock.redlock.")
@@ -187,7 +193,7 @@ final class RedlockNode implements AutoCloseable {
 	void exclude(String reason) {
 		this.trouble = reason;
 		this.excluded = true;
-		Link opened = this.link;
+		RedlockLink opened = this.link;
 		this.link = null;
 		if (opened != null) {
 			opened.close();
@@ -202,12 +208,12 @@ final class RedlockNode implements AutoCloseable {
 		this.suspension.lock();
 		try {
 			this.suspended = suspended;
-			Link opened = this.link;
+			RedlockLink opened = this.link;
 			if (opened != null && suspended) {
-				opened.transport.suspend();
+				opened.transport().suspend();
 			}
 			else if (opened != null) {
-				opened.transport.resume();
+				opened.transport().resume();
 			}
 		}
 		finally {
@@ -219,7 +225,7 @@ final class RedlockNode implements AutoCloseable {
 	 * Starts to use new connections. The store may have been suspended while they were
 	 * being opened.
 	 */
-	private void adopt(Link opened) {
+	private void adopt(RedlockLink opened) {
 		this.suspension.lock();
 		try {
 			this.link = opened;
@@ -241,7 +247,7 @@ final class RedlockNode implements AutoCloseable {
 	 * Returns what the server says of itself, nothing if it cannot or may not be asked.
 	 */
 	Map<String, String> info() {
-		Link opened = this.link;
+		RedlockLink opened = this.link;
 		return (opened != null) ? opened.info(this.retry) : Map.of();
 	}
 
@@ -249,14 +255,14 @@ final class RedlockNode implements AutoCloseable {
 	 * Looks for things that would harm locks.
 	 */
 	List<String> check() {
-		Link opened = this.link;
+		RedlockLink opened = this.link;
 		if (opened == null) {
 			return List.of(this.trouble);
 		}
-		StartupChecks checks = new StartupChecks(opened.transport, opened.dialect, this.settings.options().instanceId(),
-				this.settings.options().commandTimeout());
+		StartupChecks checks = new StartupChecks(opened.transport(), opened.primaries().dialect(),
+				this.settings.options().instanceId(), this.settings.options().commandTimeout());
 		try {
-			return this.retry.run(() -> checks.runForRedlock());
+			return this.retry.run(() -> checks.run(opened.primaries()));
 		}
 		catch (StoreException ex) {
 			throw StoreFailures.reworded(ex, inOwnWords(String.valueOf(ex.getMessage())), ex.getCause());
@@ -302,7 +308,11 @@ final class RedlockNode implements AutoCloseable {
 	}
 
 	CompletableFuture<ExtendReply> extend(ExtendCommand command, long deadline) {
-		return send(deadline, (context) -> new ExtendOperation(context, command, deadline));
+		return send(deadline, (context) -> new ExtendOperation(context, command, deadline))
+			.thenCompose((reply) -> (reply instanceof ExtendReply.Extended)
+					? keep(command.key(), command.attempt(), command.ttl(), deadline)
+						.thenApply((held) -> held ? reply : new ExtendReply.NotOwner())
+					: CompletableFuture.completedFuture(reply));
 	}
 
 	CompletableFuture<ReleaseReply> release(ReleaseCommand command, long deadline) {
@@ -319,7 +329,14 @@ final class RedlockNode implements AutoCloseable {
 	}
 
 	CompletableFuture<Boolean> forceRelease(LockKey key, long token, long deadline) {
-		return send(deadline, (context) -> new ForceReleaseOperation(context, key, token, deadline));
+		RedlockLink opened = this.link;
+		if (opened == null) {
+			return notConnected();
+		}
+		// Sent together, because two round trips could exceed the node timeout.
+		CompletableFuture<?> noPause = opened.requireNoPause(deadline);
+		return send(deadline, (context) -> new ForceReleaseOperation(context, key, token, deadline))
+			.thenCombine(noPause, (released, any) -> released);
 	}
 
 	/**
@@ -328,8 +345,32 @@ final class RedlockNode implements AutoCloseable {
 	List<CompletableFuture<RenewReply>> renew(List<RenewCommand> commands, long deadline) {
 		// Late, it must not take away what a later one has promised: the majority that
 		// answered that one may need this server.
-		return sendAll(commands, deadline, (context, command) -> new RenewOperation(context, command, false, deadline),
-				Dispatcher::submitAll);
+		List<CompletableFuture<RenewReply>> replies = sendAll(commands, deadline,
+				(context, command) -> new RenewOperation(context, command, false, deadline), Dispatcher::submitAll);
+		return IntStream.range(0, commands.size())
+			.mapToObj((i) -> replies.get(i).thenCompose((reply) -> keepIfRenewed(commands.get(i), reply, deadline)))
+			.toList();
+	}
+
+	private CompletableFuture<RenewReply> keepIfRenewed(RenewCommand command, RenewReply reply, long deadline) {
+		if (!(reply instanceof RenewReply.Renewed)) {
+			return CompletableFuture.completedFuture(reply);
+		}
+		return keep(command.key(), command.attempt(), command.ttl(), deadline)
+			.thenApply((held) -> held ? reply : RenewReply.NOT_OWNER);
+	}
+
+	/**
+	 * A record may count for a majority only if it would be restored after a restart. The
+	 * keeper lacks it if the reply to its acquisition was lost.
+	 * @return whether the server still has the record
+	 */
+	private CompletableFuture<Boolean> keep(LockKey key, AttemptId attempt, Duration ttl, long deadline) {
+		RedlockLink opened = this.link;
+		if (opened != null && KeepOperation.isKept(opened.context(), attempt)) {
+			return CompletableFuture.completedFuture(true);
+		}
+		return send(deadline, (context) -> new KeepOperation(context, key, attempt, ttl, deadline));
 	}
 
 	/**
@@ -342,24 +383,24 @@ final class RedlockNode implements AutoCloseable {
 
 	private <T, R> List<CompletableFuture<R>> sendAll(List<T> items, long deadline,
 			BiFunction<StoreContext, T, Operation<R>> operation, BiConsumer<Dispatcher, List<Operation<R>>> sending) {
-		Link opened = this.link;
+		RedlockLink opened = this.link;
 		if (opened == null) {
 			return Collections.nCopies(items.size(), notConnected());
 		}
-		List<Operation<R>> operations = items.stream().map((item) -> operation.apply(opened.context, item)).toList();
+		List<Operation<R>> operations = items.stream().map((item) -> operation.apply(opened.context(), item)).toList();
 		operations.forEach((made) -> made.whenComplete((reply, failure) -> heard(failure, deadline)));
-		submit(operations, () -> sending.accept(opened.dispatcher, operations));
+		submit(operations, () -> sending.accept(opened.dispatcher(), operations));
 		return Collections.unmodifiableList(operations);
 	}
 
 	private <R> CompletableFuture<R> send(long deadline, Function<StoreContext, Operation<R>> operation) {
-		Link opened = this.link;
+		RedlockLink opened = this.link;
 		if (opened == null) {
 			return notConnected();
 		}
-		Operation<R> made = operation.apply(opened.context);
+		Operation<R> made = operation.apply(opened.context());
 		made.whenComplete((reply, failure) -> heard(failure, deadline));
-		submit(List.of(made), () -> opened.dispatcher.submit(made));
+		submit(List.of(made), () -> opened.dispatcher().submit(made));
 		return made;
 	}
 
@@ -390,7 +431,7 @@ final class RedlockNode implements AutoCloseable {
 		if (this.silent != unheard) {
 			this.silent = unheard;
 		}
-		if (failure != null || this.failing) {
+		if ((failure != null || this.failing) && !(failure instanceof StorePausedException)) {
 			tell(failure);
 		}
 		if (probed) {
@@ -426,36 +467,6 @@ final class RedlockNode implements AutoCloseable {
 	@Override
 	public String toString() {
 		return this.address;
-	}
-
-	/**
-	 * What belongs to one set of connections.
-	 */
-	private record Link(TransportSupervisor transport, Dispatcher dispatcher, StoreContext context,
-			RedisDialect dialect) {
-
-		Map<String, String> info(StartupRetry retry) {
-			Map<String, String> values = new HashMap<>();
-			try {
-				for (String line : retry.run(() -> this.transport.info("server")).split("\\r?\\n")) {
-					int colon = line.indexOf(':');
-					if (colon > 0) {
-						values.put(line.substring(0, colon), line.substring(colon + 1).trim());
-					}
-				}
-			}
-			catch (StoreException ex) {
-				// Nobody has to grant INFO for locks to work.
-				return Map.of();
-			}
-			return values;
-		}
-
-		void close() {
-			this.dispatcher.close();
-			this.transport.close();
-		}
-
 	}
 
 }

@@ -114,9 +114,12 @@ abstract class RedlockRound {
 			if (!mayAsk(voter)) {
 				return;
 			}
-			long until = this.nodes.deadline(System.nanoTime(), limit);
-			this.nodes.ask(voter.node, (node) -> ask(node, until))
-				.whenComplete((said, thrown) -> transition(() -> answered(voter, said, thrown)));
+			long sentAt = System.nanoTime();
+			long until = this.nodes.deadline(sentAt, limit);
+			this.nodes.ask(voter.node, (node) -> ask(node, until)).whenComplete((said, thrown) -> transition(() -> {
+				voter.roundTrip = System.nanoTime() - sentAt;
+				answered(voter, said, thrown);
+			}));
 		}
 	}
 
@@ -401,6 +404,9 @@ abstract class RedlockRound {
 		@Nullable Offer offer;
 
 		@Nullable StoreException failure;
+
+		/** The nanoseconds until the first step has ended on this server. */
+		long roundTrip;
 
 		Voter(RedlockNode node) {
 			this.node = node;

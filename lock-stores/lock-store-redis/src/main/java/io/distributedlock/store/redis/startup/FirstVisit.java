@@ -25,7 +25,7 @@ import io.distributedlock.store.redis.protocol.ScriptClock;
  * @param keeper sends the visits
  * @param timeout the command timeout
  */
-record FirstVisit(RedisTransport transport, Primaries primaries, RecordKeeper keeper, Duration timeout) {
+public record FirstVisit(RedisTransport transport, Primaries primaries, RecordKeeper keeper, Duration timeout) {
 
 	/** A shard that has none of these buckets pauses when it is first used. */
 	private static final int SAMPLES = 64;
@@ -36,7 +36,7 @@ record FirstVisit(RedisTransport transport, Primaries primaries, RecordKeeper ke
 	/** Exceeds every pause, and the time that the trial of WAIT may take. */
 	private static final Duration LIMIT = Duration.ofSeconds(15);
 
-	void run() {
+	public void run() {
 		if (this.primaries.dialect().clock() == ScriptClock.KEY) {
 			this.primaries.unidentifiable("TIME is not permitted");
 			return;

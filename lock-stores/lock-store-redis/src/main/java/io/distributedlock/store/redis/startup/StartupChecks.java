@@ -15,7 +15,6 @@ import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.RedisErrors;
-import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.replica.ReplicaProbe;
 import io.distributedlock.store.redis.replica.ReplicaRule;
 import org.jspecify.annotations.Nullable;
@@ -69,14 +68,6 @@ public final class StartupChecks {
 		return advice;
 	}
 
-	public List<String> runForRedlock() {
-		List<String> advice = new ArrayList<>(run(Primaries.unverified(this.transport, this.dialect)));
-		if (this.dialect.clock() == ScriptClock.KEY) {
-			checkTime(advice);
-		}
-		return advice;
-	}
-
 	/**
 	 * Returns a section of INFO, empty if the user may not read it: nobody has to grant
 	 * that for locks to work.
@@ -123,25 +114,6 @@ public final class StartupChecks {
 				throw RedisErrors.refused(refusal.command(), refusal.said(), names(), this.transport.address());
 			}
 			logger.debug("Probe of {}: {}", refusal.command(), refusal.said());
-		}
-	}
-
-	/**
-	 * A service that forbids {@code TIME} to all will not change. A user can be given it.
-	 */
-	private void checkTime(List<String> advice) {
-		try {
-			if (this.probe.refusals(this.dialect.with(ScriptClock.TIME))
-				.stream()
-				.anyMatch((refusal) -> refusal.command().equals("TIME")
-						&& RedisErrors.of(refusal.said()) == RedisErrors.NOPERM)) {
-				advice.add("The Redis user at " + this.transport.address()
-						+ " may not run TIME. Locks work without it, but each command puts slightly more load"
-						+ " on Redis. Grant it as described in docs/reference/stores/redis.md (Redis user).");
-			}
-		}
-		catch (StoreException ex) {
-			logger.debug("Could not check whether scripts may run TIME", ex);
 		}
 	}
 

@@ -1,5 +1,7 @@
 package io.distributedlock.store.redis.redlock;
 
+import java.time.Duration;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
@@ -7,20 +9,44 @@ import org.slf4j.LoggerFactory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Counts the rounds in which no instance runs a job. Runs by name only, and logs the
- * figures. The pauses are random, so one round in a hundred may be missed.
+ * Counts the rounds in which no instance runs a job, with the default timeouts. Runs by
+ * name only, and logs the figures.
  */
 class SplitVoteDrill {
 
+	private static final int ROUNDS = 500;
+
 	@ParameterizedTest
-	@CsvSource({ "lettuce,3,4,500", "jedis,3,4,500", "lettuce,5,4,500", "jedis,5,4,500", "lettuce,5,40,100" })
-	void jobRunsWithABareMajority(String client, int servers, int instances, int rounds) throws Exception {
-		try (SimultaneousJobs jobs = new SimultaneousJobs(client, servers, instances)) {
-			int missed = jobs.missedRounds(rounds);
+	@CsvSource({ "lettuce,3,4", "jedis,3,4", "lettuce,5,4", "jedis,5,4" })
+	void jobRunsWithASlowServer(String client, int servers, int instances) throws Exception {
+		assertNoRoundIsMissed(client, servers, instances, 0, 300);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "lettuce,3,4", "jedis,3,4", "lettuce,5,4", "jedis,5,4" })
+	void jobRunsWithABareMajority(String client, int servers, int instances) throws Exception {
+		assertNoRoundIsMissed(client, servers, instances, servers / 2, 0);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "lettuce,3,4", "jedis,3,4", "lettuce,5,4", "jedis,5,4" })
+	void jobRunsWithASlowAndADeadServer(String client, int servers, int instances) throws Exception {
+		assertNoRoundIsMissed(client, servers, instances, 1, 300);
+	}
+
+	private void assertNoRoundIsMissed(String client, int servers, int instances, int dead, int slowMillis)
+			throws Exception {
+		// Jedis has at most 16 calls in flight to the slow server.
+		int concurrency = (slowMillis == 0) ? 4 : client.equals("jedis") ? 8 : 16;
+		try (SimultaneousJobs jobs = new SimultaneousJobs(client, servers, instances, Duration.ofSeconds(1))) {
+			jobs.warmUp();
+			jobs.kill(dead);
+			jobs.slowDownLastServer(Duration.ofMillis(slowMillis));
+			int missed = jobs.missedRounds(ROUNDS, concurrency);
 			LoggerFactory.getLogger(getClass())
-				.info("{}, {} of {} servers down, {} instances: {} of {} rounds missed", client, servers / 2, servers,
-						instances, missed, rounds);
-			assertThat(missed).isLessThanOrEqualTo(rounds / 100);
+				.info("{}, {} instances, {} of {} servers down, one {} ms away: {} of {} rounds missed", client,
+						instances, dead, servers, slowMillis, missed, ROUNDS);
+			assertThat(missed).isZero();
 		}
 	}
 
