@@ -12,7 +12,6 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.StoreFailures;
-import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
@@ -66,7 +65,8 @@ public final class StartupChecks {
 					: StoreFailures.reworded(ex, ex.getMessage() + " " + String.join(" ", changes), ex);
 		}
 		advice.addAll(checkDefinitions());
-		if (this.tables.dialect() == Dialect.POSTGRESQL) {
+		// As for the listener, only PostgreSQL can identify its server.
+		if (this.tables.dialect().sql().supportsNotifications()) {
 			new SingleWriterCheck(this.sessions, this.options.commandTimeout()).run();
 		}
 		advice.addAll(this.reader.check());
