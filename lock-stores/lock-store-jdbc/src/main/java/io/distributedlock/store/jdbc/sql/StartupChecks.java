@@ -65,6 +65,10 @@ public final class StartupChecks {
 					: StoreFailures.reworded(ex, ex.getMessage() + " " + String.join(" ", changes), ex);
 		}
 		advice.addAll(checkDefinitions());
+		// As for the listener, only PostgreSQL can identify its server.
+		if (this.tables.dialect().sql().supportsNotifications()) {
+			new SingleWriterCheck(this.sessions, this.options.commandTimeout()).run();
+		}
 		advice.addAll(this.reader.check());
 		return advice;
 	}
