@@ -6,8 +6,9 @@ import io.distributedlock.spi.StoreException;
 
 /**
  * Reports an acquisition that met a server which grants nothing for a moment, so that
- * holders can restore their locks. This is neither contention nor an outage. Every caller
- * waits for the end of the pause, regardless of its wait time.
+ * holders can restore their locks, or whose vote was split and must be repeated. This is
+ * neither contention nor an outage. Every caller waits for the end of the pause,
+ * regardless of its wait time.
  */
 public final class StorePausedException extends StoreException {
 

@@ -63,7 +63,7 @@ class ArchitectureTests extends StoreArchitecture {
 	void clientsAreNeededOnlyWhereTheyAreSpokenTo() {
 		noClasses().that()
 			.haveNameNotMatching(".*\\.(Lettuce|Jedis)(Client|Transport|Subscription|Listening"
-					+ "|ClusterConnections|Credentials|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
+					+ "|ClusterCalls|ClusterConnections|Credentials|SilenceGuard|ReplicaCalls|ReplicaConnections)(\\$.*)?")
 			.and()
 			.haveNameNotMatching(
 					".*\\.(Lettuce|Jedis)(Sentinel|Resolver|ScriptCommand|CallerConnections|ReplayGuard)(\\$.*)?")

@@ -10,13 +10,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import io.distributedlock.store.redis.protocol.ScriptText;
-import io.distributedlock.store.redis.replica.ReplicaRule;
-import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,16 +63,6 @@ public final class Primaries {
 		this.replication = replication;
 		this.buckets = new AtomicReferenceArray<>(dialect.layout().buckets());
 		this.identifiable = new AtomicBoolean(true);
-	}
-
-	/**
-	 * Creates an instance that verifies nothing and waits for no replica.
-	 */
-	public static Primaries unverified(RedisTransport transport, RedisDialect dialect) {
-		Primaries primaries = new Primaries(dialect, transport.address(), "",
-				new Replication(ReplicaRule.NONE, transport, dialect, new PrimaryTracker(), null));
-		primaries.identifiable.set(false);
-		return primaries;
 	}
 
 	public RedisDialect dialect() {

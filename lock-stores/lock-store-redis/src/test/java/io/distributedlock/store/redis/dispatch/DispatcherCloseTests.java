@@ -11,7 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.TestPrimaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
 import org.junit.jupiter.api.Test;
@@ -48,7 +48,8 @@ class DispatcherCloseTests {
 		try {
 			Thread watcher;
 			try (Dispatcher dispatcher = new Dispatcher(transport,
-					Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))), heartbeat)) {
+					TestPrimaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+					heartbeat)) {
 				dispatcher.start();
 				watcher = pinging.get(30, TimeUnit.SECONDS);
 			}

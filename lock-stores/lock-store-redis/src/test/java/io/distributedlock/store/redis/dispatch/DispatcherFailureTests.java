@@ -6,7 +6,7 @@ import java.util.List;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RecordingTransport;
-import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.TestPrimaries;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -73,7 +73,7 @@ class DispatcherFailureTests {
 
 	private static Dispatcher dispatcher(RecordingTransport transport) {
 		return new Dispatcher(transport,
-				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				TestPrimaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
 				new Heartbeat(transport, LONG));
 	}
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.RecordingTransport;
-import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.TestPrimaries;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -31,7 +31,7 @@ class DispatcherTests {
 	void anOperationEndsByItsDeadlineWhileItsCallIsBeingPrepared() throws InterruptedException {
 		RecordingTransport transport = new RecordingTransport();
 		try (Dispatcher dispatcher = new Dispatcher(transport,
-				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				TestPrimaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
 				new Heartbeat(transport, Duration.ofSeconds(1)))) {
 			dispatcher.start();
 			Stub first = new Stub(null);
@@ -63,7 +63,7 @@ class DispatcherTests {
 	void splitBatchHasAnUnknownOutcomeIfItsScriptMayHaveStarted(String error, boolean unknown) {
 		RecordingTransport transport = new RecordingTransport();
 		try (Dispatcher dispatcher = new Dispatcher(transport,
-				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				TestPrimaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
 				new Heartbeat(transport, Duration.ofSeconds(1)))) {
 			Throwable rejection = new IllegalStateException(error);
 			Stub alone = new Stub(null);
@@ -83,7 +83,7 @@ class DispatcherTests {
 	void operationsThatArriveWhileTheWindowIsFullShareOneScriptCall() {
 		RecordingTransport transport = new RecordingTransport();
 		try (Dispatcher dispatcher = new Dispatcher(transport,
-				Primaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
+				TestPrimaries.unverified(transport, RedisDialect.common(new KeyLayout("lock:", false))),
 				new Heartbeat(transport, TestTimes.TIMEOUT))) {
 			List<Stub> operations = Stream.generate(() -> new Stub(null)).limit(40).toList();
 			operations.forEach(dispatcher::submit);

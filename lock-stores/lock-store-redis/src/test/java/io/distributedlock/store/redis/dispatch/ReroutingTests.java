@@ -6,6 +6,7 @@ import java.util.List;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
+import io.distributedlock.store.redis.primary.TestPrimaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
@@ -27,7 +28,7 @@ class ReroutingTests {
 
 	};
 
-	private final Primaries primaries = Primaries.unverified(this.cluster,
+	private final Primaries primaries = TestPrimaries.unverified(this.cluster,
 			RedisDialect.common(new KeyLayout("lock:", true)));
 
 	private final Rerouting rerouting = new Rerouting(this.primaries, this.cluster);

@@ -8,6 +8,7 @@ import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.TestPrimaries;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class RecordSamplerTests extends KeeperFixture {
 
-	private final Primaries cluster = Primaries.unverified(this.transport, this.primaries.dialect().onShards());
+	private final Primaries cluster = TestPrimaries.unverified(this.transport, this.primaries.dialect().onShards());
 
 	@AutoClose
 	private final Dispatcher sender = new Dispatcher(this.transport, this.cluster,

@@ -189,7 +189,7 @@ class PrimariesTests extends PrimaryFixture {
 
 	@Test
 	void unverifiedInstanceNeedsNeitherViewsNorReplicas() {
-		this.primaries = Primaries.unverified(this.transport, DIALECT);
+		this.primaries = TestPrimaries.unverified(this.transport, DIALECT);
 		assertThat(view(0, NOW)).isNull();
 		assertThat(this.primaries.demandedReplicas(0)).isZero();
 		assertThat(log()).isEmpty();
@@ -248,7 +248,7 @@ class PrimariesTests extends PrimaryFixture {
 	@Test
 	void scriptsWithoutTimeReceiveTheClockKey() {
 		RedisDialect dialect = DIALECT.with(ScriptClock.KEY);
-		this.primaries = Primaries.unverified(this.transport, dialect);
+		this.primaries = TestPrimaries.unverified(this.transport, dialect);
 		assertThat(complete(LockScript.LEASE, null).keys()).hasSize(1);
 	}
 
