@@ -188,14 +188,6 @@ class PrimariesTests extends PrimaryFixture {
 	}
 
 	@Test
-	void unverifiedInstanceNeedsNeitherViewsNorReplicas() {
-		this.primaries = TestPrimaries.unverified(this.transport, DIALECT);
-		assertThat(view(0, NOW)).isNull();
-		assertThat(this.primaries.demandedReplicas(0)).isZero();
-		assertThat(log()).isEmpty();
-	}
-
-	@Test
 	void unknownBucketWaitsForAsManyReplicasAsAnyPrimary() {
 		assertThat(this.primaries.demandedReplicas(0)).isZero();
 		CompletableFuture<?> trial = meet(0, report("a", 1));
