@@ -1,10 +1,11 @@
 -- Identifies the primary. One that has restarted or was promoted may lack the records of live holders, so it grants nothing
 -- for 1.5 s after a script first meets it. The holders restore their records in that pause (recover.lua).
--- The server key contains the id of the primary that was met last, the end of its pause, and the latest possible end.
+-- The server key contains the id of the primary that was met last, the end of its pause, and the latest possible end. Last is
+-- the mark that the primary had when it was first met, if it had one.
 -- 'known' is s if the client is starting, else r, and then "id=end of the pause," for each primary that the client knows.
 -- Returns the report for the client: '!' time, end of the pause, and the view. Then it returns the view (id, online replicas,
--- eviction policy, and in a Cluster the node), the end of the pause, and whether it has written anything. If the server cannot
--- be identified, it returns only the reply to the client.
+-- eviction policy, and in a Cluster the node), the end of the pause, whether it has written anything, and that mark with a
+-- leading comma. If the server cannot be identified, it returns only the reply to the client.
 local function meet_server(mark_key, server_key, time, known)
   local PAUSE, FIRST_PAUSE, YOUNG_SECONDS = 1500000, 500000, 30
   local info = redis.pcall('INFO')
@@ -20,7 +21,8 @@ local function meet_server(mark_key, server_key, time, known)
   local id = string.sub(run_id, 1, 12) .. string.sub(former_id, 1, 12)
 
   local stored = redis.call('GET', server_key)
-  local stored_id, ends, limit = string.match(stored or '', '^(%w+),(%d+),(%d+)$')
+  local stored_id, ends, limit, inherited = string.match(stored or '', '^(%w+),(%d+),(%d+)(,?%d*)$')
+  if stored_id ~= id then inherited = string.match(',' .. (redis.call('GET', mark_key) or ''), '^,%d+$') or '' end
   local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
   if stored_id == id then
     ends = tonumber(ends)
@@ -38,7 +40,7 @@ local function meet_server(mark_key, server_key, time, known)
   -- The clock may have been set back.
   ends, limit = math.min(ends, time + PAUSE), math.min(limit, time + PAUSE)
 
-  local state = string.format('%s,%.0f,%.0f', id, ends, limit)
+  local state = string.format('%s,%.0f,%.0f%s', id, ends, limit, inherited)
   if state ~= stored then
     -- Redis permits this write at maxmemory, and then permits SET.
     redis.call('DEL', server_key)
@@ -57,6 +59,6 @@ local function meet_server(mark_key, server_key, time, known)
   local view = id .. ',' .. replicas .. ',' .. policy
   local node = field('cluster_enabled') == '1' and redis.pcall('CLUSTER', 'MYID')
   if type(node) == 'string' then view = view .. ',' .. node end
-  return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored
+  return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored, inherited
 end
 

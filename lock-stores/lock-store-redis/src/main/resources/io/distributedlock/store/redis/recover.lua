@@ -5,7 +5,7 @@
 -- An empty argument has no key, and only requests the report. Last, what the client knows (part-server.lua).
 -- Returns lines: the report, then for each: Y held, M missing, L too late, or an error
 local instance, server_key = ARGV[2], table.remove(KEYS)
-local report, view, pause_end = meet_server(KEYS[1], server_key, now(), table.remove(ARGV))
+local report, view, pause_end, _, inherited = meet_server(KEYS[1], server_key, now(), table.remove(ARGV))
 if not view then return report end
 local id, now_text = sub(view, 1, 24), format('%.0f', now())
 -- A call that restores many records is probably followed by another one, for which the pause must not end.
@@ -40,7 +40,7 @@ local function write(record_key, holder, kind, shared, ttl)
   local last = sub(holder, 40, 55)
   if not last_token or last > last_token then last_token = last end
   if kind == 'w' then
-    call('SET', record_key, '1' .. sub(holder, 1, 55) .. instance, 'PX', ttl)
+    call('SET', record_key, '1w' .. sub(holder, 2, 55) .. instance, 'PX', ttl)
     return
   end
   if kind == 'c' then
@@ -62,8 +62,16 @@ local function write(record_key, holder, kind, shared, ttl)
   keep_record(record_key, holders, owners)
 end
 
+-- A record without a holder can be released by any instance. It was, if this server has received its acquisition and the
+-- former holder is gone too. The kind d is a detached lock.
+local function was_released(record_key, holder)
+  local former_kind = ({ d = 'w', c = 'w', p = '+' })[sub(holder, 1, 1)]
+  if not former_kind or (tonumber(sub(inherited, 2)) or 0) < tonumber(sub(holder, 24, 39)) then return false end
+  return not held_for(record_key, former_kind, sub(holder, 2, 23))
+end
+
 local function recover(record_key, holder)
-  local kind, ttl = sub(holder, 1, 1), sub(holder, 96)
+  local kind, ttl = string.gsub(sub(holder, 1, 1), 'd', 'w'), sub(holder, 96)
   local left, record, failure = held_for(record_key, kind, sub(holder, 2, 23))
   if failure then return failure end
   -- A primary that has had the record did not lose it in a restart or failover.
@@ -75,7 +83,7 @@ local function recover(record_key, holder)
     ttl = math.max(tonumber(ttl), left)
   else
     -- After the pause, another holder may have come and gone.
-    if now() >= pause_end then return 'M' end
+    if now() >= pause_end or was_released(record_key, holder) then return 'M' end
     if record and not shared and is_later(record_key, record, kind, sub(holder, 24, 39)) then return 'M' end
     restored = restored + 1
   end
@@ -95,7 +103,7 @@ end
 if last_token then raise_mark(last_token) end
 if restored >= MANY and pause_end < now() + PROLONGATION then
   local ends = format('%.0f', now() + PROLONGATION)
-  call('SET', server_key, id .. ',' .. ends .. ',' .. ends)
+  call('SET', server_key, id .. ',' .. ends .. ',' .. ends .. inherited)
   raise_mark(ends)
 end
 return table.concat(answers, '\n')

@@ -51,8 +51,9 @@ final class Rerouting {
 		return now - failures.first() <= patience;
 	}
 
+	/** A reply for a bucket whose primary is unknown may be that of another shard. */
 	void replied(int bucket) {
-		if (!this.failing.isEmpty()) {
+		if (!this.failing.isEmpty() && this.primaries.of(bucket) != null) {
 			this.failing.remove(shard(bucket));
 		}
 	}

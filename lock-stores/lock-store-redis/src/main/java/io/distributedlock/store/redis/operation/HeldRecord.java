@@ -55,6 +55,9 @@ final class HeldRecord {
 	/** The server may have replaced the record with a read lock of the same holder. */
 	volatile boolean downgrading;
 
+	/** The record is a detached lock or a kept key. */
+	volatile boolean withoutHolder;
+
 	/** The holder stops relying on the record before this time. */
 	private volatile long deadline;
 

@@ -198,7 +198,7 @@ public final class RecordKeeper {
 			this.records.unreplicated().remove(record);
 		}
 		else if (!found && !record.confirming && this.records.contains(record)) {
-			if (!this.records.unreplicated().contains(record)) {
+			if (!record.withoutHolder) {
 				this.missingInSample.incrementAndGet();
 			}
 			this.dispatcher.submit(confirmation(record));

@@ -19,6 +19,8 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 
 	private static final int DIGITS = 16;
 
+	private static final char DETACHED = 'd';
+
 	private final HeldRecord record;
 
 	private final String formerPrimary;
@@ -43,7 +45,7 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 		long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(this.record.remaining(System.nanoTime()))) + 1;
 		byte[] holder = new byte[1 + AttemptId.TEXT_LENGTH + 3 * DIGITS + this.formerPrimary.length()
 				+ Ascii.digits(millis)];
-		holder[0] = (byte) this.record.kind;
+		holder[0] = (byte) kind();
 		int at = Ascii.put(holder, 1, this.record.attempt);
 		Ascii.pad(holder, at, this.record.firstToken, DIGITS);
 		Ascii.pad(holder, at + DIGITS, this.record.lastToken, DIGITS);
@@ -51,6 +53,11 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 		Ascii.pad(holder, at, context().clock(bucket()).at(deadline()), DIGITS);
 		Ascii.put(holder, at + DIGITS, millis);
 		arguments.add(holder);
+	}
+
+	private char kind() {
+		boolean detached = this.record.kind == HeldRecord.EXCLUSIVE && this.record.withoutHolder;
+		return detached ? DETACHED : this.record.kind;
 	}
 
 	@Override

@@ -209,6 +209,7 @@ public final class StoreContext {
 	 */
 	void keepIfUnreplicated(HeldRecord record) {
 		if (this.keepsRecords && mayRestore(record) && mayBeUnreplicated(record)) {
+			record.withoutHolder = true;
 			this.records.unreplicated().add(record);
 		}
 	}

@@ -131,7 +131,7 @@ public final class Replication {
 		}
 		return StoreFailures.outcomeUnknownRetryable("The Redis primary has lost replicas, and no majority of the"
 				+ " Sentinels in spring.data.redis.sentinel.nodes confirms it, so another server may have replaced it."
-				+ " Restore the connection to the Sentinels or the replicas. Remove Sentinels that no longer exist from"
+				+ " Restore the connection to the Sentinels or the replicas. List exactly the existing Sentinels in"
 				+ " that property, and run SENTINEL RESET on each Sentinel if a replica was removed. [server "
 				+ this.transport.address() + "]", null);
 	}

@@ -80,7 +80,7 @@ final class RedlockConnections {
 		}
 		for (RedlockNode node : this.nodes.all()) {
 			if (node.needsConnection()) {
-				logger.warn("A Redlock server cannot be reached. The connection is retried in the background,"
+				logger.warn("A Redlock server cannot be used. The connection is retried in the background,"
 						+ " and locks use the other servers. {}", node.trouble());
 			}
 		}

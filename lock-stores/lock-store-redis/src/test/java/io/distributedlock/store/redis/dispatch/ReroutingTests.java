@@ -66,6 +66,14 @@ class ReroutingTests {
 	}
 
 	@Test
+	void repliesForOtherUnknownBucketsDoNotHideAFailingShard() {
+		assertThat(repeatsAt(0)).isTrue();
+		assertThat(repeatsAt(SECOND)).isTrue();
+		this.rerouting.replied(1);
+		assertThat(repeatsAt(SECOND + 1)).isFalse();
+	}
+
+	@Test
 	void failureAfterAPeriodWithoutCallsIsRepeated() {
 		assertThat(repeatsAt(0)).isTrue();
 		assertThat(repeatsAt(2 * SECOND)).isTrue();

@@ -291,6 +291,26 @@ class RecoveryScriptTests {
 		assertThat(check(held, this.holder)).isEqualTo("M");
 	}
 
+	@ParameterizedTest
+	@ValueSource(chars = { 'd', 'c', 'p' })
+	void recordWithoutAHolderIsRestoredOnlyIfTheServerHasMissedIt(char kind) {
+		pauseWithMark(TOKEN);
+		visit("r");
+		assertThat(recover(kind, FORMER, FUTURE)).as("released").endsWith("\nM");
+		assertThat(recover('w', FORMER, FUTURE)).as("a held lock").endsWith("\nY");
+		pauseWithMark(TOKEN - 1);
+		assertThat(recover(kind, FORMER, FUTURE)).as("missed").endsWith("\nY");
+		assertThat(check((kind == 'd') ? 'w' : kind, this.holder)).isEqualTo("Y");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "cw", "p+" })
+	void keptRecordIsRestoredIfTheServerHasMissedOnlyItsRelease(String kinds) {
+		pauseWithMark(TOKEN);
+		store(kinds.charAt(1), this.holder, TOKEN, TTL);
+		assertThat(recover(kinds.charAt(0), FORMER, FUTURE)).endsWith("\nY");
+	}
+
 	@Test
 	void keptKeyIsRestoredAsAReleaseWritesIt() {
 		pause();
@@ -445,6 +465,12 @@ class RecoveryScriptTests {
 		keys.add(SERVER);
 		arguments.add("r");
 		return eval(redis, LockScript.RECOVER, false, keys, arguments.toArray(String[]::new));
+	}
+
+	private static void pauseWithMark(long mark) {
+		redis.command("FLUSHALL");
+		redis.command("SET", MARK, String.valueOf(mark));
+		visit("r");
 	}
 
 	private static void pause() {

@@ -54,6 +54,19 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 	}
 
 	@Test
+	void restorationDistinguishesADetachedLockFromAHeldOne() {
+		detach("detached");
+		keep(hold("kept"));
+		List<HeldRecord> sent = new ArrayList<>(List.of(hold("held")));
+		sent.addAll(this.records.unreplicated().all());
+		for (HeldRecord record : sent) {
+			this.dispatcher.sendAlone(new RecoverOperation(this.context, record, this.now));
+		}
+		assertThat(sent).map((record) -> this.transport.take().arguments().get(2).charAt(0))
+			.containsExactly('w', 'd', 'c');
+	}
+
+	@Test
 	void keptRecordHasTheKindAndTheTokensOfItsLock() {
 		keep(hold("kept"));
 		keep(hold("permit", HeldRecord.PERMIT, System.nanoTime(), TTL));
