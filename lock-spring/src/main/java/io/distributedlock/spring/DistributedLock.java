@@ -25,8 +25,8 @@ import org.springframework.core.annotation.AliasFor;
  * On a class, it applies to the unannotated public methods that the class and its
  * subclasses declare. It also works on interfaces, on abstract methods, and as a
  * meta-annotation whose attributes are set with {@link AliasFor @AliasFor}. Calls from
- * within the same object bypass the proxy and are not locked; the startup audit reports
- * them.
+ * within the same object would bypass the proxy, so startup fails if such a call
+ * definitely lacks the lock.
  * <p>
  * A method with several annotations acquires all of their locks together, in the same
  * global order as {@link #lockAll}, and waits for the shortest of their wait times,

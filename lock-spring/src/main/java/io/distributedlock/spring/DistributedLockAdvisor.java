@@ -79,8 +79,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
 		this.source = new LockOperationSource(
 				new LockOperationParser(settingsOnce, placeholders, () -> this.beanFactory));
-		this.pointcut = new DistributedLockPointcut(this.source,
-				(name, type) -> PrimaryAnnotations.preserveClass(name, type, this.beanFactory));
+		this.pointcut = new DistributedLockPointcut(this.source);
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
@@ -108,7 +107,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 	 */
 	public List<DeclaredLock> check(ConfigurableListableBeanFactory beanFactory) {
 		new LockedBeans(beanFactory).audit(this, false, (lock) -> {
-		});
+		}, (lock) -> List.of());
 		return declaredLocks();
 	}
 

@@ -4,7 +4,6 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.expression.LockExpressionRoot;
@@ -23,7 +22,6 @@ import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Tells native images what annotations reach by reflection: fallback methods, and the
@@ -58,18 +56,16 @@ final class DistributedLockAotProcessor implements BeanRegistrationAotProcessor 
 			ExpressionHints expressions = new ExpressionHints(context.getRuntimeHints(),
 					registeredBean.getBeanFactory());
 			for (Method method : LockAnnotations.methods(type)) {
-				Stream
-					.concat(Stream.of(PrimaryAnnotations.find(method)).filter(MergedAnnotation::isPresent),
-							LockAnnotations.find(method, type).stream().map(LockAnnotations.Placement::annotation))
+				LockAnnotations.find(method, method, type)
+					.stream()
+					.map(LockAnnotations.Placement::annotation)
 					.map(MergedAnnotation::synthesize)
 					.forEach(
 							(lock) -> expressions.register(method, type, lock.key(), lock.lockAll(), lock.condition()));
 			}
 			LockAnnotations.methods(type)
 				.stream()
-				.filter((method) -> !ReflectionUtils.isObjectMethod(method))
-				.filter((method) -> PrimaryAnnotations.find(method).isPresent()
-						|| !LockAnnotations.find(method, type).isEmpty())
+				.filter((method) -> !LockAnnotations.find(method, method, type).isEmpty())
 				.flatMap((method) -> Arrays.stream(method.getParameterTypes()))
 				.filter((parameter) -> !BeanUtils.isSimpleProperty(parameter)
 						&& !parameter.getName().equals(CONTINUATION))

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.BaseStream;
 
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
@@ -17,6 +18,7 @@ import io.distributedlock.spring.held.LossInterrupter;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
+import io.distributedlock.spring.method.ReturnedStreams;
 import io.distributedlock.spring.method.SkippedCalls;
 import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.CallScope;
@@ -160,7 +162,7 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 					+ " is Object. Declare the actual return type: CompletableFuture,"
 					+ " CompletionStage, Mono, Flux or a synchronous result type.");
 		}
-		return returned;
+		return (returned instanceof BaseStream<?, ?> lazy) ? ReturnedStreams.collect(operation, lazy) : returned;
 	}
 
 }

@@ -1,12 +1,10 @@
 package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
-import java.util.function.BiConsumer;
 
 import io.distributedlock.spring.LockOperationSource.LockedClass;
 import io.distributedlock.spring.method.LockOperation;
 
-import org.springframework.aop.framework.autoproxy.ProxyCreationContext;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 
 /**
@@ -18,17 +16,9 @@ final class DistributedLockPointcut extends StaticMethodMatcherPointcut {
 
 	private volatile boolean deferErrors;
 
-	DistributedLockPointcut(LockOperationSource source, BiConsumer<String, Class<?>> onProxy) {
+	DistributedLockPointcut(LockOperationSource source) {
 		this.source = source;
-		setClassFilter((type) -> {
-			// Read first, because parsing can create other beans, which resets the name.
-			String beanName = ProxyCreationContext.getCurrentProxiedBeanName();
-			boolean matches = needsProxy(type);
-			if (matches && beanName != null) {
-				onProxy.accept(beanName, type);
-			}
-			return matches;
-		});
+		setClassFilter(this::needsProxy);
 	}
 
 	/**

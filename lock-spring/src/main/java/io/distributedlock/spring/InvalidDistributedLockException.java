@@ -9,12 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link DistributedLock @DistributedLock} that cannot work as it is written. Thrown
- * when the application starts.
- * <p>
- * For compatibility, an invalid annotation causes only a warning if it is the second one
- * on its method, if it is reached only through a super-interface or the interface of a
- * subclass, or if its class is under {@code org.springframework}. The method then runs
- * without that lock. If the problem concerns the store, its calls fail instead.
+ * when the application starts, or when a bean is created later.
  */
 public class InvalidDistributedLockException extends IllegalStateException {
 
@@ -58,7 +53,8 @@ public class InvalidDistributedLockException extends IllegalStateException {
 			return new InvalidDistributedLockException(first.location(), first.problem(), first.action(),
 					first.cause());
 		}
-		String problems = "the startup audit found the following." + Finding.list(findings, Finding::problem);
+		String problems = "the startup audit found the following."
+				+ Finding.list(findings, (finding) -> (finding.fatal() ? "" : "(warning) ") + finding.problem());
 		String actions = "Apply these remedies." + Finding.list(findings, Finding::action);
 		if (findings.stream().noneMatch(Finding::fatal)) {
 			actions += "%nTo start anyway, set distributed-lock.audit.fail-on-warning=false.".formatted();
@@ -67,8 +63,8 @@ public class InvalidDistributedLockException extends IllegalStateException {
 				actions, null);
 	}
 
-	Finding toFinding(boolean fatal) {
-		return new Finding(this.location, this.problem, this.action, fatal, (getCause() != null) ? getCause() : this);
+	Finding toFinding() {
+		return new Finding(this.location, this.problem, this.action, true, (getCause() != null) ? getCause() : this);
 	}
 
 	/**

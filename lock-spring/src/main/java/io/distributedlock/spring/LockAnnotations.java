@@ -6,6 +6,8 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ReflectionUtils;
@@ -30,7 +33,8 @@ import org.springframework.util.ReflectionUtils;
  * <p>
  * The annotations of a method are those on all of its declarations or, if there are none,
  * those on the types that declare it and on their supertypes. An annotation in a subtype
- * replaces those in its supertypes. Annotations in unrelated types all apply.
+ * replaces those in its supertypes. Annotations in unrelated types all apply. So does the
+ * annotation that Spring's lookup finds, as it would find {@code @Transactional}.
  */
 final class LockAnnotations {
 
@@ -96,11 +100,45 @@ final class LockAnnotations {
 	}
 
 	/**
-	 * Finds the annotations that apply to a method.
-	 * @param method the most specific method
+	 * Finds the distinct annotations that apply to a call.
+	 * @param called the method that the caller invokes, perhaps that of an interface
+	 * @param specific the method that implements it
 	 * @param type the class of the object on which the method is called
 	 */
-	static List<Placement> find(Method method, Class<?> type) {
+	static Collection<Placement> find(Method called, Method specific, Class<?> type) {
+		if (ReflectionUtils.isObjectMethod(called)
+				|| (called.isSynthetic() && Modifier.isStatic(called.getModifiers()))) {
+			return List.of();
+		}
+		List<Placement> all = new ArrayList<>(nearest(specific, called));
+		// The methods of a JDK proxy class have no generic signature.
+		all.addAll(inHierarchy(Proxy.isProxyClass(type) ? called : specific, type));
+		if (all.isEmpty() && !called.equals(specific)) {
+			all.addAll(nearest(called, called));
+		}
+		Map<DistributedLock, Placement> distinct = new LinkedHashMap<>();
+		all.forEach((placement) -> distinct.putIfAbsent(placement.annotation().synthesize(), placement));
+		return distinct.values();
+	}
+
+	/**
+	 * Returns the annotations of the first method or type that Spring's lookup finds.
+	 */
+	private static List<Placement> nearest(Method method, Method declaration) {
+		MergedAnnotation<DistributedLock> found = search(method);
+		if (!found.isPresent() && isCoveredByTypeAnnotation(method)) {
+			found = search(method.getDeclaringClass());
+		}
+		return (found.isPresent() && found.getSource() instanceof AnnotatedElement element)
+				? Stream.concat(Stream.of(new Placement(found, declaration)), on(element, declaration)).toList()
+				: List.of();
+	}
+
+	private static MergedAnnotation<DistributedLock> search(AnnotatedElement element) {
+		return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DistributedLock.class);
+	}
+
+	private static List<Placement> inHierarchy(Method method, Class<?> type) {
 		List<AnnotatedElement> elements = elements(type);
 		List<Placement> found = new ArrayList<>();
 		for (AnnotatedElement element : elements) {
@@ -120,7 +158,7 @@ final class LockAnnotations {
 		return found.stream().filter((placement) -> found.stream().noneMatch(placement::isReplacedBy)).toList();
 	}
 
-	static boolean isCoveredByTypeAnnotation(Method method) {
+	private static boolean isCoveredByTypeAnnotation(Method method) {
 		return Modifier.isPublic(method.getModifiers()) && !Modifier.isStatic(method.getModifiers())
 				&& ClassUtils.isUserLevelMethod(method);
 	}
@@ -141,7 +179,7 @@ final class LockAnnotations {
 			.orElse(null);
 	}
 
-	static Stream<Placement> on(AnnotatedElement element, Method declaration) {
+	private static Stream<Placement> on(AnnotatedElement element, Method declaration) {
 		return MergedAnnotations.from(element)
 			.stream(DistributedLock.class)
 			.map((annotation) -> new Placement(annotation, declaration));

@@ -50,13 +50,6 @@ final class LockOperationParser {
 
 	private static final Logger logger = LoggerFactory.getLogger(LockOperationParser.class);
 
-	private static final Set<String> OBSERVERS = Set.of("io.grpc.stub.StreamObserver", "io.grpc.ServerCall$Listener",
-			"org.apache.dubbo.common.stream.StreamObserver", "org.reactivestreams.Subscriber",
-			"java.util.concurrent.Flow$Subscriber", "io.reactivex.rxjava3.core.Observer");
-
-	private static final List<String> LOADERS = List.of("org.dataloader.DataLoader",
-			"org.dataloader.DataLoaderRegistry", "graphql.schema.DataFetchingEnvironment");
-
 	private static final Pattern BARE_NUMBER = Pattern.compile("[+-]?0*[1-9]\\d*");
 
 	private final Supplier<AspectSettings> settings;
@@ -70,8 +63,6 @@ final class LockOperationParser {
 	private final Set<String> checkedForCallbacks = ConcurrentHashMap.newKeySet();
 
 	private final Map<String, Class<?>> defaultNames = new ConcurrentHashMap<>();
-
-	private final Map<String, Class<?>> enforcedDefaultNames = new ConcurrentHashMap<>();
 
 	LockOperationParser(Supplier<AspectSettings> settings, StringValueResolver placeholders,
 			Supplier<@Nullable BeanFactory> beans) {
@@ -104,20 +95,16 @@ final class LockOperationParser {
 
 	/**
 	 * Reserves the default name of a lock for its class.
-	 * @param enforced whether a conflict fails startup, which only another enforced lock
-	 * may cause
 	 * @throws InvalidDistributedLockException if another class has the same default name
 	 */
-	void claimDefaultName(LockOperation operation, Placement placement, Method method, Class<?> targetClass,
-			boolean enforced) {
+	void claimDefaultName(LockOperation operation, Placement placement, Method method, Class<?> targetClass) {
 		Class<?> namingClass = namingClass(placement.annotation(), placement.declaration(), targetClass);
 		String name = operation.name();
 		if (!text(placement.annotation(), "name").isEmpty()
 				|| !name.equals(namingClass.getSimpleName() + "." + method.getName())) {
 			return;
 		}
-		Class<?> first = this.defaultNames.putIfAbsent(name, namingClass);
-		Class<?> other = enforced ? this.enforcedDefaultNames.putIfAbsent(name, namingClass) : first;
+		Class<?> other = this.defaultNames.putIfAbsent(name, namingClass);
 		if (other != null && other != namingClass) {
 			throw new InvalidDistributedLockException(method, targetClass,
 					"the default lock name '" + Printable.of(name) + "' is also used by a method of " + other.getName()
@@ -140,7 +127,6 @@ final class LockOperationParser {
 						variables(annotation, method, declared), this.keyBeans, this.placeholders));
 		warnOfAmounts(method, targetClass, Stream.concat(key.parts().stream(), key.lockAll().stream()).toList());
 		if (this.checkedForCallbacks.add(LockOperation.describe(method, targetClass))) {
-			warnOfCallbacks(method, targetClass, style, Printable.of(key.name()));
 			warnOfQuotes(annotation.getString("name"), key.name(), LockOperation.describe(method, targetClass));
 		}
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
@@ -166,24 +152,6 @@ final class LockOperationParser {
 								+ " locks. Use a value that is identical for all callers, such as the amount"
 								+ " in cents as a long, or amount.stripTrailingZeros().toPlainString().",
 						LockOperation.describe(method, targetClass), key);
-			}
-		}
-	}
-
-	// These are not findings, which could fail the startup of an existing application.
-	private static void warnOfCallbacks(Method method, Class<?> targetClass, MethodStyle style, String name) {
-		String location = LockOperation.describe(method, targetClass);
-		ReturnTypes.findInResult(OBSERVERS, method, targetClass)
-			.ifPresent((type) -> logger.warn("{} returns a {}, which receives its messages after the lock '{}' has been"
-					+ " released. Move @DistributedLock and the processing to a method of another bean. Call that method"
-					+ " for each message, or once with all messages.", location, type.getSimpleName(), name));
-		for (Class<?> type : method.getParameterTypes()) {
-			if (style != MethodStyle.BLOCKING
-					&& LOADERS.stream().anyMatch((loader) -> ReturnTypes.isSubtype(type, loader))) {
-				logger.warn("{} is asynchronous and has a {} parameter. GraphQL dispatches each DataLoader before the"
-						+ " method starts, so a load can hang and hold the lock '{}' until maxHold. Move @DistributedLock"
-						+ " and the code that needs it to a synchronous method of another bean, and load outside that method.",
-						location, type.getSimpleName(), name);
 			}
 		}
 	}

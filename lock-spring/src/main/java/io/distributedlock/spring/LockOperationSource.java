@@ -1,18 +1,14 @@
 package io.distributedlock.spring;
 
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 import io.distributedlock.spring.LockAnnotations.Placement;
@@ -22,9 +18,7 @@ import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.support.AopUtils;
-import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds the {@link LockOperation} of a method. All methods of a class are validated when
@@ -33,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
  */
 final class LockOperationSource {
 
-	private static final LockedClass NOT_ANNOTATED = new LockedClass(List.of(), List.of(), Set.of());
+	private static final LockedClass NOT_ANNOTATED = new LockedClass(List.of(), List.of());
 
 	private final LockOperationParser parser;
 
@@ -64,27 +58,20 @@ final class LockOperationSource {
 		Call call = new Call(method, targetClass, objectClass);
 		Optional<LockOperation> operation = this.operations.get(call);
 		if (operation == null) {
-			LockedClass locked = inspect(objectClass);
+			inspect(objectClass);
 			operation = this.operations.get(call);
 			if (operation == null) {
-				operation = parse(call, locked);
+				operation = parse(call);
 				this.operations.put(call, operation);
 			}
 		}
 		return operation.orElse(null);
 	}
 
-	private Optional<LockOperation> parse(Call call, LockedClass locked) {
+	private Optional<LockOperation> parse(Call call) {
 		Method specific = AopUtils.getMostSpecificMethod(call.method(), call.targetClass());
-		Method ofObject = AopUtils.getMostSpecificMethod(call.method(), call.objectClass());
-		MergedAnnotation<DistributedLock> primary = PrimaryAnnotations.find(specific);
-		if (!primary.isPresent() && locked.hasEnforcedLocks()) {
-			primary = PrimaryAnnotations.find(call.method());
-		}
-		// The methods of a JDK proxy class have no generic signature.
-		Method method = Proxy.isProxyClass(call.objectClass()) ? call.method() : specific;
-		return combine(placements(method, primary, call.method(), ClassUtils.getUserClass(call.objectClass())).stream()
-			.filter((placement) -> !locked.ignored().contains(new Use(ofObject, placement.annotation().synthesize())))
+		return combine(LockAnnotations.find(call.method(), specific, ClassUtils.getUserClass(call.objectClass()))
+			.stream()
 			.map((placement) -> this.parser.parse(placement, specific, ClassUtils.getUserClass(call.targetClass())))
 			.toList());
 	}
@@ -94,30 +81,10 @@ final class LockOperationSource {
 	}
 
 	/**
-	 * Returns the distinct annotations of a method, the primary one first.
-	 */
-	private static Collection<Placement> placements(Method method, MergedAnnotation<DistributedLock> primary,
-			Method called, Class<?> type) {
-		if (ReflectionUtils.isObjectMethod(called)
-				|| (called.isSynthetic() && Modifier.isStatic(called.getModifiers()))) {
-			return List.of();
-		}
-		List<Placement> all = new ArrayList<>();
-		if (primary.isPresent() && primary.getSource() instanceof AnnotatedElement element) {
-			all.add(new Placement(primary, called));
-			LockAnnotations.on(element, called).forEach(all::add);
-		}
-		all.addAll(LockAnnotations.find(method, type));
-		Map<DistributedLock, Placement> found = new LinkedHashMap<>();
-		all.forEach((placement) -> found.putIfAbsent(placement.annotation().synthesize(), placement));
-		return found.values();
-	}
-
-	/**
 	 * Finds the locks of a class.
 	 * @param type class of a bean
 	 * @return the locks, empty if nothing is to be locked
-	 * @throws InvalidDistributedLockException if an annotation has a fatal problem
+	 * @throws InvalidDistributedLockException if an annotation is invalid
 	 */
 	List<MethodLock> findAll(Class<?> type) {
 		LockedClass locked = inspect(type);
@@ -137,56 +104,43 @@ final class LockOperationSource {
 		}
 		LockedClass locked = this.classes.get(userClass);
 		if (locked == null) {
-			locked = validate(userClass);
-			this.classes.put(userClass, locked);
+			// Not computed inside the map, because parsing can create other beans.
+			LockedClass validated = validate(userClass);
+			locked = this.classes.computeIfAbsent(userClass, (same) -> validated);
 		}
 		return locked;
 	}
 
 	private LockedClass validate(Class<?> type) {
-		LockedClass locked = new LockedClass(new ArrayList<>(), new ArrayList<>(), new HashSet<>());
-		Set<Method> enforced = PrimaryAnnotations.enforcedMethods(type);
+		LockedClass locked = new LockedClass(new ArrayList<>(), new ArrayList<>());
 		LockAnnotations.methods(type)
 			.stream()
 			.map((method) -> AopUtils.getMostSpecificMethod(method, type))
 			.distinct()
-			.forEach((method) -> validate(method, type, enforced.contains(method), locked));
-		if (!canBeProxied(type) && !locked.hasEnforcedLocks()) {
-			// The attempt to create a proxy could fail startup.
-			locked.locks()
-				.forEach((lock) -> locked.findings()
-					.add(Finding.warning(lock.operation().location(),
-							"the class cannot be subclassed for a proxy, so calls are not locked.",
-							"Make the class non-final and give it a constructor that is not private.")));
-			locked.locks().clear();
-		}
+			.forEach((method) -> validate(method, type, locked));
 		return locked;
 	}
 
-	private void validate(Method method, Class<?> type, boolean primaryEnforced, LockedClass locked) {
+	private void validate(Method method, Class<?> type, LockedClass locked) {
 		List<LockOperation> parts = new ArrayList<>();
-		MergedAnnotation<DistributedLock> primary = PrimaryAnnotations.find(method);
-		for (Placement placement : placements(method, primary, method, type)) {
-			boolean enforced = primaryEnforced && placement.annotation() == primary;
+		Collection<Placement> placements = LockAnnotations.find(method, method, type);
+		for (Placement placement : placements) {
 			try {
 				LockOperation part = this.parser.parse(placement, method, type);
-				this.parser.claimDefaultName(part, placement, method, type, enforced);
+				this.parser.claimDefaultName(part, placement, method, type);
 				this.ignoredAttributes.check(placement.annotation());
 				parts.add(part);
 				locked.locks()
-					.add(new MethodLock(part, placement.isOnMethod(), enforced,
-							this.parser.hasWaitTime(placement, part.name())));
+					.add(new MethodLock(part, placement.isOnMethod(), this.parser.hasWaitTime(placement, part.name())));
 			}
 			catch (InvalidDistributedLockException ex) {
-				locked.findings().add(ex.toFinding(enforced));
-				if (enforced) {
-					// Not cached, so that a call fails as well.
-					return;
-				}
-				locked.ignored().add(new Use(method, placement.annotation().synthesize()));
+				locked.findings().add(ex.toFinding());
 			}
 		}
-		this.operations.putIfAbsent(new Call(method, type, type), combine(parts));
+		// An invalid method is not cached, so that a call fails as well.
+		if (parts.size() == placements.size()) {
+			this.operations.putIfAbsent(new Call(method, type, type), combine(parts));
+		}
 	}
 
 	/**
@@ -212,22 +166,13 @@ final class LockOperationSource {
 	 *
 	 * @param locks one entry for each valid annotation of each method
 	 * @param findings the problems of the invalid annotations
-	 * @param ignored the invalid annotations that are reported as warnings and have no
-	 * effect
 	 */
-	record LockedClass(List<MethodLock> locks, List<Finding> findings, Set<Use> ignored) {
-
-		boolean hasEnforcedLocks() {
-			return this.locks.stream().anyMatch(MethodLock::enforced);
-		}
+	record LockedClass(List<MethodLock> locks, List<Finding> findings) {
 
 		boolean hasErrors() {
 			return this.findings.stream().anyMatch(Finding::fatal);
 		}
 
-	}
-
-	record Use(Method method, DistributedLock annotation) {
 	}
 
 	private record Call(Method method, Class<?> targetClass, Class<?> objectClass) {

@@ -3,6 +3,8 @@ package io.distributedlock.spring;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
@@ -10,16 +12,17 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.LockOperationSource.LockedClass;
 import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
+import io.distributedlock.spring.audit.LifecycleMethods;
 import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.audit.ScheduledJobs;
-import io.distributedlock.spring.audit.WaitTimes;
-import io.distributedlock.spring.method.OuterAdvice;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +44,8 @@ import org.springframework.util.ClassUtils;
  * <p>
  * The audit never creates a bean. A bean that does not exist at startup is checked by its
  * declared type, and again when its first instance is created. This post-processor has no
- * order, so it sees that instance with its proxy.
+ * order, so it sees that instance with its proxy. A finding that would have failed
+ * startup then fails every attempt to create the bean.
  */
 public final class LockedBeans implements SmartInstantiationAwareBeanPostProcessor {
 
@@ -51,15 +55,22 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	private final BeanChecks checks = new BeanChecks();
 
+	// During startup, the queued beans. Afterwards, the beans that have passed.
 	private final Set<Identity> seen = ConcurrentHashMap.newKeySet();
 
 	private final Queue<Candidate> unchecked = new ConcurrentLinkedQueue<>();
 
 	private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
 
-	// Set after the audit at startup. A thread adds its bean before it reads this field,
-	// and the audit sets the field before it empties the queue, so no bean is left over.
+	// Guarded by itself, so that of two classes whose keys conflict, only one is added.
+	private final Set<LockedClass> accepted = Collections.newSetFromMap(new IdentityHashMap<>());
+
 	private volatile @Nullable DistributedLockAdvisor advisor;
+
+	// Set after the audit at startup. A thread queues its bean before it reads this field
+	// again, and the audit sets the field before it empties the queue, so no bean is left
+	// over.
+	private volatile @Nullable Rules rules;
 
 	/**
 	 * Creates an audit.
@@ -77,7 +88,28 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	 */
 	public DistributedLockAdvisor collectErrorsOf(DistributedLockAdvisor advisor) {
 		advisor.setDeferErrors(true);
+		this.advisor = advisor;
 		return advisor;
+	}
+
+	/**
+	 * Rejects a bean before a lifecycle callback could run a method without its lock.
+	 */
+	@Override
+	public Object postProcessBeforeInitialization(Object bean, String beanName) {
+		DistributedLockAdvisor advisor = this.advisor;
+		Candidate candidate = (advisor != null) ? unwrap(beanName, bean) : null;
+		if (advisor != null && candidate != null && !this.seen.contains(identity(candidate))) {
+			Candidate declared = new Candidate(beanName, candidate.type(), null, false);
+			Set<Finding> findings = new LinkedHashSet<>();
+			unlessUnloadable(declared, () -> {
+				if (LifecycleMethods.hasCallbacks(declared.type(), definition(declared))) {
+					checkBean(declared, advisor, findings);
+				}
+			});
+			failIfNecessary(findings, false);
+		}
+		return bean;
 	}
 
 	@Override
@@ -87,20 +119,30 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
-		if (enqueue(beanName, bean)) {
-			checkLateBeans();
+		Candidate candidate = unwrap(beanName, bean);
+		if (candidate == null || this.seen.contains(identity(candidate))) {
+			return bean;
+		}
+		Rules rules = this.rules;
+		if (rules != null) {
+			checkLateBean(candidate, rules);
+		}
+		else {
+			enqueue(candidate);
+			checkLeftOverBeans();
 		}
 		return bean;
 	}
 
-	private boolean enqueue(String beanName, Object bean) {
-		// A scoped proxy delegates to the beans of its scope, and those are locked.
-		Candidate candidate = (bean instanceof ScopedObject) ? null : unwrap(beanName, bean);
-		// Inner beans get a new name for each instance.
-		return candidate != null
-				&& this.seen
-					.add(new Identity(this.beanFactory.containsLocalBean(beanName) ? beanName : "", candidate.type()))
-				&& this.unchecked.add(candidate);
+	private void enqueue(@Nullable Candidate candidate) {
+		if (candidate != null && this.seen.add(identity(candidate))) {
+			this.unchecked.add(candidate);
+		}
+	}
+
+	// Inner beans get a new name for each instance.
+	private Identity identity(Candidate bean) {
+		return new Identity(this.beanFactory.containsLocalBean(bean.name()) ? bean.name() : "", bean.type());
 	}
 
 	/**
@@ -108,6 +150,10 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	 * it.
 	 */
 	private static @Nullable Candidate unwrap(String beanName, Object bean) {
+		// A scoped proxy delegates to the beans of its scope, and those are locked.
+		if (bean instanceof ScopedObject) {
+			return null;
+		}
 		Candidate found = null;
 		for (Object layer = bean; layer != null; layer = AopProxyUtils.getSingletonTarget(layer)) {
 			if (layer instanceof Advised advised && !TestDoubles.isMock(layer)
@@ -128,26 +174,24 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	 * @param failOnWarning whether warnings fail startup
 	 * @param lockCheck an additional check of each lock, which reports a problem by
 	 * throwing {@link InvalidDistributedLockException}
+	 * @param lockWarnings finds additional warnings about a lock
 	 * @throws InvalidDistributedLockException if startup must fail
 	 */
-	public void audit(DistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck) {
+	public void audit(DistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck,
+			Function<DeclaredLock, List<Finding>> lockWarnings) {
+		Rules rules = new Rules(advisor, failOnWarning, lockCheck, lockWarnings);
+		this.advisor = advisor;
 		Set<Finding> findings = new LinkedHashSet<>();
 		for (String beanName : this.beanFactory.getBeanNamesForType(Object.class, true, false)) {
 			enqueueByName(beanName);
 		}
-		checkQueue(advisor, findings);
-		for (LockedClass locked : advisor.source().all()) {
-			findings.addAll(locked.findings());
-			locked.locks().forEach((lock) -> check(lock, lockCheck, findings));
+		for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
+			checkBean(bean, advisor, findings);
 		}
-		checkKeys(advisor, findings);
 		advisor.setDeferErrors(false);
-		if (findings.stream().anyMatch((finding) -> finding.fatal() || failOnWarning)) {
-			throw InvalidDistributedLockException.of(findings);
-		}
-		warn(findings);
-		this.advisor = advisor;
-		checkLateBeans();
+		accept(advisor.source().all(), rules, findings);
+		this.rules = rules;
+		checkLeftOverBeans();
 	}
 
 	private void enqueueByName(String beanName) {
@@ -162,7 +206,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		}
 		else {
 			// It may have been created before this post-processor was registered.
-			enqueue(beanName, singleton);
+			enqueue(unwrap(beanName, singleton));
 		}
 	}
 
@@ -178,75 +222,117 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		}
 	}
 
-	private static void check(MethodLock lock, Consumer<DeclaredLock> lockCheck, Set<Finding> findings) {
+	private void checkLeftOverBeans() {
+		Rules rules = this.rules;
+		if (rules != null) {
+			for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
+				this.seen.remove(identity(bean));
+				checkLateBean(bean, rules);
+			}
+		}
+	}
+
+	private void checkLateBean(Candidate bean, Rules rules) {
+		Set<Finding> findings = new LinkedHashSet<>();
+		checkBean(bean, rules.advisor(), findings);
+		unlessUnloadable(bean, () -> accept(List.of(rules.advisor().source().inspect(bean.type())), rules, findings));
+		this.seen.add(identity(bean));
+	}
+
+	/**
+	 * Checks the locks of classes, also against those of the accepted classes, and
+	 * reports all findings. A rejected class is not remembered, so it cannot fail other
+	 * beans.
+	 */
+	private void accept(List<LockedClass> classes, Rules rules, Set<Finding> findings) {
+		for (LockedClass locked : classes) {
+			findings.addAll(locked.findings());
+			locked.locks().forEach((lock) -> check(lock, rules, findings));
+		}
+		synchronized (this.accepted) {
+			List<LockedClass> added = classes.stream().filter((locked) -> !this.accepted.contains(locked)).toList();
+			if (!added.isEmpty()) {
+				findings.addAll(KeyChecks.check(Stream.concat(this.accepted.stream(), added.stream())
+					.flatMap((locked) -> locked.locks().stream())
+					.toList()));
+			}
+			failIfNecessary(findings, rules.failOnWarning());
+			this.accepted.addAll(added);
+		}
+		warn(findings);
+	}
+
+	private static void check(MethodLock lock, Rules rules, Set<Finding> findings) {
+		DeclaredLock declared = DistributedLockAdvisor.declaredLock(lock);
 		try {
-			lockCheck.accept(DistributedLockAdvisor.declaredLock(lock));
+			rules.lockCheck().accept(declared);
+			findings.addAll(rules.lockWarnings().apply(declared));
 		}
 		catch (InvalidDistributedLockException ex) {
-			findings.add(ex.toFinding(lock.enforced()));
+			findings.add(ex.toFinding());
 		}
 	}
 
-	private static void checkKeys(DistributedLockAdvisor advisor, Set<Finding> findings) {
-		findings
-			.addAll(KeyChecks.check(advisor.source().all().stream().flatMap((type) -> type.locks().stream()).toList()));
-	}
-
-	private void checkLateBeans() {
-		DistributedLockAdvisor advisor = this.advisor;
-		if (advisor != null) {
-			Set<Finding> findings = new LinkedHashSet<>();
-			checkQueue(advisor, findings);
-			checkKeys(advisor, findings);
-			warn(findings);
+	private static void failIfNecessary(Set<Finding> findings, boolean failOnWarning) {
+		if (findings.stream().anyMatch((finding) -> finding.fatal() || failOnWarning)) {
+			throw InvalidDistributedLockException.of(findings);
 		}
 	}
 
-	private void checkQueue(DistributedLockAdvisor advisor, Set<Finding> findings) {
-		for (Candidate bean = this.unchecked.poll(); bean != null; bean = this.unchecked.poll()) {
-			try {
-				LockedClass locked = advisor.source().inspect(bean.type());
-				findings.addAll(locked.findings());
-				if (bean.instance() instanceof Advised proxy) {
-					for (MethodLock lock : locked.locks()) {
-						OuterAdvice.check(proxy, advisor.getAdvice(), lock.operation(), bean.type());
-					}
-					ScheduledJobs.check(locked.locks(), this.beanFactory);
-					WaitTimes.check(locked.locks());
-				}
-				if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
-					findings.addAll(this.checks.check(audited(bean, locked, advisor)));
-				}
+	private void checkBean(Candidate bean, DistributedLockAdvisor advisor, Set<Finding> findings) {
+		unlessUnloadable(bean, () -> {
+			LockedClass locked = advisor.source().inspect(bean.type());
+			findings.addAll(locked.findings());
+			if (bean.instance() instanceof Advised) {
+				findings.addAll(ScheduledJobs.check(locked.locks(), this.beanFactory));
 			}
-			catch (IllegalStateException ex) {
-				if (!(ex.getCause() instanceof LinkageError)) {
-					throw ex;
-				}
-				// A lazy bean whose dependencies are missing cannot be created either.
-				logger.debug("The methods of bean '{}' cannot be determined,"
-						+ " so the bean is not checked for @DistributedLock", bean.name(), ex);
+			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
+				findings.addAll(this.checks.check(audited(bean, locked, advisor)));
 			}
+		});
+	}
+
+	private static void unlessUnloadable(Candidate bean, Runnable check) {
+		try {
+			check.run();
+		}
+		catch (IllegalStateException ex) {
+			if (!(ex.getCause() instanceof LinkageError)) {
+				throw ex;
+			}
+			// A lazy bean whose dependencies are missing cannot be created either.
+			logger.debug("The methods of bean '{}' cannot be determined,"
+					+ " so the bean is not checked for @DistributedLock", bean.name(), ex);
 		}
 	}
 
 	private AuditedBean audited(Candidate bean, LockedClass locked, DistributedLockAdvisor advisor) {
-		String name = bean.name();
+		BeanDefinition definition = definition(bean);
+		// Spring has created a proxy, but it is opaque or another object wraps it.
+		boolean hidden = !bean.proxied() && !(bean.instance() instanceof Advised) && definition != null
+				&& definition.hasAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE);
+		return new AuditedBean(bean.name(), bean.type(), definition, hidden ? null : bean.instance(), bean.proxied(),
+				LockAnnotations.elements(bean.type()), locked.locks(), !locked.findings().isEmpty(), advisor);
+	}
+
+	private @Nullable BeanDefinition definition(Candidate bean) {
 		// The definition of a FactoryBean describes the factory, not its product.
-		boolean described = this.beanFactory.containsBeanDefinition(name)
-				&& this.beanFactory.isFactoryBean(name) == FactoryBean.class.isAssignableFrom(bean.type());
-		BeanDefinition definition = described ? this.beanFactory.getMergedBeanDefinition(name) : null;
-		return new AuditedBean(name, bean.type(), definition, bean.instance(), bean.proxied(),
-				LockAnnotations.elements(bean.type()), locked.locks(), !locked.findings().isEmpty(),
-				advisor.getPointcut().getMethodMatcher());
+		boolean described = this.beanFactory.containsBeanDefinition(bean.name())
+				&& this.beanFactory.isFactoryBean(bean.name()) == FactoryBean.class.isAssignableFrom(bean.type());
+		return described ? this.beanFactory.getMergedBeanDefinition(bean.name()) : null;
 	}
 
 	private void warn(Collection<Finding> findings) {
 		List<Finding> unreported = new ArrayList<>(findings);
 		unreported.removeIf((finding) -> !this.reported.add(finding));
 		if (!unreported.isEmpty()) {
-			logger.warn("@DistributedLock does not protect {}:{}", Finding.locations(unreported),
+			logger.warn("@DistributedLock may not work as intended on {}:{}", Finding.locations(unreported),
 					Finding.list(unreported, (finding) -> finding.problem() + " " + finding.action()));
 		}
+	}
+
+	private record Rules(DistributedLockAdvisor advisor, boolean failOnWarning, Consumer<DeclaredLock> lockCheck,
+			Function<DeclaredLock, List<Finding>> lockWarnings) {
 	}
 
 	private record Identity(String name, Class<?> type) {

@@ -20,6 +20,7 @@ import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.LockedBeans;
+import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.text.Printable;
 import io.distributedlock.ttl.TtlDivisors;
@@ -80,7 +81,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			if (inspector != null) {
 				requireStore(lock, inspector.stores());
 			}
-		});
+		}, this::checkTtl);
 		List<DeclaredLock> locks = this.advisor.declaredLocks();
 		if (!isInChildContext()) {
 			warnOfUnusedEntries(locks,
@@ -97,8 +98,10 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			}
 			return;
 		}
-		warnOfShortTtls(locks);
-		warnOfLongTtls(locks);
+		if (isShort(this.properties.ttl())) {
+			Finding finding = shortTtl("", "distributed-lock.ttl", this.properties.ttl());
+			logger.warn("{} {}", finding.problem(), finding.action());
+		}
 		if (!locks.isEmpty()) {
 			ForeignTransactions.warn(this.beanFactory, this.advisor.getPointcut().getMethodMatcher());
 		}
@@ -210,43 +213,41 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				+ KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
 	}
 
-	private void warnOfShortTtls(List<DeclaredLock> locks) {
-		Duration least = this.properties.commandTimeout().multipliedBy(TtlDivisors.WARNING);
-		if (this.properties.ttl().compareTo(least) < 0) {
-			warnOfShortTtl("distributed-lock.ttl", this.properties.ttl(), least);
+	private List<Finding> checkTtl(DeclaredLock lock) {
+		LockSettings settings = lock.settings();
+		Duration ttl = settings.ttl();
+		if (ttl == null || !this.properties.enabled()) {
+			return List.of();
 		}
-		for (DeclaredLock lock : locks) {
-			Duration ttl = lock.settings().ttl();
-			if (ttl != null && !ttl.equals(this.properties.ttl()) && ttl.compareTo(least) < 0) {
-				warnOfShortTtl("The ttl of lock '" + Printable.of(lock.name()) + "' on " + lock.method(), ttl, least);
-			}
+		String name = "'" + Printable.of(lock.name()) + "'";
+		if (!ttl.equals(this.properties.ttl()) && isShort(ttl)) {
+			return List.of(shortTtl(lock.method(), "the ttl of lock " + name, ttl));
 		}
+		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null && Boolean.TRUE.equals(settings.renew())
+				&& ttl.compareTo(LONG_TTL) > 0) {
+			return List.of(Finding.warning(lock.method(),
+					"the lock " + name + " is kept for its ttl of " + ttl.toSeconds() + "s. If an instance crashes"
+							+ " while the method runs, the call cannot be retried until that ttl expires.",
+					"Set keepFor = \"" + ttl.toSeconds()
+							+ "s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl."));
+		}
+		return List.of();
 	}
 
-	private static void warnOfLongTtls(List<DeclaredLock> locks) {
-		for (DeclaredLock lock : locks) {
-			LockSettings settings = lock.settings();
-			Duration ttl = settings.ttl();
-			if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null
-					&& Boolean.TRUE.equals(settings.renew()) && ttl != null && ttl.compareTo(LONG_TTL) > 0) {
-				logger.warn(
-						"Lock '{}' on {} is kept for its ttl of {}s. If an instance crashes while the"
-								+ " method runs, the call cannot be retried until that ttl expires. Set keepFor ="
-								+ " \"{}s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl.",
-						Printable.of(lock.name()), lock.method(), ttl.toSeconds(), ttl.toSeconds());
-			}
-		}
+	private boolean isShort(Duration ttl) {
+		return ttl.compareTo(this.properties.commandTimeout().multipliedBy(TtlDivisors.WARNING)) < 0;
 	}
 
-	private void warnOfShortTtl(String what, Duration ttl, Duration least) {
-		logger.warn(
-				"{} is {}ms, which is shorter than three command timeouts ({}ms). A command is limited to a"
-						+ " sixth of the ttl, in this case {}ms instead of {}ms. The lock is lost if the store"
-						+ " responds more slowly. Increase the ttl, which only delays recovery"
-						+ " after an instance fails. Alternatively, if the store is always that"
-						+ " fast, reduce distributed-lock.command-timeout to {}ms.",
-				what, ttl.toMillis(), least.toMillis(), ttl.dividedBy(TtlDivisors.COMMAND_TIMEOUT).toMillis(),
-				this.properties.commandTimeout().toMillis(), ttl.dividedBy(TtlDivisors.COMMAND_TIMEOUT).toMillis());
+	private Finding shortTtl(String location, String what, Duration ttl) {
+		Duration timeout = this.properties.commandTimeout();
+		long limit = ttl.dividedBy(TtlDivisors.COMMAND_TIMEOUT).toMillis();
+		return Finding.warning(location,
+				what + " is " + ttl.toMillis() + "ms, which is shorter than three command timeouts ("
+						+ timeout.multipliedBy(TtlDivisors.WARNING).toMillis() + "ms). A command is limited to a sixth"
+						+ " of the ttl, in this case " + limit + "ms instead of " + timeout.toMillis()
+						+ "ms. The lock is lost if the store responds more slowly.",
+				"Increase the ttl, which only delays recovery after an instance fails. Alternatively, if the store is"
+						+ " always that fast, reduce distributed-lock.command-timeout to " + limit + "ms.");
 	}
 
 }

@@ -221,7 +221,7 @@ class DistributedLockAspectAutoConfigurationTests {
 		this.runner.withPropertyValues("distributed-lock.locks.stock.ttl=2s")
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("The ttl of lock 'stock' on ")
+		assertThat(output).contains("Shop.buy(String): the ttl of lock 'stock' is ")
 			.contains("2000ms, which is shorter than three command timeouts (3000ms)")
 			.contains("in this case 333ms instead of 1000ms")
 			.contains("reduce distributed-lock.command-timeout to 333ms");
@@ -264,9 +264,10 @@ class DistributedLockAspectAutoConfigurationTests {
 	}
 
 	@Test
-	void beanThatWasMadeTooEarlyIsAWarning(CapturedOutput output) {
-		this.runner.withUserConfiguration(TooEarly.class).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("Bean 'early' has @DistributedLock on").contains("NOT locked");
+	void beanThatIsCreatedTooEarlyFailsStartup() {
+		this.runner.withUserConfiguration(TooEarly.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("the bean 'early'", "the bean has no proxy"));
 	}
 
 	@Test
@@ -275,7 +276,7 @@ class DistributedLockAspectAutoConfigurationTests {
 			assertThat(context.getBean(Shop.class).buy("42")).isEqualTo("stock:42");
 			assertThat(context.getBean(FakeLocks.class).requests).hasSize(1);
 		});
-		assertThat(output).doesNotContain("NOT locked");
+		assertThat(output).doesNotContain("may not work as intended");
 	}
 
 	@Test

@@ -1,11 +1,12 @@
 package io.distributedlock.spring.audit;
 
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.aop.MethodMatcher;
+import org.springframework.aop.PointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
 
 /**
@@ -21,9 +22,14 @@ import org.springframework.beans.factory.config.BeanDefinition;
  * pointcut
  * @param locks the valid annotations
  * @param hasInvalidAnnotations whether other annotations are already reported as invalid
- * @param pointcut the methods that the lock advisor intercepts
+ * @param advisor the lock advisor
  */
 public record AuditedBean(String name, Class<?> type, @Nullable BeanDefinition definition, @Nullable Object instance,
 		boolean proxied, List<AnnotatedElement> annotated, List<MethodLock> locks, boolean hasInvalidAnnotations,
-		MethodMatcher pointcut) {
+		PointcutAdvisor advisor) {
+
+	boolean isIntercepted(Method method) {
+		return this.advisor.getPointcut().getMethodMatcher().matches(method, this.type);
+	}
+
 }

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +20,8 @@ public final class BeanChecks {
 	private static final Logger logger = LoggerFactory.getLogger(BeanChecks.class);
 
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
-			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, ReadOnlyTransactions::check,
-			oncePerClass(SelfCalls::check));
+			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, DataLoaders::check,
+			AdviceOrder::check, ReadOnlyTransactions::check, WaitTimes::check, oncePerClass(SelfCalls::check));
 
 	public List<Finding> check(AuditedBean bean) {
 		List<Finding> findings = new ArrayList<>();
@@ -36,8 +37,11 @@ public final class BeanChecks {
 	}
 
 	private static Function<AuditedBean, Stream<Finding>> oncePerClass(Function<AuditedBean, List<Finding>> check) {
-		Map<Class<?>, List<Finding>> classes = new ConcurrentHashMap<>();
-		return (bean) -> classes.computeIfAbsent(bean.type(), (type) -> check.apply(bean)).stream();
+		// The kind of proxy decides which methods run on the bean itself.
+		Map<List<?>, List<Finding>> classes = new ConcurrentHashMap<>();
+		return (bean) -> classes
+			.computeIfAbsent(List.of(bean.type(), bean.instance() instanceof Proxy), (key) -> check.apply(bean))
+			.stream();
 	}
 
 }

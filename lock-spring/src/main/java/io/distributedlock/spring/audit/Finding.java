@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record Finding(String location, String problem, String action, boolean fatal, @Nullable Throwable cause) {
 
+	public static Finding error(String location, String problem, String action) {
+		return new Finding(location, problem, action, true, null);
+	}
+
 	public static Finding warning(String location, String problem, String action) {
 		return new Finding(location, problem, action, false, null);
 	}

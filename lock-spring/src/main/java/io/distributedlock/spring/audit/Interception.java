@@ -9,10 +9,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spring.method.LockOperation;
 
-import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.FactoryBean;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -32,11 +29,11 @@ final class Interception {
 		}
 		return bean.annotated().stream().filter((element) -> !isMatched(element, bean)).map((element) -> {
 			if (element instanceof Method method) {
-				return Finding.warning(LockOperation.describe(method, bean.type()),
+				return Finding.error(LockOperation.describe(method, bean.type()),
 						"the method is never intercepted, so calls are not locked.",
 						"Move the code that needs the lock to another method, or use LockTemplate.execute.");
 			}
-			return Finding.warning(bean.type().getName(),
+			return Finding.error(bean.type().getName(),
 					"the annotation on the type " + ((Class<?>) element).getSimpleName()
 							+ " applies to no method, because it does not cover inherited or non-public methods"
 							+ inheritedMethods(bean.type()) + ".",
@@ -46,14 +43,14 @@ final class Interception {
 
 	private static boolean isMatched(AnnotatedElement element, AuditedBean bean) {
 		if (element instanceof Method method) {
-			return bean.pointcut().matches(method, bean.type());
+			return bean.isIntercepted(method);
 		}
 		Class<?> type = (Class<?>) element;
 		return Stream
 			.concat(Arrays.stream(bean.type().getMethods())
 				.filter((method) -> !method.isBridge() && type.isAssignableFrom(method.getDeclaringClass())),
 					type.isInterface() ? Arrays.stream(type.getMethods()) : Stream.empty())
-			.anyMatch((method) -> bean.pointcut().matches(method, bean.type()));
+			.anyMatch(bean::isIntercepted);
 	}
 
 	private static String inheritedMethods(Class<?> type) {
@@ -78,32 +75,24 @@ final class Interception {
 			return bean.locks()
 				.stream()
 				.filter((lock) -> !isExposed(instance.getClass(), bean.type(), lock.operation().method()))
-				.map((lock) -> new Finding(lock.operation().location(),
+				.map((lock) -> Finding.error(lock.operation().location(),
 						"the bean has a JDK interface proxy, and none of its interfaces declares the method.",
-						"Add the method to an interface, or set spring.aop.proxy-target-class=true.",
-						lock.enforced() && isPlainSingleton(bean), null));
+						"Add the method to an interface, or set spring.aop.proxy-target-class=true."));
 		}
 		return bean.locks()
 			.stream()
 			.filter((lock) -> !isOverridable(lock.operation().method(), bean.type()))
-			.map((lock) -> Finding.warning(lock.operation().location(),
+			.map((lock) -> Finding.error(lock.operation().location(),
 					"the method is package-private and inherited from another package, so the proxy cannot intercept it.",
 					"Make the method public."));
 	}
 
 	private static Finding withoutProxy(AuditedBean bean, MethodLock lock) {
-		return Finding.warning(lock.operation().location(),
-				"Bean '" + bean.name() + "' has @DistributedLock on this method, but its calls are NOT locked, because"
-						+ " the bean has no proxy.",
-				"If a BeanPostProcessor or another early bean depends on it, make that dependency @Lazy. If it is an"
-						+ " aspect, an advisor or an instance that was registered directly, move the method to an"
-						+ " ordinary bean.");
-	}
-
-	private static boolean isPlainSingleton(AuditedBean bean) {
-		BeanDefinition definition = bean.definition();
-		return definition != null && definition.isSingleton() && !ScopedProxyUtils.isScopedTarget(bean.name())
-				&& !FactoryBean.class.isAssignableFrom(bean.type());
+		return Finding.error(lock.operation().location(),
+				"calls of the bean '" + bean.name() + "' would not be locked, because the bean has no proxy.",
+				"If a BeanPostProcessor or another early bean depends on it, annotate that parameter or field with"
+						+ " @Lazy, or inject an ObjectProvider. If it is an aspect, an advisor or an instance that was"
+						+ " registered directly, move the method to an ordinary bean.");
 	}
 
 	// A generic interface may declare other types of parameters than the class.

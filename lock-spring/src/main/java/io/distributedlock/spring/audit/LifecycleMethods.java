@@ -5,20 +5,32 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.method.SpringCalls;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds locked methods that a bean definition makes Spring call on the bean itself. An
  * annotation on a type is not meant for {@code close()} or {@code shutdown()}, so it is
  * reported only for methods that the definition names.
  */
-final class LifecycleMethods {
+public final class LifecycleMethods {
 
 	private LifecycleMethods() {
+	}
+
+	/**
+	 * Returns whether a bean has an init method or a lifecycle callback.
+	 */
+	public static boolean hasCallbacks(Class<?> type, @Nullable BeanDefinition definition) {
+		return (definition != null && definition.getInitMethodName() != null)
+				|| Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS))
+					.anyMatch(SpringCalls::isLifecycle);
 	}
 
 	static Stream<Finding> check(AuditedBean bean) {
@@ -31,13 +43,13 @@ final class LifecycleMethods {
 	private static @Nullable Finding check(MethodLock lock, AbstractBeanDefinition definition, AuditedBean bean) {
 		Method method = lock.operation().method();
 		if (isNamed(method, definition.getInitMethodNames())) {
-			return Finding.warning(lock.operation().location(), problem("init", bean),
+			return Finding.error(lock.operation().location(), problem("init", bean),
 					"Replace the annotation with LockTemplate.execute, as described in docs/reference/recipes.md"
 							+ " (Migration at startup).");
 		}
 		if (!definition.isPrototype() && (isNamed(method, definition.getDestroyMethodNames())
 				|| (lock.onMethod() && isNamed(method, inferredDestroyMethod(definition, bean.type()))))) {
-			return Finding.warning(lock.operation().location(), problem("destroy", bean),
+			return Finding.error(lock.operation().location(), problem("destroy", bean),
 					"Declare the bean with @Bean(destroyMethod = \"\") and call the method from another bean's listener"
 							+ " for ContextClosedEvent, or replace the annotation with LockTemplate.execute.");
 		}

@@ -7,9 +7,8 @@ import io.distributedlock.spring.method.LockOperation;
  *
  * @param operation the operation of this annotation alone
  * @param onMethod whether the annotation is on a method rather than on a type
- * @param enforced whether an invalid declaration of this lock fails startup
  * @param explicitWaitTime whether the annotation or the lock's properties set the wait
  * time
  */
-public record MethodLock(LockOperation operation, boolean onMethod, boolean enforced, boolean explicitWaitTime) {
+public record MethodLock(LockOperation operation, boolean onMethod, boolean explicitWaitTime) {
 }

@@ -2,6 +2,7 @@ package io.distributedlock.spring.audit;
 
 import java.time.Duration;
 import java.time.LocalDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -15,7 +16,6 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.spring.method.DurationText;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -26,23 +26,24 @@ import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.StringValueResolver;
 
 /**
- * Warns about scheduled methods that every instance runs in turn. This is not a
- * {@link Finding}, which could fail the startup of an existing application.
+ * Finds scheduled methods that every instance runs in turn.
  */
 public final class ScheduledJobs {
 
 	private ScheduledJobs() {
 	}
 
-	public static void check(List<MethodLock> locks, ConfigurableBeanFactory beans) {
+	public static List<Finding> check(List<MethodLock> locks, ConfigurableBeanFactory beans) {
+		List<Finding> findings = new ArrayList<>();
 		for (List<MethodLock> job : locks.stream()
 			.collect(Collectors.groupingBy((lock) -> lock.operation().method()))
 			.values()) {
 			if (job.stream().allMatch(ScheduledJobs::isPlain)) {
 				warn(job.get(0).operation(), job.stream().anyMatch(MethodLock::explicitWaitTime),
-						new EmbeddedValueResolver(beans));
+						new EmbeddedValueResolver(beans), findings);
 			}
 		}
+		return findings;
 	}
 
 	private static boolean isPlain(MethodLock lock) {
@@ -53,7 +54,7 @@ public final class ScheduledJobs {
 	}
 
 	// A poller with a fixed rate or delay may omit the wait only to prevent overlaps.
-	private static void warn(LockOperation job, boolean onlyCron, StringValueResolver values) {
+	private static void warn(LockOperation job, boolean onlyCron, StringValueResolver values, List<Finding> findings) {
 		Set<Scheduled> schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(job.method(), Scheduled.class);
 		long minHold = schedules.stream()
 			.flatMap((schedule) -> intervals(schedule, onlyCron, values))
@@ -62,17 +63,18 @@ public final class ScheduledJobs {
 			.orElse(0);
 		if (minHold > 0) {
 			String text = (minHold % 1000 == 0) ? minHold / 1000 + "s" : minHold + "ms";
-			LoggerFactory.getLogger(ScheduledJobs.class)
-				.warn("{} is scheduled on every instance, and the lock '{}' only makes the instances run it in turn."
-						+ " To run it on one instance, set these attributes of @DistributedLock: waitTime = \"0s\", minHold = \"{}\"{}, onFailure = OnFailure.SKIP.{}{}"
-						+ " If every instance should run it, set only a waitTime above zero, such as \"3s\", which silences this warning.",
-						job.location(), Printable.of(job.name()), text,
-						(minHold > Objects.requireNonNull(job.settings().maxHold()).toMillis())
-								? ", maxHold = \"" + text + "\"" : "",
-						(job.returnType().isPrimitive() && job.returnType() != void.class)
-								? " Also change the return type to void." : "",
-						(schedules.size() == 1 && job.key().isEmpty() && !job.locksSeveral())
-								? dateAdvice(schedules.iterator().next(), values) : "");
+			findings.add(Finding.warning(job.location(),
+					"the method is scheduled on every instance, and the lock '" + Printable.of(job.name())
+							+ "' only makes the instances run it in turn.",
+					("To run it on one instance, set these attributes of @DistributedLock: waitTime = \"0s\", minHold = \"%s\"%s, onFailure = OnFailure.SKIP.%s%s"
+							+ " If every instance should run it, set only a waitTime above zero, such as \"3s\", which silences this warning.")
+						.formatted(text,
+								(minHold > Objects.requireNonNull(job.settings().maxHold()).toMillis())
+										? ", maxHold = \"" + text + "\"" : "",
+								(job.returnType().isPrimitive() && job.returnType() != void.class)
+										? " Also change the return type to void." : "",
+								(schedules.size() == 1 && job.key().isEmpty() && !job.locksSeveral())
+										? dateAdvice(schedules.iterator().next(), values) : "")));
 		}
 	}
 

@@ -12,9 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.MethodInterpreter.Call;
@@ -25,9 +23,7 @@ import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.SpringCalls;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
-import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
@@ -39,13 +35,16 @@ import org.springframework.util.ClassUtils;
  * {@code this} into the methods, lambdas and nested classes of the bean's hierarchy until
  * it reaches a locked method. A method that is not public is an entry only if it is
  * annotated or no other entry reaches it, so a helper inherits the locks of its callers.
+ * <p>
+ * A call without the lock is an error, unless the code permits a correct reading. It is
+ * then a warning.
  */
 final class SelfCalls {
 
 	// Recursion over a property, as in visit(node.parent()), has ever new arguments.
 	private static final int MAX_VISITS_OF_METHOD = 16;
 
-	private final Class<?> type;
+	private final BeanMethods methods;
 
 	private final String internalName;
 
@@ -55,24 +54,35 @@ final class SelfCalls {
 
 	private final Set<String> hierarchy;
 
-	private final Map<String, List<LockOperation>> locked;
+	private final Map<String, List<MethodLock>> locked;
 
-	private final Set<Body> reached = new HashSet<>();
+	// The names of the locks for which a method is the fallback.
+	private final Map<String, Set<String>> fallbacks = new HashMap<>();
+
+	// The reached methods, with the names of the locks under which others call them.
+	private final Map<Body, Set<String>> calledUnder = new HashMap<>();
+
+	private final List<Entry> entries = new ArrayList<>();
 
 	private final Set<Method> registered = new HashSet<>();
 
 	private final List<Finding> findings = new ArrayList<>();
 
 	private SelfCalls(AuditedBean bean) {
-		this.type = bean.type();
-		this.internalName = Type.getInternalName(this.type);
+		this.methods = new BeanMethods(bean.type());
+		this.internalName = Type.getInternalName(bean.type());
 		this.interfaceProxy = bean.instance() instanceof Proxy;
-		this.files = new ClassFiles(this.type.getClassLoader());
+		this.files = new ClassFiles(bean.type().getClassLoader());
 		this.hierarchy = this.files.hierarchy(this.internalName);
 		this.locked = bean.locks()
 			.stream()
-			.map(MethodLock::operation)
-			.collect(Collectors.groupingBy((operation) -> signature(operation.method())));
+			.collect(Collectors.groupingBy((lock) -> BeanMethods.signature(lock.operation().method())));
+		for (MethodLock lock : bean.locks()) {
+			for (Method fallback : lock.operation().fallback().ofSameBean().toList()) {
+				this.fallbacks.computeIfAbsent(BeanMethods.signature(fallback), (same) -> new HashSet<>())
+					.add(lock.operation().name());
+			}
+		}
 	}
 
 	static List<Finding> check(AuditedBean bean) {
@@ -83,22 +93,28 @@ final class SelfCalls {
 	private List<Finding> search() {
 		Map<Body, Boolean> candidates = new LinkedHashMap<>();
 		for (String owner : this.hierarchy) {
-			Set<String> annotated = methods(owner, (method) -> method.getDeclaredAnnotations().length > 0);
-			Set<String> onProxy = methods(owner, this::runsOnProxy);
 			this.files.methods(owner)
 				.values()
 				.stream()
-				.filter((body) -> mayBeEntry(body) && !onProxy.contains(body.signature()))
-				.forEach((body) -> candidates.put(body, body.is(Opcodes.ACC_PUBLIC) || body.isConstructor()
-						|| annotated.contains(body.signature()) || this.locked.containsKey(body.signature())));
+				.filter((body) -> mayBeEntry(body) && !runsOnProxy(body))
+				.forEach((body) -> candidates.put(body, isAlwaysEntry(body)));
 		}
 		candidates.keySet().stream().filter(candidates::get).forEach((body) -> new Entry(body).search());
 		for (Body body : candidates.keySet()) {
-			if (!this.reached.contains(body) && !body.is(Opcodes.ACC_PRIVATE)) {
+			if (!this.calledUnder.containsKey(body) && !body.is(Opcodes.ACC_PRIVATE)) {
 				new Entry(body).search();
 			}
 		}
+		// The severity depends on the searches from all entries.
+		this.entries.forEach(Entry::report);
 		return this.findings;
+	}
+
+	private boolean isAlwaysEntry(Body body) {
+		Method method = this.methods.find(body);
+		return body.is(Opcodes.ACC_PUBLIC) || body.isConstructor() || this.locked.containsKey(body.signature())
+				|| this.fallbacks.containsKey(body.signature())
+				|| (method != null && method.getDeclaredAnnotations().length > 0);
 	}
 
 	private boolean mayBeEntry(Body body) {
@@ -115,21 +131,10 @@ final class SelfCalls {
 	}
 
 	// A class-based proxy inherits a final method, in which 'this' is then the proxy.
-	private boolean runsOnProxy(Method method) {
-		return Modifier.isFinal(method.getModifiers()) && !this.interfaceProxy && !SpringCalls.isLifecycle(method);
-	}
-
-	private Set<String> methods(String owner, Predicate<Method> filter) {
-		return Stream.<Class<?>>iterate(this.type, (next) -> next != null, Class::getSuperclass)
-			.filter((candidate) -> Type.getInternalName(candidate).equals(owner))
-			.flatMap((candidate) -> Arrays.stream(candidate.getDeclaredMethods()))
-			.filter(filter)
-			.map(SelfCalls::signature)
-			.collect(Collectors.toSet());
-	}
-
-	private static String signature(Method method) {
-		return method.getName() + Type.getMethodDescriptor(method);
+	private boolean runsOnProxy(Body body) {
+		Method method = body.is(Opcodes.ACC_FINAL) ? this.methods.find(body) : null;
+		return method != null && !this.interfaceProxy && !SpringCalls.isLifecycle(method)
+				&& !this.fallbacks.containsKey(body.signature());
 	}
 
 	// Kotlin stores the receiver of a function reference in a superclass of its runtime.
@@ -138,36 +143,20 @@ final class SelfCalls {
 				|| this.hierarchy.stream().anyMatch((host) -> owner.equals(host) || owner.startsWith(host + "$"));
 	}
 
-	// This is not a finding, which could fail the startup of an existing application.
+	// The receiver of the reference may never call the method.
 	private void warnIfRegistered(Body body, Call call, LockOperation lock) {
 		boolean collects = call.owner().startsWith("java/util/") && call.name().matches("(put|add).*");
 		List<Type> parameters = List.of(Type.getArgumentTypes(call.descriptor()));
-		boolean callable = supertypes(this.type)
-			.anyMatch((view) -> (collects || parameters.contains(Type.getType(view))) && declares(view, lock.method()));
+		boolean callable = this.methods.supertypesWith(lock.method())
+			.anyMatch((view) -> collects || parameters.contains(Type.getType(view)));
 		if (callable && this.registered.add(lock.method())) {
-			LoggerFactory.getLogger(SelfCalls.class)
-				.warn("{} passes 'this' to {}. Calls of {} through that reference may bypass the proxy and run without"
-						+ " the lock '{}'. Move the annotation to a method of another bean, and call that method.",
-						describe(body), call.name().equals("<init>")
-								? "new " + ClassUtils.getShortName(call.owner().replace('/', '.')) : call.name(),
-						lock.location(), Printable.of(lock.name()));
+			String receiver = call.name().equals("<init>")
+					? "new " + ClassUtils.getShortName(call.owner().replace('/', '.')) : call.name();
+			this.findings.add(Finding.warning(lock.location(),
+					describe(body) + " passes 'this' to " + receiver + ". Calls through that reference may bypass"
+							+ " the proxy and run without the lock '" + Printable.of(lock.name()) + "'.",
+					"Move the annotation to a method of another bean, and call that method."));
 		}
-	}
-
-	// Compares the implementations, because a generic type declares erased parameters.
-	private boolean declares(Class<?> view, Method locked) {
-		Class<?>[] parameters = AopUtils.getMostSpecificMethod(locked, this.type).getParameterTypes();
-		return Stream.concat(Stream.of(view), supertypes(view))
-			.flatMap((parent) -> Arrays.stream(parent.getDeclaredMethods()))
-			.filter((method) -> method.getName().equals(locked.getName()))
-			.anyMatch((method) -> Arrays.equals(parameters,
-					AopUtils.getMostSpecificMethod(method, this.type).getParameterTypes()));
-	}
-
-	private static Stream<Class<?>> supertypes(Class<?> type) {
-		return Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()))
-			.filter((parent) -> parent != Object.class)
-			.flatMap((parent) -> Stream.concat(Stream.of(parent), supertypes(parent)));
 	}
 
 	private static String describe(Body body) {
@@ -193,6 +182,10 @@ final class SelfCalls {
 
 		private final Map<Body, Set<List<Object>>> visits = new HashMap<>();
 
+		private final List<BypassedLock> bypassed = new ArrayList<>();
+
+		private LocksInCode inCode = LocksInCode.NONE;
+
 		Entry(Body entry) {
 			this.entry = entry;
 			Type[] types = Type.getArgumentTypes(entry.descriptor());
@@ -201,39 +194,47 @@ final class SelfCalls {
 			}
 			this.held = SelfCalls.this.locked.getOrDefault(entry.signature(), List.of())
 				.stream()
+				.map(MethodLock::operation)
 				.filter((operation) -> !SpringCalls.isLifecycle(operation.method()))
 				.map((operation) -> new SymbolicLock(operation, this.parameters))
 				.toList();
 		}
 
 		void search() {
+			SelfCalls.this.entries.add(this);
 			visit(this.entry, this.parameters, Set.of());
 		}
 
 		/**
 		 * Follows the calls of a method.
-		 * @param acquired the names that the callers may have passed to a lock template
+		 * @param acquired the names that the callers may have acquired or asserted in
+		 * code
 		 */
 		private void visit(Body body, List<Value> slots, Set<String> acquired) {
 			Set<List<Object>> earlier = this.visits.computeIfAbsent(body, (same) -> new HashSet<>());
 			if (earlier.size() == MAX_VISITS_OF_METHOD || !earlier.add(List.of(slots, acquired))) {
 				return;
 			}
-			SelfCalls.this.reached.add(body);
 			MethodInterpreter interpreter = new MethodInterpreter(slots, this.fields);
 			body.accept(interpreter);
-			Set<String> names = new HashSet<>(acquired);
-			if (interpreter.calls().stream().anyMatch((call) -> call.owner().endsWith("LockTemplate"))) {
-				names.addAll(interpreter.strings());
+			Set<String> under = SelfCalls.this.calledUnder.computeIfAbsent(body, (same) -> new HashSet<>());
+			if (!body.equals(this.entry)) {
+				under.addAll(acquired);
+				this.held.forEach((lock) -> under.add(lock.operation().name()));
 			}
+			LocksInCode own = LocksInCode.of(interpreter);
+			this.inCode = this.inCode.and(own);
+			Set<String> names = new HashSet<>(acquired);
+			names.addAll(own.names());
 			for (Call call : interpreter.calls()) {
-				if (call.receiver() == Known.BEAN
+				if (call.receiver().mayBeBean()
 						|| (call.slots().stream().anyMatch(Value::reachesBean) && isOwnCode(call.owner()))) {
 					follow(call, names);
 				}
-				else if (this.held.isEmpty() && call.slots().contains(Known.BEAN)
+				else if (this.held.isEmpty() && call.slots().stream().anyMatch(Value::mayBeBean)
 						&& !call.name().matches("(remove|un|dereg).*")) {
-					SelfCalls.this.locked.values().forEach((locks) -> warnIfRegistered(body, call, locks.get(0)));
+					SelfCalls.this.locked.values()
+						.forEach((locks) -> warnIfRegistered(body, call, locks.get(0).operation()));
 				}
 			}
 		}
@@ -241,13 +242,16 @@ final class SelfCalls {
 		private void follow(Call call, Set<String> acquired) {
 			String signature = call.name() + call.descriptor();
 			Body target = target(call, signature);
-			List<LockOperation> needed = SelfCalls.this.locked.get(signature);
+			List<MethodLock> needed = SelfCalls.this.locked.get(signature);
 			boolean ownSuperMethod = call.opcode() == Opcodes.INVOKESPECIAL && call.name().equals(this.entry.name())
 					&& !this.held.isEmpty();
-			if (call.receiver() == Known.BEAN && needed != null && !ownSuperMethod) {
+			if (call.receiver().mayBeBean() && needed != null && !ownSuperMethod) {
 				needed.stream()
-					.filter((operation) -> !acquired.contains(operation.name()))
-					.forEach((operation) -> reportUnlessHeld(new SymbolicLock(operation, call.slots()), call));
+					.filter((lock) -> !acquired.contains(lock.operation().name()))
+					.map((lock) -> new BypassedLock(new SymbolicLock(lock.operation(), call.slots()), lock.onMethod(),
+							call, this.held))
+					.filter((lock) -> !lock.isHarmless())
+					.forEach(this.bypassed::add);
 			}
 			else if (target != null && !target.isOfContinuation()) {
 				visit(target, call.slots(), acquired);
@@ -262,7 +266,7 @@ final class SelfCalls {
 			Body named = SelfCalls.this.files.resolve(call.owner(), signature);
 			boolean virtual = (call.opcode() == Opcodes.INVOKEVIRTUAL || call.opcode() == Opcodes.INVOKEINTERFACE)
 					&& (named == null || !named.is(Opcodes.ACC_PRIVATE));
-			return (virtual && call.receiver() == Known.BEAN)
+			return (virtual && call.receiver().mayBeBean())
 					? SelfCalls.this.files.resolve(SelfCalls.this.internalName, signature) : named;
 		}
 
@@ -275,30 +279,36 @@ final class SelfCalls {
 			}
 		}
 
-		private void reportUnlessHeld(SymbolicLock needed, Call call) {
-			List<SymbolicLock> covering = this.held.stream().filter((lock) -> lock.covers(needed)).toList();
-			if (covering.stream().anyMatch((lock) -> lock.lastsAsLongAs(needed))) {
-				return;
+		void report() {
+			for (BypassedLock lock : this.bypassed) {
+				boolean definite = !mayBeHeld(lock) && !mayBeIntended(lock) && !mayBeUnused(lock);
+				SelfCalls.this.findings.add(lock.toFinding(describe(this.entry), definite));
 			}
-			LockOperation operation = needed.operation();
-			String location = operation.location() + " called from " + describe(this.entry);
-			String subject = "the call through 'this'" + ((call.line() > 0) ? " in line " + call.line() : "");
-			String name = "'" + Printable.of(operation.name()) + "'";
-			if (!covering.isEmpty()) {
-				SelfCalls.this.findings.add(Finding.warning(location,
-						subject + " bypasses the proxy, so the keepFor, keep or minHold of the lock " + name
-								+ " has no effect. The caller frees the key earlier.",
-						"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
-								+ " with @Lazy and call the method on that reference."));
-				return;
-			}
-			boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(operation.name()));
-			SelfCalls.this.findings.add(Finding.warning(location,
-					subject + " bypasses the proxy and does not acquire the lock " + name + "." + (sameName
-							? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
-					"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
-							+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same settings."
-							+ " A fallback must not acquire the lock again, so let it share a private method with the locked one."));
+		}
+
+		// A public step of a locked method may have no other caller.
+		private boolean mayBeHeld(BypassedLock lock) {
+			boolean step = this.held.isEmpty()
+					&& SelfCalls.this.calledUnder.getOrDefault(this.entry, Set.of()).contains(lock.name())
+					&& !SelfCalls.this.methods.isCallback(this.entry);
+			return step || this.inCode.mayInclude(lock.name()) || lock.call().receiver() != Known.BEAN;
+		}
+
+		// An annotation on a type also covers accessors, and without a name it gives each
+		// method a separate lock.
+		private boolean mayBeIntended(BypassedLock lock) {
+			boolean nameless = lock.name().endsWith("." + lock.needed().operation().method().getName());
+			boolean incidental = !lock.onMethod() && (this.entry.isConstructor() || (nameless && !this.held.isEmpty()));
+			return incidental || lock.needed().mayBeExempt()
+					|| SelfCalls.this.fallbacks.getOrDefault(this.entry.signature(), Set.of()).contains(lock.name());
+		}
+
+		// The application may call a public method directly, and never the convenience
+		// methods of a library's base class that delegate to it.
+		private boolean mayBeUnused(BypassedLock lock) {
+			return Modifier.isPublic(lock.needed().operation().method().getModifiers())
+					&& SelfCalls.this.methods.isFromLibrary(this.entry)
+					&& !SelfCalls.this.methods.isCallback(this.entry);
 		}
 
 	}

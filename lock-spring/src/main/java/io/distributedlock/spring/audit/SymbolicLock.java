@@ -75,6 +75,14 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 		return minHold().compareTo(other.minHold()) >= 0 && afterSuccess().compareTo(other.afterSuccess()) >= 0;
 	}
 
+	/**
+	 * Tells whether the call may have been written so that its condition is false. That
+	 * is not the case if the condition depends on the arguments of the entry method.
+	 */
+	boolean mayBeExempt() {
+		return condition().stream().anyMatch((condition) -> condition.contains(UNKNOWN) || !condition.contains("#p"));
+	}
+
 	private Duration minHold() {
 		return Objects.requireNonNullElse(this.operation.settings().minHold(), Duration.ZERO);
 	}

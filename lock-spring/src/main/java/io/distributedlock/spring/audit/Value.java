@@ -6,8 +6,7 @@ package io.distributedlock.spring.audit;
 sealed interface Value {
 
 	/**
-	 * Combines the values of two paths through a method. A variable that is the bean on
-	 * either path counts as the bean.
+	 * Combines the values of two paths through a method.
 	 */
 	default Value merge(Value other) {
 		if (equals(other) || other == Known.RESTORED) {
@@ -16,17 +15,24 @@ sealed interface Value {
 		if (this == Known.RESTORED) {
 			return other;
 		}
-		return (this == Known.BEAN || other == Known.BEAN) ? Known.BEAN : Known.NOTHING;
+		return (mayBeBean() || other.mayBeBean()) ? Known.POSSIBLY_BEAN : Known.NOTHING;
+	}
+
+	default boolean mayBeBean() {
+		return this == Known.BEAN || this == Known.POSSIBLY_BEAN;
 	}
 
 	default boolean reachesBean() {
-		return this == Known.BEAN || this instanceof Instance;
+		return mayBeBean() || this instanceof Instance;
 	}
 
 	enum Known implements Value {
 
 		/** The bean itself, not its proxy. */
 		BEAN,
+
+		/** The bean on some paths through the method, and another object on others. */
+		POSSIBLY_BEAN,
 
 		/** A variable that a Kotlin coroutine saved before it was suspended. */
 		RESTORED,

@@ -4,30 +4,33 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
-import org.slf4j.LoggerFactory;
 
 /**
- * Warns about a declared wait time that another annotation of the method always shortens.
- * This is not a {@link Finding}, which could fail the startup of an existing application.
+ * Finds a declared wait time that another annotation of the method always shortens.
  */
-public final class WaitTimes {
+final class WaitTimes {
 
 	private WaitTimes() {
 	}
 
-	public static void check(List<MethodLock> locks) {
-		for (MethodLock lock : locks) {
-			if (lock.explicitWaitTime()) {
-				locks.stream()
-					.filter((other) -> other.operation().settings().waitTime() != null)
-					.filter((other) -> shortens(other.operation(), lock.operation()))
-					.min(Comparator.comparing((other) -> waitTime(other.operation())))
-					.ifPresent((shortest) -> warn(lock.operation(), shortest));
-			}
-		}
+	static Stream<Finding> check(AuditedBean bean) {
+		return bean.locks()
+			.stream()
+			.filter(MethodLock::explicitWaitTime)
+			.flatMap((lock) -> check(lock.operation(), bean.locks()).stream());
+	}
+
+	private static Optional<Finding> check(LockOperation lock, List<MethodLock> all) {
+		return all.stream()
+			.filter((other) -> other.operation().settings().waitTime() != null)
+			.filter((other) -> shortens(other.operation(), lock))
+			.min(Comparator.comparing((other) -> waitTime(other.operation())))
+			.map((shortest) -> warning(lock, shortest));
 	}
 
 	private static boolean shortens(LockOperation other, LockOperation lock) {
@@ -36,15 +39,15 @@ public final class WaitTimes {
 				&& waitTime(other).compareTo(waitTime(lock)) < 0;
 	}
 
-	private static void warn(LockOperation lock, MethodLock shortest) {
-		LoggerFactory.getLogger(WaitTimes.class)
-			.warn("The wait time of {} for the lock '{}' has no effect on {}. A call uses the shortest wait time of"
-					+ " its locks, and the lock '{}' has {} of {}. Set the same waitTime on the annotations of both"
-					+ " locks, and in any distributed-lock.locks.<name>.wait-time that overrides them.",
-					format(waitTime(lock)), Printable.of(lock.name()), lock.location(),
-					Printable.of(shortest.operation().name()),
-					shortest.explicitWaitTime() ? "a wait time" : "the default",
-					format(waitTime(shortest.operation())));
+	private static Finding warning(LockOperation lock, MethodLock shortest) {
+		return Finding.warning(lock.location(),
+				"the wait time of " + format(waitTime(lock)) + " for the lock '" + Printable.of(lock.name())
+						+ "' has no effect. A call uses the shortest wait time of its locks, and the lock '"
+						+ Printable.of(shortest.operation().name()) + "' has "
+						+ (shortest.explicitWaitTime() ? "a wait time" : "the default") + " of "
+						+ format(waitTime(shortest.operation())) + ".",
+				"Set the same waitTime on the annotations of both locks, and in any"
+						+ " distributed-lock.locks.<name>.wait-time that overrides them.");
 	}
 
 	private static Duration waitTime(LockOperation lock) {

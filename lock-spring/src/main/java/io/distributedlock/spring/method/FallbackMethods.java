@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import io.distributedlock.LockException;
 import io.distributedlock.LockNotAcquiredException;
@@ -117,6 +118,15 @@ public final class FallbackMethods {
 			}
 		}
 		return candidates;
+	}
+
+	/**
+	 * Returns the fallbacks that are methods of the locked bean itself.
+	 */
+	public Stream<Method> ofSameBean() {
+		return Stream.concat(Stream.ofNullable(this.contention), Stream.ofNullable(this.outage))
+			.filter((fallback) -> fallback.bean() == null)
+			.map(FallbackMethod::method);
 	}
 
 	public boolean answersContention() {

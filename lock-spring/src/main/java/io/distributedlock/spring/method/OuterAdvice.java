@@ -4,10 +4,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 
-import io.distributedlock.text.Printable;
 import org.aopalliance.aop.Advice;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.DefaultAdvisorChainFactory;
@@ -15,14 +12,11 @@ import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
-import org.springframework.util.ClassUtils;
 
 /**
  * The advice that runs outside the lock of an asynchronous method.
  */
 public final class OuterAdvice {
-
-	private static final Logger logger = LoggerFactory.getLogger(OuterAdvice.class);
 
 	private static final String RETRYABLE = "org.springframework.resilience.annotation.Retryable";
 
@@ -38,26 +32,24 @@ public final class OuterAdvice {
 	}
 
 	/**
-	 * Warns about advice that the lock disables. This is not a finding of the audit,
-	 * which could fail the startup of an existing application.
+	 * Returns the names of the annotations whose advice the lock disables.
 	 */
-	public static void check(Advised proxy, Advice lock, LockOperation operation, Class<?> type) {
+	public static List<String> findDisabled(Advised proxy, Advice lock, LockOperation operation, Class<?> type) {
 		boolean future = operation.style() == MethodStyle.FUTURE;
-		if (!future && operation.style() != MethodStyle.REACTIVE) {
-			return;
+		List<String> names = (future || operation.style() == MethodStyle.REACTIVE)
+				? annotations(operation.method(), type, SYNCHRONOUS) : List.of();
+		if (names.isEmpty()) {
+			return names;
 		}
-		for (String name : annotations(operation.method(), type, SYNCHRONOUS)) {
-			List<Object> all = DefaultAdvisorChainFactory.INSTANCE.getInterceptorsAndDynamicInterceptionAdvice(proxy,
-					operation.method(), type);
-			List<Object> outer = all.subList(0, all.indexOf(lock) + 1);
-			// Each of these interceptors is in the package of its annotation.
-			if (outer.stream().anyMatch((advice) -> name.startsWith(advice.getClass().getPackageName() + "."))
-					&& !(future ? waitsForResult(outer, operation.method(), type) : name.equals(RETRYABLE))) {
-				logger.warn("@{} has no effect on {}, because the call returns before the lock '{}' is acquired."
-						+ " Move that annotation to a synchronous method of another bean, and call it from the locked method.",
-						ClassUtils.getShortName(name), operation.location(), Printable.of(operation.name()));
-			}
-		}
+		List<Object> all = DefaultAdvisorChainFactory.INSTANCE.getInterceptorsAndDynamicInterceptionAdvice(proxy,
+				operation.method(), type);
+		List<Object> outer = all.subList(0, all.indexOf(lock) + 1);
+		// Each of these interceptors is in the package of its annotation.
+		return names.stream()
+			.filter((name) -> outer.stream()
+				.anyMatch((advice) -> name.startsWith(advice.getClass().getPackageName() + ".")))
+			.filter((name) -> !(future ? waitsForResult(outer, operation.method(), type) : name.equals(RETRYABLE)))
+			.toList();
 	}
 
 	static boolean waitsForResult(List<Object> outer, Method method, Class<?> type) {

@@ -6,8 +6,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the startup audit.
  *
- * @param failOnWarning Whether to fail at startup if the audit finds a lock annotation
- * that does not take effect. By default, such findings are logged as a warning.
+ * @param failOnWarning Whether a warning of the audit about a lock annotation fails
+ * startup, or the creation of a later bean. By default, only definite mistakes do.
  */
 @ConfigurationProperties("distributed-lock.audit")
 public record LockAuditProperties(@DefaultValue("false") boolean failOnWarning) {

@@ -142,10 +142,10 @@ class AsyncMethodTests {
 
 	@Test
 	void disabledAdviceIsReportedWithoutFailingStartup(CapturedOutput output) {
-		this.withoutAsync.withPropertyValues("distributed-lock.audit.fail-on-warning=true").run((context) -> {
+		this.withoutAsync.run((context) -> {
 			assertThat(context).hasNotFailed();
-			assertThat(output.getAll()).containsPattern("@Retryable has no effect on .*retried")
-				.containsPattern("@ConcurrencyLimit has no effect on .*limited");
+			assertThat(output.getAll()).containsPattern("retried.*@Retryable has no effect")
+				.containsPattern("limited.*@ConcurrencyLimit has no effect");
 		});
 	}
 
@@ -162,7 +162,7 @@ class AsyncMethodTests {
 	void concurrencyLimitOfAMonoIsReported(CapturedOutput output) {
 		this.runner.withBean(ReactiveJobs.class).run((context) -> {
 			assertThat(context).hasNotFailed();
-			assertThat(output.getAll()).containsPattern("@ConcurrencyLimit has no effect on .*ReactiveJobs.*limited");
+			assertThat(output.getAll()).containsPattern("ReactiveJobs.*limited.*@ConcurrencyLimit has no effect");
 		});
 	}
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
@@ -29,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Wherever an annotation is placed, and with either kind of proxy, a call holds exactly
- * the declared locks or the audit reports the class.
+ * the declared locks or the application does not start.
  * <p>
  * Each cell has the hierarchy {@code Bean extends Base extends Top} and
  * {@code Bean implements Api, Other}, with {@code Api extends Mid extends Root}. The
@@ -73,29 +74,38 @@ class AnnotationPlacementMatrixTests {
 
 	@ParameterizedTest(name = "proxy-target-class={0}")
 	@ValueSource(booleans = { true, false })
-	void everyPlacementIsLockedOrReported(boolean proxyTargetClass, CapturedOutput output) {
+	void everyEffectivePlacementIsLocked(boolean proxyTargetClass, CapturedOutput output) {
 		assertThat(CELLS).hasSize(184);
-		AuditedApplications.runner()
+		List<Cell> cells = CELLS.stream().filter((cell) -> !cell.isRejected()).toList();
+		application(cells, proxyTargetClass).run((context) -> {
+			List<String> failures = new ArrayList<>();
+			for (Cell cell : cells) {
+				Object bean = context.getBean(cell.name());
+				assertThat(AopUtils.isCglibProxy(bean)).isEqualTo(proxyTargetClass);
+				List<Object> held = call(cell, bean);
+				if (!held.equals(List.of(cell.locks()))) {
+					failures.add(cell + " holds " + held);
+				}
+			}
+			assertThat(failures).as("%d failed cells", failures.size()).isEmpty();
+			assertThat(AuditedApplications.warnings(output)).isEmpty();
+		});
+	}
+
+	@ParameterizedTest(name = "proxy-target-class={0}")
+	@ValueSource(booleans = { true, false })
+	void everyOtherPlacementFailsStartup(boolean proxyTargetClass) {
+		List<Cell> cells = CELLS.stream().filter(Cell::isRejected).toList();
+		application(cells, proxyTargetClass).run((context) -> assertThat(AuditedApplications.errors(context))
+			.contains(cells.stream().map((cell) -> cell.name() + "$").toList()));
+	}
+
+	private static ApplicationContextRunner application(List<Cell> cells, boolean proxyTargetClass) {
+		return AuditedApplications.runner()
 			.withClassLoader(loader)
 			.withPropertyValues("spring.aop.proxy-target-class=" + proxyTargetClass)
-			.withInitializer((context) -> CELLS
-				.forEach((cell) -> ((GenericApplicationContext) context).registerBean(cell.name(), cell.type("Bean"))))
-			.run((context) -> {
-				String warnings = AuditedApplications.warnings(output).toString();
-				List<String> failures = new ArrayList<>();
-				for (Cell cell : CELLS) {
-					Object bean = context.getBean(cell.name());
-					boolean reported = warnings.contains(cell.name() + "$");
-					if (AopUtils.isAopProxy(bean)) {
-						assertThat(AopUtils.isCglibProxy(bean)).isEqualTo(proxyTargetClass);
-					}
-					List<Object> held = call(cell, bean);
-					if (cell.isReported() ? !reported : (reported || !held.equals(List.of(cell.locks())))) {
-						failures.add(cell + " holds " + held + (reported ? " and is reported" : ""));
-					}
-				}
-				assertThat(failures).as("%d failed cells", failures.size()).isEmpty();
-			});
+			.withInitializer((context) -> cells
+				.forEach((cell) -> ((GenericApplicationContext) context).registerBean(cell.name(), cell.type("Bean"))));
 	}
 
 	// The distinct results of calls through every type that declares the method.
@@ -133,7 +143,7 @@ class AnnotationPlacementMatrixTests {
 			String packageName) {
 
 		// An annotation on a class does not cover the methods that the class inherits.
-		boolean isReported() {
+		boolean isRejected() {
 			return this.site == Site.Bean && this.inherited;
 		}
 
@@ -175,10 +185,7 @@ class AnnotationPlacementMatrixTests {
 		private String type(String type, String header, String method, boolean alwaysDeclared) {
 			String annotations = annotations(type);
 			boolean declared = alwaysDeclared || (!this.onType && !annotations.isEmpty());
-			// Without a final method, some beans would get a class-based proxy in both
-			// runs.
-			String finalMethod = type.equals("Top") ? "final void notProxied() {}" : "";
-			return "%s public %s { %s %s }".formatted(this.onType ? annotations : "", header, finalMethod,
+			return "%s public %s { %s }".formatted(this.onType ? annotations : "", header,
 					declared ? (this.onType ? "" : annotations) + " public " + method : "");
 		}
 
@@ -196,7 +203,7 @@ class AnnotationPlacementMatrixTests {
 					case Top, Root -> "";
 				};
 			};
-			return (type.equals(furtherType) && !isReported()) ? annotation("other") : "";
+			return (type.equals(furtherType) && !isRejected()) ? annotation("other") : "";
 		}
 
 		private String annotation(String lock) {

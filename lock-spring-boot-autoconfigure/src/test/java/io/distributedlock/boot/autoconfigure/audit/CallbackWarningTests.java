@@ -2,10 +2,10 @@ package io.distributedlock.boot.autoconfigure.audit;
 
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.stream.Collectors;
 
 import io.distributedlock.spring.DistributedLock;
 import io.grpc.ServerCall;
@@ -23,7 +23,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests the warnings about returned observers and about GraphQL's data loaders.
+ * Tests the rejection of returned observers, and the warning about GraphQL's data
+ * loaders.
  */
 @ExtendWith(OutputCaptureExtension.class)
 class CallbackWarningTests {
@@ -45,23 +46,20 @@ class CallbackWarningTests {
 			}
 			""";
 
-	private final ApplicationContextRunner runner = AuditedApplications.runner()
-		.withPropertyValues(AuditedApplications.STRICT);
+	private final ApplicationContextRunner runner = AuditedApplications.runner();
 
 	@Test
-	void returnedObserverCausesOneWarningAndDoesNotFailStartup(CapturedOutput output) {
+	void returnedObserverFailsStartup() {
 		this.runner.withBean(Uploads.class).run((context) -> {
-			Upload<StreamObserver<String>> upload = context.getBean(Uploads.class);
-			upload.open();
+			String errors = AuditedApplications.errors(context);
+			assertMethods(errors, "messages after the lock has been released", "open", "subtype", "listener",
+					"subscriber", "flowSubscriber", "future");
+			assertThat(errors).contains("Uploads.open(): the method returns a StreamObserver");
 		});
-		assertWarnedMethods(output, "after the lock 'upload' has been released", "open", "subtype", "listener",
-				"subscriber", "flowSubscriber", "future");
-		assertThat(output).contains("Uploads.open() returns a StreamObserver");
 	}
 
 	@Test
-	void asynchronousMethodWithLoaderCausesOneWarningAndDoesNotFailStartup(@TempDir Path directory,
-			CapturedOutput output) throws Exception {
+	void asynchronousMethodWithLoaderCausesAWarning(@TempDir Path directory, CapturedOutput output) throws Exception {
 		// The library compares only the names of these types.
 		Map<String, String> sources = Map.of("Mutations", MUTATIONS, "DataLoader",
 				"package org.dataloader; public interface DataLoader { }", "DataLoaderRegistry",
@@ -71,14 +69,22 @@ class CallbackWarningTests {
 			this.runner.withClassLoader(loader)
 				.withBean(loader.loadClass("Mutations"))
 				.run((context) -> assertThat(context).hasNotFailed());
+			this.runner.withClassLoader(loader)
+				.withPropertyValues(AuditedApplications.STRICT)
+				.withBean(loader.loadClass("Mutations"))
+				.run((context) -> assertThat(context).getFailure().hasMessageContaining("a load can hang"));
 		}
-		assertWarnedMethods(output, "a load can hang and hold the lock 'wallet'", "future", "subtype", "publisher",
-				"registry", "environment");
+		assertMethods(
+				output.toString()
+					.lines()
+					.filter((line) -> !line.contains("(warning)"))
+					.collect(Collectors.joining("\n")),
+				"a load can hang and hold the lock 'wallet'", "future", "subtype", "publisher", "registry",
+				"environment");
 	}
 
-	private static void assertWarnedMethods(CapturedOutput output, String text, String... methods) {
-		List<String> warnings = output.toString().lines().filter((line) -> line.contains(text)).toList();
-		assertThat(warnings).allMatch((line) -> line.contains("WARN"))
+	private static void assertMethods(String report, String text, String... methods) {
+		assertThat(report.lines().filter((line) -> line.contains(text)).toList())
 			.map((line) -> line.replaceFirst(".*(?:Uploads|Mutations)\\.(\\w+)\\(.*", "$1"))
 			.containsExactlyInAnyOrder(methods);
 	}

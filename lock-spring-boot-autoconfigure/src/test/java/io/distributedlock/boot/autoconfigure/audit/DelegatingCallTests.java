@@ -11,6 +11,7 @@ import jakarta.annotation.PostConstruct;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -31,10 +32,9 @@ class DelegatingCallTests {
 	}
 
 	@Test
-	void callsWithAnotherKeyAreReported(CapturedOutput output) {
-		AuditedApplications.runner().withBean(OtherKey.class).run((context) -> assertThat(context).hasNotFailed());
-		assertReported(output, "accessor", "getter", "otherOrder", "literal", "concatenation", "secondPart",
-				"fewerParts", "noKey", "otherCondition");
+	void callsWithAnotherKeyFailStartup() {
+		assertRejected(AuditedApplications.runner().withBean(OtherKey.class), "accessor", "getter", "otherOrder",
+				"literal", "concatenation", "secondPart", "fewerParts", "noKey", "otherCondition");
 	}
 
 	@Test
@@ -46,18 +46,15 @@ class DelegatingCallTests {
 	}
 
 	@Test
-	void finalMethodBehindAnInterfaceProxyIsReported(CapturedOutput output) {
-		AuditedApplications.runner()
+	void finalMethodBehindAnInterfaceProxyFailsStartup() {
+		assertRejected(AuditedApplications.runner()
 			.withPropertyValues("spring.aop.proxy-target-class=false")
-			.withBean("job", ExposedCleanup.class)
-			.run((context) -> assertThat(context.getBean(Steps.class).get()).isEmpty());
-		assertReported(output, "get");
+			.withBean("job", ExposedCleanup.class), "get");
 	}
 
 	@Test
-	void finalMethodThatRunsOnTheBeanIsReported(CapturedOutput output) {
-		AuditedApplications.runner().withBean(EagerCleanup.class).run((context) -> assertThat(context).hasNotFailed());
-		assertReported(output, "initialize", "indirect");
+	void finalMethodThatRunsOnTheBeanFailsStartup() {
+		assertRejected(AuditedApplications.runner().withBean(EagerCleanup.class), "initialize", "indirect");
 	}
 
 	@Test
@@ -80,6 +77,11 @@ class DelegatingCallTests {
 			assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> payments.same(1));
 		});
 		assertThat(AuditedApplications.warnings(output)).isEmpty();
+	}
+
+	private static void assertRejected(ApplicationContextRunner application, String... callers) {
+		application.run((context) -> assertThat(AuditedApplications.errors(context))
+			.contains(Stream.of(callers).map((caller) -> "." + caller + "(").toList()));
 	}
 
 	private static void assertReported(CapturedOutput output, String... callers) {

@@ -25,8 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(OutputCaptureExtension.class)
 class ScheduledJobWarningTests {
 
-	private final ApplicationContextRunner runner = AuditedApplications.runner()
-		.withPropertyValues(AuditedApplications.STRICT);
+	private final ApplicationContextRunner runner = AuditedApplications.runner();
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """

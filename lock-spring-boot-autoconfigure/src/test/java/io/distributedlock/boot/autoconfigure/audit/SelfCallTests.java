@@ -31,19 +31,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 class SelfCallTests {
 
 	@Test
-	void everyCallThroughThisIsReportedWithItsEntryMethod(CapturedOutput output) {
-		AuditedApplications.runner().withBean(Bypassing.class).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(AuditedApplications.warnings(output)).singleElement()
-			.asString()
-			.contains("Bypassing.sell(String) called from new SelfCallTests.Bypassing()")
-			.contains(Stream
-				.of("direct", "lambda", "methodReference", "anonymousClass", "innerClass", "nestedClass", "helperChain",
-						"staticHelper", "localVariable", "eitherInstance", "inCatch", "inSwitch", "superCall",
-						"initialize", "packagePrivate", "otherName", "otherKey", "readLock", "conditionalLock",
-						"templateMethod", "defaultMethod", "genericCall", "recursive")
-				.map((entry) -> "." + entry + "(")
-				.toList());
-		assertThat(output).contains("the call through 'this' in line ").contains("does not acquire the lock 'stock'");
+	void everyCallThroughThisFailsStartupWithItsEntryMethod() {
+		AuditedApplications.runner()
+			.withBean(Bypassing.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context))
+				.contains("Bypassing.sell(String) called from new SelfCallTests.Bypassing()",
+						"the call through 'this' in line ", "does not acquire the lock 'stock'")
+				.contains(Stream
+					.of("direct", "lambda", "methodReference", "anonymousClass", "innerClass", "nestedClass",
+							"helperChain", "staticHelper", "localVariable", "inCatch", "inSwitch", "superCall",
+							"initialize", "packagePrivate", "otherName", "otherKey", "readLock", "conditionalLock",
+							"templateMethod", "defaultMethod", "genericCall", "recursive")
+					.map((entry) -> "." + entry + "(")
+					.toList()));
 	}
 
 	@Test
@@ -187,10 +187,6 @@ class SelfCallTests {
 		public void localVariable() {
 			Object self = this;
 			((Shop) self).sell("tea");
-		}
-
-		public void eitherInstance(Shop other) {
-			((other != null) ? other : this).sell((other != null) ? "tea" : "coffee");
 		}
 
 		public void inCatch(Runnable action) {

@@ -49,10 +49,7 @@ class SelfRegistrationTests {
 	}
 
 	private static void start(Class<?> bean) {
-		AuditedApplications.runner()
-			.withPropertyValues(AuditedApplications.STRICT)
-			.withBean(bean)
-			.run((context) -> assertThat(context).hasNotFailed());
+		AuditedApplications.runner().withBean(bean).run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	interface Registry {

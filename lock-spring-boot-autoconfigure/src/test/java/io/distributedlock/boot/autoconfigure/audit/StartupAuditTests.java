@@ -1,23 +1,18 @@
 package io.distributedlock.boot.autoconfigure.audit;
 
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -25,8 +20,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
-import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.PriorityOrdered;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,29 +34,19 @@ class StartupAuditTests {
 	private final ApplicationContextRunner runner = AuditedApplications.runner();
 
 	@Test
-	void allWarningsAreLoggedInOneMessageThatBeginsWithTheMethods(CapturedOutput output) {
-		this.runner.withUserConfiguration(Lifecycle.class, Lazily.class, Printing.class, Closing.class)
-			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(AuditedApplications.warnings(output)).singleElement()
-			.asString()
-			.contains("WARN", "Job.start()", "Job.stop()", "Job.shutdown()", "Closing.close()", "Lazily.stream()",
-					"Lazily.numbers()", "Lazily.iterator()", "Lazily.future()", "Printing.toString()")
-			.doesNotContain("Lazily.list()", "Lazily.iterable()");
-		assertThat(output).contains("it is the init method of bean 'declared'",
-				"it is the destroy method of bean 'inferred'", "return a List");
+	void annotationsWithoutEffectFailStartup() {
+		this.runner.withUserConfiguration(Lifecycle.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("Job.start()",
+					"it is the init method of bean 'declared'", "Job.stop()"));
+		this.runner
+			.withBean("inferred", Job.class, Job::new, (definition) -> definition.setDestroyMethodName("(inferred)"))
+			.withUserConfiguration(Printing.class, Closing.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("Job.shutdown()",
+					"it is the destroy method of bean 'inferred'", "Closing.close()", "Printing.toString()"));
 	}
 
 	@Test
-	void propertyTurnsWarningsIntoAFailure() {
-		this.runner.withPropertyValues(AuditedApplications.STRICT)
-			.withUserConfiguration(Closing.class, Lazily.class)
-			.run((context) -> assertThat(context).getFailure()
-				.isInstanceOf(InvalidDistributedLockException.class)
-				.hasMessageContainingAll("Closing.close()", "Lazily.stream()", "fail-on-warning=false"));
-	}
-
-	@Test
-	void allErrorsAndWarningsAreReportedInOneFailure() {
+	void allErrorsAreReportedInOneFailure() {
 		this.runner.withUserConfiguration(Invalid.class, Final.class, UnknownStore.class, Closing.class)
 			.run((context) -> assertThat(context).getFailure()
 				.isInstanceOf(InvalidDistributedLockException.class)
@@ -79,21 +64,15 @@ class StartupAuditTests {
 	}
 
 	@Test
-	void invalidAnnotationsThatReleasedVersionsIgnoreAreWarnings(CapturedOutput output) {
+	void invalidSecondOrInheritedAnnotationFailsStartup() {
 		this.runner.withUserConfiguration(InheritsInvalid.class, FinalImplementation.class, SecondIsInvalid.class)
-			.run((context) -> {
-				assertThat(context.getBean(InheritsInvalid.class).invalid("tea")).isEmpty();
-				assertThat(context.getBean(InheritsInvalid.class).valid()).containsExactly("valid");
-				assertThat(context.getBean(SecondIsInvalid.class).invalid("tea")).containsExactly("first");
-			});
-		assertThat(AuditedApplications.warnings(output)).singleElement()
-			.asString()
-			.contains("InheritsInvalid.invalid(String)", "FinalImplementation.valid()",
-					"SecondIsInvalid.invalid(String)");
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains(
+					"InheritsInvalid.invalid(String)", "FinalImplementation.invalid(String)",
+					"SecondIsInvalid.invalid(String)"));
 	}
 
 	@Test
-	void lockOfReleasedVersionsIsStillAcquired() {
+	void annotationThatSpringFindsFirstAlwaysApplies() {
 		// Spring's lookup searches the interfaces of a class before its superclass.
 		this.runner.withUserConfiguration(Redeclaring.class)
 			.run((context) -> assertThat(context.getBean(Redeclaring.class).valid()).containsExactly("replacing",
@@ -116,45 +95,27 @@ class StartupAuditTests {
 			.run((context) -> assertThat(context.getBean(Visible.class).hidden()).containsExactly("hidden"));
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "lazy", "prototype", "scoped", "product" })
-	void beanWhoseClassIsUnknownAtStartupIsReportedOnceWhenItIsCreated(String name, CapturedOutput output) {
-		this.runner.withUserConfiguration(Undeclared.class).run((context) -> {
-			assertThat(AuditedApplications.warnings(output)).isEmpty();
-			context.getBean(name, Runnable.class).run();
-			context.getBean(name, Runnable.class).run();
-			assertThat(AuditedApplications.warnings(output)).singleElement()
-				.asString()
-				.contains("SelfCalling.sell() called from");
-		});
-	}
-
-	@ParameterizedTest
-	@ValueSource(strings = { "singleton", "prototype" })
-	void beanThatIsNotCreatedIsReportedByItsDeclaredType(String scope, CapturedOutput output) {
-		this.runner.withBean("shop", SelfCalling.class, SelfCalling::new, (definition) -> {
-			definition.setLazyInit(true);
-			definition.setScope(scope);
-		}).run((context) -> {
-			assertThat(context.getBeanFactory().containsSingleton("shop")).isFalse();
-			assertThat(AuditedApplications.warnings(output)).hasSize(1);
-			context.getBean("shop");
-			assertThat(AuditedApplications.warnings(output)).hasSize(1);
-		});
-	}
-
 	@Test
-	void methodOutsideTheInterfacesOfALazyBeanIsReported(CapturedOutput output) {
-		this.runner.withPropertyValues("spring.aop.proxy-target-class=false")
-			.withUserConfiguration(Undeclared.class)
-			.run((context) -> context.getBean("lazy"));
-		assertThat(output).contains("SelfCalling.sell(): the bean has a JDK interface proxy");
-	}
-
-	@Test
-	void directlyRegisteredInstanceIsReported(CapturedOutput output) {
+	void directlyRegisteredInstanceFailsStartup() {
 		this.runner.withInitializer((context) -> context.getBeanFactory().registerSingleton("job", new Job()))
-			.run((context) -> assertThat(output).contains("Bean 'job'", "the bean has no proxy"));
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("the bean 'job'",
+					"the bean has no proxy"));
+	}
+
+	@Test
+	void dependencyOfAPostProcessorFailsStartupUnlessItIsLazy() {
+		ApplicationContextRunner application = this.runner.withBean(Plain.class);
+		application.withUserConfiguration(EagerDependency.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("has no proxy", "@Lazy"));
+		application.withUserConfiguration(LazyDependency.class)
+			.run((context) -> assertThat(context.getBean(EarlyProcessor.class).bean.valid()).containsExactly("valid"));
+	}
+
+	@Test
+	void proxyThatAnotherObjectWrapsIsAccepted() {
+		this.runner.withBean(WrappingProcessor.class)
+			.withBean("plain", Plain.class)
+			.run((context) -> assertThat(context.getBean("plain", Valid.class).valid()).containsExactly("valid"));
 	}
 
 	@Test
@@ -198,11 +159,6 @@ class StartupAuditTests {
 			return new Job();
 		}
 
-		@Bean
-		Job inferred() {
-			return new Job();
-		}
-
 	}
 
 	static class Closing implements AutoCloseable {
@@ -210,35 +166,6 @@ class StartupAuditTests {
 		@Override
 		@DistributedLock(name = "closing")
 		public void close() {
-		}
-
-	}
-
-	@DistributedLock(name = "lazily")
-	static class Lazily {
-
-		public Stream<String> stream() {
-			return Stream.empty();
-		}
-
-		public IntStream numbers() {
-			return IntStream.empty();
-		}
-
-		public Iterator<String> iterator() {
-			return List.<String>of().iterator();
-		}
-
-		public CompletableFuture<Stream<String>> future() {
-			return new CompletableFuture<>();
-		}
-
-		public List<String> list() {
-			return List.of();
-		}
-
-		public Iterable<String> iterable() {
-			return List.of();
 		}
 
 	}
@@ -382,54 +309,46 @@ class StartupAuditTests {
 
 	}
 
-	static class SelfCalling implements Runnable {
+	static class EarlyProcessor implements BeanPostProcessor, PriorityOrdered {
 
-		@Override
-		public void run() {
-			sell();
+		final Valid bean;
+
+		EarlyProcessor(Valid bean) {
+			this.bean = bean;
 		}
 
-		@DistributedLock(name = "stock")
-		public void sell() {
+		@Override
+		public int getOrder() {
+			return 0;
 		}
 
 	}
 
-	static class Undeclared {
+	static class EagerDependency {
 
 		@Bean
-		@Lazy
-		Runnable lazy() {
-			return new SelfCalling();
+		static EarlyProcessor processor(Valid bean) {
+			return new EarlyProcessor(bean);
 		}
 
+	}
+
+	static class LazyDependency {
+
 		@Bean
-		@Scope("prototype")
-		Runnable prototype() {
-			return new SelfCalling();
+		static EarlyProcessor processor(@Lazy Valid bean) {
+			return new EarlyProcessor(bean);
 		}
 
-		@Bean
-		@Scope(value = "prototype", proxyMode = ScopedProxyMode.INTERFACES)
-		Runnable scoped() {
-			return new SelfCalling();
-		}
+	}
 
-		@Bean
-		FactoryBean<Runnable> product() {
-			return new FactoryBean<>() {
+	static class WrappingProcessor implements BeanPostProcessor {
 
-				@Override
-				public Runnable getObject() {
-					return new SelfCalling();
-				}
-
-				@Override
-				public Class<?> getObjectType() {
-					return Runnable.class;
-				}
-
-			};
+		@Override
+		public Object postProcessAfterInitialization(Object bean, String beanName) {
+			return (bean instanceof Valid) ? Proxy.newProxyInstance(getClass().getClassLoader(),
+					new Class<?>[] { Valid.class }, (proxy, method, arguments) -> method.invoke(bean, arguments))
+					: bean;
 		}
 
 	}

@@ -44,7 +44,6 @@ class WaitTimeWarningTests {
 
 	private static List<String> warnings(CapturedOutput output, Class<?> bean, String... properties) {
 		AuditedApplications.runner()
-			.withPropertyValues(AuditedApplications.STRICT)
 			.withPropertyValues(properties)
 			.withBean(bean)
 			.run((context) -> assertThat(context).hasNotFailed());

@@ -20,10 +20,11 @@ import org.springframework.boot.test.system.OutputCaptureExtension
 class KotlinAuditTests {
 
 	@Test
-	fun callsThroughThisAreReported(output: CapturedOutput) {
-		AuditedApplications.runner().withBean(Bypassing::class.java).run { assertThat(it.startupFailure).isNull() }
-		assertThat(AuditedApplications.warnings(output).single()).contains(".defaultArgument(", ".afterSuspension(",
-			".inCoroutine(", ".lambda(", ".reference(", ".sequence(")
+	fun callsThroughThisFailStartup() {
+		AuditedApplications.runner().withBean(Bypassing::class.java).run {
+			assertThat(AuditedApplications.errors(it)).contains(".defaultArgument(", ".afterSuspension(",
+				".inCoroutine(", ".lambda(", ".reference(", ".sequence(")
+		}
 	}
 
 	@Test

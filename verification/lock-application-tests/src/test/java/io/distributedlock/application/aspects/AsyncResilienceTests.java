@@ -111,8 +111,8 @@ class AsyncResilienceTests {
 
 	@Test
 	void onlyTheMethodWithoutAsyncIsReported(CapturedOutput output) {
-		assertThat(output.getAll()).containsOnlyOnce("has no effect on")
-			.containsPattern("@Retryable has no effect on .*withoutAsync");
+		assertThat(output.getAll()).containsOnlyOnce("has no effect, because")
+			.containsPattern("withoutAsync.*@Retryable has no effect");
 	}
 
 	private CompletableFuture<Object> fail() {

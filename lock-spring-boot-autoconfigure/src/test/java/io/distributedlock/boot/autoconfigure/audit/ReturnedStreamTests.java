@@ -1,0 +1,142 @@
+package io.distributedlock.boot.autoconfigure.audit;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.DistributedLock;
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+/**
+ * Tests that the elements of a result are computed under the lock, or startup fails.
+ */
+class ReturnedStreamTests {
+
+	@Test
+	void elementsOfEveryKindOfStreamAreComputedUnderTheLock() {
+		run((streams) -> {
+			assertThat(streams.objects(() -> Stream.of("a", "b").map((each) -> held()))).containsExactly(1, 1);
+			assertThat(streams.ints().toArray()).containsExactly(1, 1);
+			assertThat(streams.longs().toArray()).containsExactly(1L);
+			assertThat(streams.doubles().toArray()).containsExactly(1.0);
+			Stream<Integer> undeclared = streams.anything(() -> Stream.of("a").map((each) -> held()));
+			assertThat(undeclared).containsExactly(1);
+		});
+	}
+
+	@Test
+	void parallelStreamIsComputedByTheHolder() {
+		run((streams) -> {
+			Stream<Integer> result = streams
+				.objects(() -> IntStream.range(0, 1000).parallel().mapToObj((each) -> held()));
+			assertThat(result.isParallel()).isTrue();
+			assertThat(result).hasSize(1000).containsOnly(1);
+		});
+	}
+
+	@Test
+	void sourceIsClosedUnderTheLockAndMayContainNull() {
+		List<Integer> heldAtClose = new ArrayList<>();
+		run((streams) -> assertThat(
+				streams.objects(() -> Arrays.asList("a", null).stream().onClose(() -> heldAtClose.add(held()))))
+			.containsExactly("a", null));
+		assertThat(heldAtClose).containsExactly(1);
+	}
+
+	@Test
+	void infiniteStreamFailsTheCall() {
+		run((streams) -> {
+			assertThatIllegalStateException().isThrownBy(() -> streams.objects(() -> Stream.generate(() -> "a")))
+				.withMessageContaining("Limit the stream");
+			assertThat(streams.objects(() -> Stream.generate(() -> "a").limit(2))).hasSize(2);
+			assertThat(held()).isZero();
+		});
+	}
+
+	@Test
+	void otherLazyResultsFailStartup() {
+		AuditedApplications.runner()
+			.withBean(Lazily.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context))
+				.contains("Lazily.iterator()", "Lazily.future()", "Lazily.optional()", "Lazily.nested()")
+				.doesNotContain("Lazily.list()", "Lazily.iterable()"));
+	}
+
+	private static void run(Consumer<Streams> test) {
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT)
+			.withBean(Streams.class)
+			.run((context) -> test.accept(context.getBean(Streams.class)));
+	}
+
+	private static int held() {
+		return AuditedApplications.heldLocks().size();
+	}
+
+	@DistributedLock(name = "streams")
+	static class Streams {
+
+		public <T> Stream<T> objects(Supplier<Stream<T>> body) {
+			return body.get();
+		}
+
+		public <T> T anything(Supplier<T> body) {
+			return body.get();
+		}
+
+		public IntStream ints() {
+			return IntStream.of(7, 8).map((each) -> held());
+		}
+
+		public LongStream longs() {
+			return LongStream.of(7).map((each) -> held());
+		}
+
+		public DoubleStream doubles() {
+			return DoubleStream.of(7).map((each) -> held());
+		}
+
+	}
+
+	@DistributedLock(name = "lazily")
+	static class Lazily {
+
+		public Iterator<String> iterator() {
+			return List.<String>of().iterator();
+		}
+
+		public CompletableFuture<Stream<String>> future() {
+			return new CompletableFuture<>();
+		}
+
+		public Optional<Stream<String>> optional() {
+			return Optional.empty();
+		}
+
+		public Stream<Stream<String>> nested() {
+			return Stream.empty();
+		}
+
+		public List<String> list() {
+			return List.of();
+		}
+
+		public Iterable<String> iterable() {
+			return List.of();
+		}
+
+	}
+
+}

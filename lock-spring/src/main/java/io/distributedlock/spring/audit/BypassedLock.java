@@ -1,0 +1,53 @@
+package io.distributedlock.spring.audit;
+
+import java.util.List;
+
+import io.distributedlock.spring.audit.MethodInterpreter.Call;
+import io.distributedlock.text.Printable;
+
+/**
+ * A lock that a call through {@code this} does not acquire.
+ *
+ * @param needed the lock of the called method
+ * @param onMethod whether its annotation is on a method rather than on a type
+ * @param call the call
+ * @param held the locks of the entry method that leads to the call
+ */
+record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<SymbolicLock> held) {
+
+	String name() {
+		return this.needed.operation().name();
+	}
+
+	boolean isHarmless() {
+		return this.held.stream().anyMatch((lock) -> lock.covers(this.needed) && lock.lastsAsLongAs(this.needed));
+	}
+
+	/**
+	 * Describes the call.
+	 * @param entry the entry method
+	 * @param definite whether the code shows that the call is a mistake
+	 */
+	Finding toFinding(String entry, boolean definite) {
+		String location = this.needed.operation().location() + " called from " + entry;
+		String subject = "the call through 'this'" + ((this.call.line() > 0) ? " in line " + this.call.line() : "");
+		String name = Printable.of(name());
+		if (this.held.stream().anyMatch((lock) -> lock.covers(this.needed))) {
+			return Finding.warning(location,
+					subject + " bypasses the proxy, so the keepFor, keep or minHold of the lock '" + name
+							+ "' has no effect. The caller frees the key earlier.",
+					"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
+							+ " with @Lazy and call the method on that reference.");
+		}
+		boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(name()));
+		return new Finding(location, subject + " bypasses the proxy and does not acquire the lock '" + name + "'."
+				+ (sameName ? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
+				"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
+						+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same"
+						+ " settings. If the lock is always held already, write LockContext.assertHeld(\"" + name
+						+ "\") before the call. If the call needs no lock, as in a fallback, move the body of the"
+						+ " locked method to a private method, and call that.",
+				definite, null);
+	}
+
+}
