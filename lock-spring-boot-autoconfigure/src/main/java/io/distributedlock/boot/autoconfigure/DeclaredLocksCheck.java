@@ -44,6 +44,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	/** For this long everybody can wait whose try has died with an instance. */
 	private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
+	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
+
 	private final DistributedLockAdvisor advisor;
 
 	private final DistributedLockProperties properties;
@@ -98,10 +100,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			}
 			return;
 		}
-		if (isShort(this.properties.ttl())) {
-			Finding finding = shortTtl("", "distributed-lock.ttl", this.properties.ttl());
-			logger.warn("{} {}", finding.problem(), finding.action());
-		}
+		warnOfShortTtls(locks);
 		if (!locks.isEmpty()) {
 			ForeignTransactions.warn(this.beanFactory, this.advisor.getPointcut().getMethodMatcher());
 		}
@@ -213,6 +212,25 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 				+ KnownStore.needs(store).map((needs) -> " " + needs).orElse("");
 	}
 
+	// Properties cause these warnings, so they are not findings about an annotation.
+	private void warnOfShortTtls(List<DeclaredLock> locks) {
+		Duration timeout = this.properties.commandTimeout();
+		if (isShort(this.properties.ttl(), timeout)) {
+			warn(shortTtl("", "distributed-lock.ttl", this.properties.ttl()));
+		}
+		for (DeclaredLock lock : locks) {
+			Duration ttl = lock.settings().ttl();
+			if (ttl != null && !ttl.equals(this.properties.ttl()) && isShort(ttl, timeout)
+					&& !isShortByAnnotation(lock, ttl)) {
+				warn(shortTtl("", "The ttl of lock '" + Printable.of(lock.name()) + "' on " + lock.method(), ttl));
+			}
+		}
+	}
+
+	private static void warn(Finding finding) {
+		logger.warn("{} {}", finding.problem(), finding.action());
+	}
+
 	private List<Finding> checkTtl(DeclaredLock lock) {
 		LockSettings settings = lock.settings();
 		Duration ttl = settings.ttl();
@@ -220,7 +238,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			return List.of();
 		}
 		String name = "'" + Printable.of(lock.name()) + "'";
-		if (!ttl.equals(this.properties.ttl()) && isShort(ttl)) {
+		if (isShortByAnnotation(lock, ttl)) {
 			return List.of(shortTtl(lock.method(), "the ttl of lock " + name, ttl));
 		}
 		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null && Boolean.TRUE.equals(settings.renew())
@@ -234,8 +252,14 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 		return List.of();
 	}
 
-	private boolean isShort(Duration ttl) {
-		return ttl.compareTo(this.properties.commandTimeout().multipliedBy(TtlDivisors.WARNING)) < 0;
+	private boolean isShortByAnnotation(DeclaredLock lock, Duration ttl) {
+		return isShort(ttl, DEFAULT_COMMAND_TIMEOUT) && isShort(ttl, this.properties.commandTimeout())
+				&& !ttl.equals(this.properties.ttl())
+				&& this.properties.entryFor(lock.name()).map(DistributedLockProperties.Lock::ttl).isEmpty();
+	}
+
+	private static boolean isShort(Duration ttl, Duration commandTimeout) {
+		return ttl.compareTo(commandTimeout.multipliedBy(TtlDivisors.WARNING)) < 0;
 	}
 
 	private Finding shortTtl(String location, String what, Duration ttl) {

@@ -221,7 +221,7 @@ class DistributedLockAspectAutoConfigurationTests {
 		this.runner.withPropertyValues("distributed-lock.locks.stock.ttl=2s")
 			.withBean(Shop.class)
 			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("Shop.buy(String): the ttl of lock 'stock' is ")
+		assertThat(output).contains("The ttl of lock 'stock' on ")
 			.contains("2000ms, which is shorter than three command timeouts (3000ms)")
 			.contains("in this case 333ms instead of 1000ms")
 			.contains("reduce distributed-lock.command-timeout to 333ms");

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -45,6 +46,16 @@ class AuditWarningTests {
 		application.withPropertyValues(AuditedApplications.STRICT)
 			.run((context) -> assertThat(context).getFailure()
 				.hasMessageContainingAll(problem, "fail-on-warning=false"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "distributed-lock.locks.stock.ttl=2s", "distributed-lock.ttl=2s" })
+	void shortTtlOfAPropertyIsOnlyLogged(String property, CapturedOutput output) {
+		AuditedApplications.runner()
+			.withPropertyValues(AuditedApplications.STRICT, property)
+			.withBean(Shop.class)
+			.run((context) -> assertThat(context).hasNotFailed());
+		assertThat(output).containsOnlyOnce("three command timeouts");
 	}
 
 	static Stream<Arguments> warningFailsStartupOnlyWithTheProperty() {

@@ -55,6 +55,7 @@ class AsyncResilienceTests {
 	static void start() {
 		context = new SpringApplicationBuilder(Application.class, Jobs.class).web(WebApplicationType.NONE)
 			.run("--distributed-lock.store=memory", "--spring.main.banner-mode=off",
+					"--distributed-lock.audit.fail-on-warning=false",
 					"--resilience4j.retry.configs.default.wait-duration=1ms",
 					"--resilience4j.timelimiter.configs.default.timeout-duration=10ms",
 					"--resilience4j.bulkhead.configs.default.max-concurrent-calls=1",

@@ -69,7 +69,7 @@ class EndingApplication {
 			return CompletableFuture.completedFuture(null);
 		}
 
-		@DistributedLock(name = "payment", ttl = "2s", keepFor = "10m")
+		@DistributedLock(name = "payment", keepFor = "10m")
 		public void pay(Runnable work) {
 			work.run();
 		}

@@ -60,8 +60,9 @@ class ExitUnderLockTests {
 	/** Runs an application until its end, which has to come soon after its last work. */
 	private static void run(String how) throws Exception {
 		Process process = ChildJvm
-			.of(EndingApplication.class, how, "--spring.data.redis.host=127.0.0.1",
-					"--spring.data.redis.port=" + redis.port(), "--spring.main.banner-mode=off")
+			.of(EndingApplication.class, how, "--distributed-lock.locks.payment.ttl=2s",
+					"--spring.data.redis.host=127.0.0.1", "--spring.data.redis.port=" + redis.port(),
+					"--spring.main.banner-mode=off")
 			.redirectError(ProcessBuilder.Redirect.INHERIT)
 			.start();
 		try (BufferedReader output = process.inputReader()) {
