@@ -264,9 +264,10 @@ class DistributedLockAspectAutoConfigurationTests {
 	}
 
 	@Test
-	void beanThatWasMadeTooEarlyIsAWarning(CapturedOutput output) {
-		this.runner.withUserConfiguration(TooEarly.class).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("Bean 'early' has @DistributedLock on").contains("NOT locked");
+	void beanThatIsCreatedTooEarlyFailsStartup() {
+		this.runner.withUserConfiguration(TooEarly.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("the bean 'early'", "the bean has no proxy"));
 	}
 
 	@Test
@@ -275,7 +276,7 @@ class DistributedLockAspectAutoConfigurationTests {
 			assertThat(context.getBean(Shop.class).buy("42")).isEqualTo("stock:42");
 			assertThat(context.getBean(FakeLocks.class).requests).hasSize(1);
 		});
-		assertThat(output).doesNotContain("NOT locked");
+		assertThat(output).doesNotContain("may not work as intended");
 	}
 
 	@Test
