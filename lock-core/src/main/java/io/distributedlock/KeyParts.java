@@ -3,6 +3,7 @@ package io.distributedlock;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
+import io.distributedlock.text.KeyPart;
 import io.distributedlock.text.KeyText;
 import io.distributedlock.text.KeyText.UnusableValueException;
 import io.distributedlock.text.Printable;
@@ -16,24 +17,30 @@ final class KeyParts {
 	private KeyParts() {
 	}
 
-	static String text(String name, @Nullable Object part, int index) {
-		String text;
+	static KeyPart of(String name, @Nullable Object value, int index) {
+		KeyPart part;
 		try {
-			text = (part instanceof String || part instanceof Long || part instanceof Integer || part instanceof UUID)
-					? part.toString() : KeyText.of(part, UnaryOperator.identity(), KeyText.MAX_VALUES);
+			part = convert(value);
 		}
 		catch (UnusableValueException ex) {
 			throw new IllegalArgumentException(at(name, index) + " " + ex.getMessage(), ex);
 		}
-		if (text == null) {
+		if (part == null) {
 			throw new IllegalArgumentException(at(name, index) + " is null. A null key would make all callers share one"
 					+ " lock. If that is intended, use a key without parts.");
 		}
-		if (text.isBlank()) {
+		if (part.text().isBlank()) {
 			throw new IllegalArgumentException(
 					at(name, index) + " is blank. Use a key without parts for one lock" + " per name.");
 		}
-		return text;
+		return part;
+	}
+
+	private static @Nullable KeyPart convert(@Nullable Object value) {
+		if (value instanceof String || value instanceof Long || value instanceof Integer || value instanceof UUID) {
+			return new KeyPart(value.toString(), null);
+		}
+		return (value instanceof KeyPart converted) ? converted : KeyText.part(value, UnaryOperator.identity());
 	}
 
 	private static String at(String name, int index) {

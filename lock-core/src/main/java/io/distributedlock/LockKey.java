@@ -13,6 +13,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 
+import io.distributedlock.text.KeyForm;
+import io.distributedlock.text.KeyPart;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
@@ -56,14 +58,19 @@ public final class LockKey {
 	 */
 	private final @Nullable Details details;
 
-	private LockKey(String name, List<String> parts) {
+	/** Null unless the key combines several values and has not been scoped. */
+	private final @Nullable KeyForm form;
+
+	private LockKey(String name, List<String> parts, @Nullable KeyForm form) {
 		this.name = name;
+		this.form = form;
 		this.id = id(name, parts);
 		this.details = (this.id.indexOf(HASHED) >= 0) ? new Details(parts, null, null) : null;
 	}
 
 	private LockKey(String name, String id, @Nullable Details details) {
 		this.name = name;
+		this.form = null;
 		this.id = id;
 		this.details = details;
 	}
@@ -73,9 +80,9 @@ public final class LockKey {
 	 * @param name what the lock protects; not blank, at most {@value #MAX_NAME_LENGTH}
 	 * characters
 	 * @param parts what tells this instance from the others; strings, numbers, booleans,
-	 * characters, UUIDs, enum constants (by name), {@code java.time} values and dates, or
-	 * records, value objects, optionals, lists, arrays, sets and maps of these. None may
-	 * be null or blank. A value object is represented by the fields that its
+	 * characters, UUIDs, URIs, enum constants (by name), {@code java.time} values and
+	 * dates, or records, value objects, optionals, lists, arrays, sets and maps of these.
+	 * None may be null or blank. A value object is represented by the fields that its
 	 * {@code equals} method compares. The scale of a {@link BigDecimal} is significant:
 	 * 42 and 42.00 are two keys
 	 * @return the key
@@ -93,13 +100,14 @@ public final class LockKey {
 					+ " are allowed. Move the variable part into the key.");
 		}
 		if (parts.length == 1) {
-			return new LockKey(name, List.of(KeyParts.text(name, parts[0], 0)));
+			KeyPart part = KeyParts.of(name, parts[0], 0);
+			return new LockKey(name, List.of(part.text()), part.form());
 		}
 		List<String> texts = new ArrayList<>(parts.length);
 		for (int i = 0; i < parts.length; i++) {
-			texts.add(KeyParts.text(name, parts[i], i));
+			texts.add(KeyParts.of(name, parts[i], i).text());
 		}
-		return new LockKey(name, List.copyOf(texts));
+		return new LockKey(name, List.copyOf(texts), KeyForm.of(KeyForm.Kind.PARTS, parts.length));
 	}
 
 	private static String id(String name, List<String> parts) {
@@ -244,6 +252,10 @@ public final class LockKey {
 	 */
 	boolean isScoped() {
 		return this.details != null && this.details.unscoped() != null;
+	}
+
+	@Nullable KeyForm form() {
+		return withoutTenant().form;
 	}
 
 	@Nullable LockTenantResolver resolver() {

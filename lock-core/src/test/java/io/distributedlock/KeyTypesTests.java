@@ -1,5 +1,6 @@
 package io.distributedlock;
 
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -17,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +41,24 @@ class KeyTypesTests {
 		}
 		assertThat(text(LocalDate.of(2026, 3, 1))).isEqualTo("2026-03-01");
 		assertThat(text(Duration.ofMinutes(90))).isEqualTo("PT1H30M");
+	}
+
+	@Test
+	void urisHaveTheSameKeyIfAndOnlyIfTheyAreEqual() {
+		List<URI> uris = Stream
+			.of("https://shop.example/a%2fb?q=%c3#f", "HTTPS://Shop.Example/a%2Fb?q=%C3#f",
+					"https://shop.example/A%2Fb", "https://ann@shop.example:80", "https://Ann@shop.example:80",
+					"https://ann@shop.example:080", "https://shop.example", "https://shop.example?",
+					"https://shop.example/", "file:/a", "file:///a", "file://a", "file:////a", "urn:file:1",
+					"URN:file:1", "urn:File:1", "//a_b/c", "//A_b/c", "a/b")
+			.map(URI::create)
+			.toList();
+		for (URI one : uris) {
+			for (URI other : uris) {
+				assertThat(text(one).equals(text(other))).as("%s and %s", one, other).isEqualTo(one.equals(other));
+			}
+		}
+		assertThat(text(uris.get(0))).isEqualTo("https://shop.example/a%2Fb?q=%C3#f");
 	}
 
 	@Test

@@ -2,6 +2,7 @@ package io.distributedlock.text;
 
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.net.URI;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
@@ -52,6 +53,8 @@ public final class KeyText {
 
 	private int values;
 
+	private @Nullable KeyForm form;
+
 	private KeyText(BiFunction<Object, Integer, Object> converter, int maxValues, int maxDepth) {
 		this.converter = converter;
 		this.maxValues = maxValues;
@@ -68,6 +71,19 @@ public final class KeyText {
 	 */
 	public static @Nullable String of(@Nullable Object value, UnaryOperator<Object> converter, int maxValues) {
 		return new KeyText((part, depth) -> converter.apply(part), maxValues, MAX_DEPTH).text(value, 0, false);
+	}
+
+	/**
+	 * Returns the text and the form of a part of a key.
+	 * @param value the value
+	 * @param converter replaces the value and each value in it, or returns its argument
+	 * @return the part, or null if the value is null or wraps null
+	 * @throws UnusableValueException if the value has no text
+	 */
+	public static @Nullable KeyPart part(@Nullable Object value, UnaryOperator<Object> converter) {
+		KeyText writer = new KeyText((part, depth) -> converter.apply(part), MAX_VALUES, MAX_DEPTH);
+		String text = writer.text(value, 0, false);
+		return (text != null) ? new KeyPart(text, writer.form) : null;
 	}
 
 	/**
@@ -130,14 +146,30 @@ public final class KeyText {
 		}
 		String container = container(value, depth);
 		if (container != null) {
+			if (!nested) {
+				this.form = KeyForm.of(KeyForm.Kind.LIST, listSize(value));
+			}
 			return container;
 		}
 		List<@Nullable Object> fields = fieldValues(value);
+		if (!nested) {
+			this.form = KeyForm.of(KeyForm.Kind.RECORD, fields.size());
+		}
 		return (fields.size() == 1) ? text(fields.get(0), depth + 1, nested)
 				: texts(fields.stream(), depth).collect(Collectors.joining(",", "(", ")"));
 	}
 
+	private static int listSize(Object container) {
+		if (container instanceof List<?> list) {
+			return list.size();
+		}
+		return container.getClass().isArray() ? Array.getLength(container) : 0;
+	}
+
 	private static @Nullable String scalar(Object value) {
+		if (value instanceof URI uri) {
+			return UriText.of(uri);
+		}
 		if (value instanceof Enum<?> constant && !(value instanceof CharSequence)) {
 			return constant.name();
 		}
@@ -226,7 +258,7 @@ public final class KeyText {
 	private static UnusableValueException unusable(Object value) {
 		return new UnusableValueException("is or contains a " + value.getClass().getName()
 				+ ", whose string representation may differ between instances. Use a String,"
-				+ " number, UUID, enum constant or java.time value, or a record, List or Set of"
+				+ " number, UUID, URI, enum constant or java.time value, or a record, List or Set of"
 				+ " these. A class is supported if its equals method only compares such fields.");
 	}
 

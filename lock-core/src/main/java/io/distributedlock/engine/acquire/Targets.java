@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
+import io.distributedlock.KeyForms;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
@@ -52,6 +53,8 @@ public final class Targets {
 	private final StoreGates defaultGates;
 
 	private final Profiles profiles = new Profiles();
+
+	private final KeyForms forms = new KeyForms();
 
 	/**
 	 * Makes the targets of an context.
@@ -162,7 +165,7 @@ public final class Targets {
 	/**
 	 * Returns what a request is at the gates.
 	 * @throws IllegalArgumentException if its policy cannot be followed, or its store
-	 * cannot do what it asks for
+	 * cannot do what it asks for, or its name has keys in another form
 	 */
 	public Profile profile(LockRequest request, LockSettings resolved, StoreGates gates) {
 		LockSettings settings = this.policies.apply(request, resolved);
@@ -173,6 +176,7 @@ public final class Targets {
 				throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + missing);
 			}
 		}
+		this.forms.check(request.key());
 		this.inForce.asked(request.key().name(), settings);
 		return profile;
 	}

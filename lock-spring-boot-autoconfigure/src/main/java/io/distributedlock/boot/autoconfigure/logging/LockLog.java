@@ -1,7 +1,6 @@
 package io.distributedlock.boot.autoconfigure.logging;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -36,9 +35,6 @@ public final class LockLog implements LockListener {
 
 	private static final Duration PERIOD = Duration.ofSeconds(30);
 
-	/** Limits the memory if an application generates lock names. */
-	private static final int MAX_FORMS = 10_000;
-
 	private final Ticker ticker;
 
 	private final LogLimit lost;
@@ -48,9 +44,6 @@ public final class LockLog implements LockListener {
 	private final LogLimit degraded;
 
 	private final Map<String, RenewalLog> renewals = new ConcurrentHashMap<>();
-
-	/** The first form by name and number of values. A name alone has been reported. */
-	private final Map<List<?>, Character> forms = new ConcurrentHashMap<>();
 
 	/**
 	 * Makes the listener.
@@ -68,12 +61,6 @@ public final class LockLog implements LockListener {
 		if (lease.isDegraded()) {
 			warnOfDegraded(lease);
 		}
-		if (isFirstConflict(lease.key())) {
-			logger.warn("The lock '{}' has keys of equally many values in different forms: parts, a list or array,"
-					+ " or a record. These are different locks. If they protect the same data, write the values as one"
-					+ " list in every method: key = \"{#a, #b}\", lockAll = \"#items.![{a, b}]\", or List.of(a, b) in"
-					+ " code. Otherwise, use different names.", Printable.of(lease.key().name()));
-		}
 		if (logger.isDebugEnabled()) {
 			String holder = lease.waitedFor();
 			LoggingEventBuilder event = of(logger.atDebug(), lease).addKeyValue("lock.waited", waited);
@@ -82,33 +69,6 @@ public final class LockLog implements LockListener {
 					waited.toMillis(), LeaseId.tokenOf(lease), lease.owner(),
 					(holder != null) ? ", which waited for " + holder : "");
 		}
-	}
-
-	/** Finds equally long keys of one name as parts, as a list or as a record. */
-	boolean isFirstConflict(LockKey key) {
-		String id = key.withoutTenant().id();
-		int start = id.indexOf(':') + 1;
-		char form = (id.indexOf(':', start) > 0) ? ':' : (id.startsWith("%5B", start) && id.endsWith("%5D")) ? '['
-				: (id.startsWith("%28", start) && id.endsWith("%29")) ? '(' : 0;
-		int values = (form != 0) ? countValues(id, start, form == ':') : 1;
-		Character first = (values < 2) ? null : this.forms.computeIfAbsent(List.of(key.name(), values),
-				(absent) -> (this.forms.size() < MAX_FORMS) ? form : null);
-		return first != null && first != form && this.forms.putIfAbsent(List.of(key.name()), form) == null;
-	}
-
-	/** Counts the parts of an id, or the outermost values of its percent-encoded part. */
-	static int countValues(String id, int start, boolean parts) {
-		int values = 1;
-		for (int i = start, depth = 0; i < id.length(); i++) {
-			switch ((id.charAt(i) == '%' && !parts) ? Integer.parseInt(id, i + 1, i + 3, 16) : id.charAt(i)) {
-				case '\\' -> i += 3;
-				case '[', '(', '{' -> depth++;
-				case ']', ')', '}' -> depth--;
-				case ',' -> values += (depth == 1) ? 1 : 0;
-				case ':' -> values += parts ? 1 : 0;
-			}
-		}
-		return values;
 	}
 
 	private void warnOfDegraded(Lease lease) {

@@ -76,12 +76,13 @@ class ReleasedMethodKeysTests {
 		run(this.runner, (shop) -> {
 			assertId(shop.byValue(LINE), "n:%28A-1%2C2%29");
 			assertId(shop.byValue(new Pair<>("a", Delivery.EXPRESS)), "n:%28a%2CEXPRESS%29");
-			assertId(shop.byValue(List.of(new Coupon("X"), LINE)), "n:%5BX%2C%28A-1%2C2%29%5D");
 			// Inside a string, a record is represented by its toString().
 			assertId(shop.byConcatenation(LINE), "n:line%3ALine%5Bsku%3DA-1%2C%20quantity%3D2%5D");
 			assertId(shop.byTemplate(LINE), "n:line%3ALine%5Bsku%3DA-1%2C%20quantity%3D2%5D");
 			assertId(shop.byEach(List.of(new Line("B", 1), LINE)), "n:%28A-1%2C2%29 n:%28B%2C1%29");
 		});
+		// One application rejects a list and a record of equal length under one name.
+		run(this.runner, (shop) -> assertId(shop.byValue(List.of(new Coupon("X"), LINE)), "n:%5BX%2C%28A-1%2C2%29%5D"));
 	}
 
 	@Test
