@@ -2,19 +2,25 @@ package io.distributedlock.spring;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.LockSettings;
 import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.KeyGenerators;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.LockExpressionParser;
+import io.distributedlock.spring.expression.SharedLocks;
 import io.distributedlock.spring.method.KeyNotes;
+import io.distributedlock.spring.method.KeyNotes.Subject;
+import io.distributedlock.text.KeyForm;
+import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.util.StringUtils;
 
 /**
  * The attributes of an annotation that determine which locks a call acquires.
@@ -24,9 +30,10 @@ import org.springframework.util.StringUtils;
  * @param lockAll the keys of several locks
  * @param condition the condition, if any
  * @param notes the input of the startup audit
+ * @param site the method, and whether the annotation confirms its key
  */
 record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression> lockAll,
-		@Nullable LockExpression condition, KeyNotes notes) {
+		@Nullable LockExpression condition, KeyNotes notes, ExpressionSite site) {
 
 	/**
 	 * Parses the attributes.
@@ -36,44 +43,86 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 	 * @throws AnnotationProblem if they cannot work
 	 */
 	static DeclaredKey parse(MergedAnnotation<DistributedLock> annotation, String ownName, String generator,
-			@Nullable String defaultName, ExpressionSite site) {
-		LockExpressionParser parser = new LockExpressionParser(site);
+			@Nullable String defaultName, ExpressionSite method) {
+		List<AnnotationProblem> warnings = new ArrayList<>(IgnoredAttributes.check(annotation));
 		List<String> key = List.of(annotation.getStringArray("key"));
 		List<String> several = List.of(annotation.getStringArray("lockAll"));
 		rejectCombination(!key.isEmpty(), !several.isEmpty(), !generator.isEmpty());
-		List<LockExpression> parts = generator.isEmpty() ? key.stream().map(parser::parseKeyPart).toList()
+		boolean keyed = !key.isEmpty() || !several.isEmpty() || !generator.isEmpty();
+		String nameInKey = (ownName.isEmpty() && !key.isEmpty())
+				? new LockExpressionParser(method).plainText(key.get(0)) : null;
+		// Locks without a key keep their names, or all jobs would share one lock.
+		String given = firstWithText(ownName, nameInKey, keyed ? defaultName : null);
+		String name = checked((given != null) ? given : methodName(method));
+		String written = annotation.getString("name");
+		ExpressionSite site = method.with(!Confirmation.strip(written).equals(written) ? Confirmation.GIVEN
+				: Confirmation.missing(ownName.isEmpty() ? name : written, nameInKey != null));
+
+		LockExpressionParser parser = new LockExpressionParser(site);
+		List<LockExpression> all = generator.isEmpty() ? key.stream().map(parser::parseKeyPart).toList()
 				: List.of(generator.equals(DistributedLock.USER_AND_ARGUMENTS)
 						? KeyGenerators.userAndArguments(generator, site) : KeyGenerators.bean(generator, site));
+		List<LockExpression> parts = all.subList((nameInKey != null) ? 1 : 0, all.size());
 		List<LockExpression> lockAll = several.stream().map(parser::parseKeys).toList();
 		String conditionText = annotation.getString("condition");
 		LockExpression condition = conditionText.isEmpty() ? null : parser.parseCondition(conditionText);
-		List<LockExpression> keys = parts.isEmpty() ? lockAll : parts;
-		List<AnnotationProblem> warnings = new ArrayList<>();
-		parser.checkName(ownName, (several.isEmpty() && generator.isEmpty()) ? key : null).ifPresent(warnings::add);
-		Stream.concat(keys.stream(), Stream.ofNullable(condition))
+		new SharedLocks(site).checkName(ownName, (several.isEmpty() && generator.isEmpty()) ? key : null);
+		if (given != null && lockAll.isEmpty()) {
+			checkPrefix(name, parts, site);
+		}
+
+		Stream.concat(Stream.concat(parts.stream(), lockAll.stream()), Stream.ofNullable(condition))
 			.forEach((expression) -> warnings.addAll(expression.analysis().warnings()));
-		if (warnings.isEmpty() && lockAll.isEmpty() && parts.stream().allMatch((part) -> part.analysis().plain())) {
-			parser
-				.checkPrefix(Stream.concat(Stream.of(ownName), parts.stream().map((part) -> part.analysis().prefix()))
-					.filter(StringUtils::hasText)
-					.toList())
-				.ifPresent(warnings::add);
+		quotesIn(written, name).ifPresent(warnings::add);
+		List<Subject> subjects = (given != null) ? List.of() : NamelessKeys.subjects(parts, lockAll, site);
+		return new DeclaredKey(name, parts, lockAll, condition,
+				new KeyNotes(List.copyOf(warnings), subjects, forms(parts, lockAll)), site);
+	}
+
+	/**
+	 * Checks the key against the settings of its lock.
+	 * @return the settings
+	 * @throws AnnotationProblem if different requests would be duplicates of each other
+	 */
+	LockSettings check(LockSettings settings) {
+		if (Boolean.TRUE.equals(settings.keep()) && this.parts.isEmpty() && this.lockAll.isEmpty()) {
+			new SharedLocks(this.site).checkKept(this.name);
 		}
-		String name = ownName;
-		String prefix = "";
-		if (name.isEmpty() && !parts.isEmpty() && parts.get(0).analysis().plain()) {
-			name = parts.get(0).analysis().prefix();
-			parts = parts.subList(1, parts.size());
+		return settings;
+	}
+
+	private static @Nullable String firstWithText(@Nullable String... candidates) {
+		for (String candidate : candidates) {
+			if (candidate != null && !candidate.isBlank()) {
+				return candidate.trim();
+			}
 		}
-		else if (name.isEmpty() && !keys.isEmpty() && StringUtils.hasText(defaultName)) {
-			// Locks without a key keep their names, or all jobs would share one lock.
-			name = defaultName.trim();
+		return null;
+	}
+
+	private static void checkPrefix(String name, List<LockExpression> parts, ExpressionSite site) {
+		if (parts.stream().allMatch((part) -> part.analysis().plain())) {
+			new SharedLocks(site).checkPrefix(
+					Stream.concat(Stream.of(name), parts.stream().map((part) -> part.analysis().prefix())).toList());
 		}
-		else if (name.isEmpty()) {
-			name = methodName(site);
-			prefix = keys.isEmpty() ? "" : keys.get(0).analysis().prefix();
+	}
+
+	private static List<KeyForm> forms(List<LockExpression> parts, List<LockExpression> lockAll) {
+		if (parts.size() > 1) {
+			return List.of(new KeyForm(KeyForm.Kind.PARTS, parts.size()));
 		}
-		return new DeclaredKey(checked(name), parts, lockAll, condition, new KeyNotes(List.copyOf(warnings), prefix));
+		return (parts.isEmpty() ? lockAll : parts).stream().flatMap((key) -> key.analysis().forms().stream()).toList();
+	}
+
+	private static Optional<AnnotationProblem> quotesIn(String written, String name) {
+		if (!written.contains("${") || !written.matches("[^\"']*") || !name.matches(".*([\"']).*\\1.*")) {
+			return Optional.empty();
+		}
+		return Optional.of(new AnnotationProblem(
+				"the name " + written + " resolves to " + Printable.of(name) + ", and the quotes are part of the name."
+						+ " This instance does not exclude instances that use the name without quotes.",
+				"Remove the quotes from the property, and stop all instances that use them before you start one"
+						+ " without them."));
 	}
 
 	private static void rejectCombination(boolean key, boolean lockAll, boolean generator) {

@@ -167,6 +167,9 @@ public @interface DistributedLock {
 	 * What the lock protects, the same for all keys, such as {@code stock}. It is shown
 	 * in meters and names the lock's entry in the configuration. Methods that protect the
 	 * same thing use the same name.
+	 * <p>
+	 * A key that is probably a mistake is rejected. To accept it unchanged, write the
+	 * name as a placeholder that has only a default, as in <code>${:stock}</code>.
 	 * @return the name, which is not an expression. If it is empty, the name is a plain
 	 * text {@link #key}, or {@code distributed-lock.default-name} for a lock with a key,
 	 * or else {@code SimpleClassName.methodName}

@@ -2,48 +2,77 @@ package io.distributedlock.spring;
 
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-import org.slf4j.LoggerFactory;
+import io.distributedlock.spring.expression.AnnotationProblem;
 
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Warns about values of composed annotations that do not reach the lock. This is not a
- * finding of the audit, which could fail the startup of an existing application.
+ * Finds the values of composed annotations that do not reach the lock.
  */
 final class IgnoredAttributes {
 
-	private final Set<List<?>> reported = ConcurrentHashMap.newKeySet();
+	private static final Pattern EXPRESSION = Pattern.compile("#[\\p{L}{]|^(@\\w+\\.|T\\(|'.*'$)");
 
-	void check(MergedAnnotation<DistributedLock> lock) {
+	// The names that other libraries give the attribute of the key.
+	private static final Pattern KEY = Pattern.compile("(?i).*(key|expression).*");
+
+	private IgnoredAttributes() {
+	}
+
+	/**
+	 * Checks the annotations that a lock is declared through.
+	 * @return the warnings about attributes that often have another purpose
+	 * @throws AnnotationProblem if another attribute is ignored
+	 */
+	static List<AnnotationProblem> check(MergedAnnotation<DistributedLock> lock) {
+		List<AnnotationProblem> warnings = new ArrayList<>();
 		for (MergedAnnotation<?> own = lock.getMetaSource(); own != null; own = own.getMetaSource()) {
 			for (Method attribute : own.getType().getDeclaredMethods()) {
-				if (isIgnored(attribute, own, lock)
-						&& this.reported.add(List.of(attribute, String.valueOf(lock.getSource())))) {
-					LoggerFactory.getLogger(IgnoredAttributes.class)
-						.warn("The lock on {} ignores the attribute '{}' of @{}. Declare that attribute with"
-								+ " @AliasFor(annotation = DistributedLock.class) and the type that it has in"
-								+ " @DistributedLock, or rename it if it has another purpose. If the alias changes the"
-								+ " lock's name or key, instances with and without it do not exclude each other.",
-								lock.getSource(), attribute.getName(), own.getType().getSimpleName());
+				AliasFor alias = attribute.getAnnotation(AliasFor.class);
+				if (alias == null || alias.annotation() == Annotation.class) {
+					check(attribute.getName(), own, lock).ifPresent(warnings::add);
 				}
 			}
 		}
+		return warnings;
 	}
 
-	// Values are compared, because Spring 6 also applies most attributes by their name.
-	private static boolean isIgnored(Method attribute, MergedAnnotation<?> own, MergedAnnotation<?> lock) {
-		String name = attribute.getName();
-		AliasFor alias = attribute.getAnnotation(AliasFor.class);
-		return (alias == null || alias.annotation() == Annotation.class) && lock.getDefaultValue(name).isPresent()
-				&& !values(own, name).isEmpty() && !values(own, name).equals(values(lock, name));
+	private static Optional<AnnotationProblem> check(String name, MergedAnnotation<?> own, MergedAnnotation<?> lock) {
+		List<String> values = values(own, name);
+		boolean expression = values.stream().anyMatch(EXPRESSION.asPredicate());
+		if (lock.getDefaultValue(name).isEmpty()) {
+			if (expression && KEY.matcher(name).matches()
+					&& Stream.of("key", "lockAll", "keyGenerator").allMatch((key) -> values(lock, key).isEmpty())) {
+				throw problem(name, own, "key");
+			}
+			return Optional.empty();
+		}
+		// Values are compared, because Spring 6 also applies most attributes by their
+		// name.
+		if (values.isEmpty() || values.equals(values(lock, name))) {
+			return Optional.empty();
+		}
+		if (name.equals("message") || (name.equals("value") && !expression)) {
+			return Optional.of(problem(name, own, name));
+		}
+		throw problem(name, own, name);
+	}
+
+	private static AnnotationProblem problem(String name, MergedAnnotation<?> own, String target) {
+		return new AnnotationProblem(
+				"the lock ignores the attribute '" + name + "' of @" + own.getType().getSimpleName() + ".",
+				"Declare that attribute with @AliasFor(annotation = DistributedLock.class, attribute = \"" + target
+						+ "\") and the type that it has in @DistributedLock. To keep the current lock, remove the"
+						+ " attribute, or rename it, for example to 'note'.");
 	}
 
 	private static List<String> values(MergedAnnotation<?> annotation, String name) {

@@ -3,7 +3,6 @@ package io.distributedlock.spring;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,15 +12,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
 import io.distributedlock.LockSettings;
 import io.distributedlock.spring.LockAnnotations.Placement;
 import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.KeyBeans;
-import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.expression.MethodVariables;
 import io.distributedlock.spring.method.DurationText;
 import io.distributedlock.spring.method.FallbackMethods;
@@ -138,36 +136,20 @@ final class LockOperationParser {
 		DeclaredKey key = DeclaredKey.parse(annotation, text(annotation, "name"), text(annotation, "keyGenerator"),
 				this.settings.get().defaultName(), new ExpressionSite(method, namingClass,
 						variables(annotation, method, declared), this.keyBeans, this.placeholders));
-		warnOfAmounts(method, targetClass, Stream.concat(key.parts().stream(), key.lockAll().stream()).toList());
 		if (this.checkedForCallbacks.add(LockOperation.describe(method, targetClass))) {
 			warnOfCallbacks(method, targetClass, style, Printable.of(key.name()));
-			warnOfQuotes(annotation.getString("name"), key.name(), LockOperation.describe(method, targetClass));
 		}
 		OnFailure onFailure = annotation.getEnum("onFailure", OnFailure.class);
 		FallbackMethods fallback = FallbackMethods.find(text(annotation, "fallback"), method, targetClass,
 				this.beans.get());
 		boolean skips = onFailure == OnFailure.SKIP && !fallback.answersContention();
 		return new LockOperation(method, LockOperation.describe(method, targetClass), key.notes(), key.name(),
-				key.parts(), key.lockAll(), key.condition(), settings(annotation, key.name()),
+				key.parts(), key.lockAll(), key.condition(), key.check(settings(annotation, key.name())),
 				onFailure == OnFailure.SKIP, skips ? ReturnTypes.skipped(style, method, targetClass) : null, fallback,
 				message(annotation, method, targetClass), interruptsLost(annotation, style),
 				annotation.getEnum("mode", LockMode.class), annotation.getBoolean("global"), style,
 				ReturnTypes.of(method, targetClass), List.of(),
 				!AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).isEmpty());
-	}
-
-	// The text of an amount stays what it is, since instances of earlier versions lock by
-	// it, too.
-	private static void warnOfAmounts(Method method, Class<?> targetClass, List<LockExpression> keys) {
-		for (LockExpression key : keys) {
-			if (key.argument() >= 0 && method.getParameterTypes()[key.argument()] == BigDecimal.class) {
-				logger.warn(
-						"{} uses the BigDecimal {} as a lock key, so 42 and 42.00 are different"
-								+ " locks. Use a value that is identical for all callers, such as the amount"
-								+ " in cents as a long, or amount.stripTrailingZeros().toPlainString().",
-						LockOperation.describe(method, targetClass), key);
-			}
-		}
 	}
 
 	// These are not findings, which could fail the startup of an existing application.
@@ -258,15 +240,6 @@ final class LockOperationParser {
 		return new MethodVariables(List.copyOf(methods));
 	}
 
-	private static void warnOfQuotes(String declared, String name, String location) {
-		if (declared.matches("[^\"']*\\$\\{[^\"']*") && name.matches(".*([\"']).*\\1.*")) {
-			logger.warn("The lock name {} of {} resolves to {}, and the quotes are part of the name. This instance does"
-					+ " not exclude instances that use the name without quotes. Remove the quotes from the property, and stop all"
-					+ " instances that use them before you start one without them.", declared, location,
-					Printable.of(name));
-		}
-	}
-
 	private LockSettings settings(MergedAnnotation<DistributedLock> annotation, String name) {
 		Duration ttl = duration(annotation, "ttl");
 		Duration waitTime = duration(annotation, "waitTime");
@@ -342,7 +315,8 @@ final class LockOperationParser {
 	private String text(MergedAnnotation<DistributedLock> annotation, String attribute) {
 		String text = annotation.getString(attribute);
 		try {
-			String resolved = this.placeholders.resolveStringValue(text);
+			String resolved = this.placeholders
+				.resolveStringValue(attribute.equals("name") ? Confirmation.strip(text) : text);
 			return (resolved != null) ? resolved.trim() : "";
 		}
 		catch (IllegalArgumentException ex) {

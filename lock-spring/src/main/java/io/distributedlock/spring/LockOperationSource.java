@@ -41,8 +41,6 @@ final class LockOperationSource {
 
 	private final Map<Class<?>, LockedClass> classes = new ConcurrentHashMap<>();
 
-	private final IgnoredAttributes ignoredAttributes = new IgnoredAttributes();
-
 	LockOperationSource(LockOperationParser parser) {
 		this.parser = parser;
 	}
@@ -171,7 +169,6 @@ final class LockOperationSource {
 			try {
 				LockOperation part = this.parser.parse(placement, method, type);
 				this.parser.claimDefaultName(part, placement, method, type, enforced);
-				this.ignoredAttributes.check(placement.annotation());
 				parts.add(part);
 				locked.locks()
 					.add(new MethodLock(part, placement.isOnMethod(), enforced,

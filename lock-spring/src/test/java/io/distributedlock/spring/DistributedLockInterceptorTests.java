@@ -123,7 +123,7 @@ class DistributedLockInterceptorTests {
 
 	@Test
 	void entryOfTheNameSwitchesKeepOnAndOff() {
-		this.byName = (name) -> LockSettings.NONE.withKeep(!name.equals("pay"));
+		this.byName = (name) -> LockSettings.NONE.withKeep(name.equals("stock"));
 		proxy(new Payment()).pay("1");
 		shop().buy("42", "me");
 		assertThat(this.locks.journal).containsExactly("acquired pay:1", "released pay:1", "acquired stock:42",

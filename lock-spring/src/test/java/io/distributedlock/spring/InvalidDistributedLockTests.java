@@ -19,7 +19,6 @@ import reactor.core.publisher.ConnectableFlux;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.context.request.async.DeferredResult;
@@ -633,12 +632,12 @@ class InvalidDistributedLockTests {
 	}
 
 	@Test
-	void amountsAreToldToBeTwoLocksIfTheirZerosDiffer(CapturedOutput output) {
-		assertThat(this.source.findAll(Amounts.class)).hasSize(2);
-		assertThat(output)
-			.contains(
-					"Amounts.pay(BigDecimal) uses the BigDecimal #amount as a lock key, so 42 and 42.00 are different")
-			.doesNotContain("Amounts.count");
+	void amountsAreToldToBeTwoLocksIfTheirZerosDiffer() {
+		assertThat(this.source.findAll(Amounts.class)).hasSize(2)
+			.flatMap((lock) -> lock.operation().notes().warnings())
+			.singleElement()
+			.satisfies((warning) -> assertThat(warning.problem() + warning.action())
+				.contains("42 and 42.00 are different", "key = \"#amount.stripTrailingZeros().toPlainString()\""));
 	}
 
 	static class Amounts {

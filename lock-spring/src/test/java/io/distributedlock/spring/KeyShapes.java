@@ -86,6 +86,9 @@ public final class KeyShapes {
 		public void ids(long id, String name, String none) {
 		}
 
+		public void twin(long id) {
+		}
+
 		public void pay(long userId, long orderId, String order) {
 		}
 

@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 import io.distributedlock.LockKey;
 import io.distributedlock.spring.KeyShapes.Shop;
 import io.distributedlock.spring.KeyShapes.Sku;
-import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.expression.ExpressionHints;
 import io.distributedlock.spring.key.LockUserResolver;
 import io.distributedlock.spring.method.LockOperation;
@@ -75,6 +74,13 @@ class KeyShapesTests {
 			case "rejected" -> assertThatExceptionOfType(InvalidDistributedLockException.class)
 				.isThrownBy(() -> parse(row.method(), row.parts()))
 				.satisfies((ex) -> assertSuggestionWorks(row, ex.action()));
+			case "ambiguous" -> assertThatExceptionOfType(InvalidDistributedLockException.class)
+				.isThrownBy(() -> parse(row.method(), row.parts()))
+				.satisfies((ex) -> {
+					assertSuggestionWorks(row, ex.action());
+					assertThat(ex.action()).endsWith("To keep the current lock, write name = \"${:n}\".");
+					assertThat(confirmedKey(row.method(), row.parts()).name()).isEqualTo("n");
+				});
 			case "warned" -> assertThat(parse(row.method(), row.parts()).notes().warnings()).singleElement()
 				.satisfies((warning) -> assertSuggestionWorks(row, warning.action()));
 			case "throws" -> assertThatIllegalArgumentException().isThrownBy(() -> key(row.method(), row.parts()))
@@ -99,11 +105,11 @@ class KeyShapesTests {
 		try (ReleasedKeys release = new ReleasedKeys()) {
 			for (Row row : rows()) {
 				String id = release.id(row.method(), row.parts());
-				if (!row.outcome().equals("warned")) {
+				if (row.outcome().matches("=|N|rejected")) {
 					assertThat(id).as(row.key()).isEqualTo(row.outcome().equals("=") ? row.expectedKey().id() : null);
 				}
 				else if (id != null) {
-					assertThat(key(row.method(), row.parts()).id()).as(row.key()).isEqualTo(id);
+					assertThat(confirmedKey(row.method(), row.parts()).id()).as(row.key()).isEqualTo(id);
 				}
 			}
 			assertRandomKeysKeepTheirIds(release);
@@ -120,7 +126,7 @@ class KeyShapesTests {
 			String id = release.id("ids", text);
 			if (id != null) {
 				accepted += occurrences.get(text);
-				assertThat(key("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);
+				assertThat(confirmedKey("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);
 			}
 		}
 		assertThat(accepted).isGreaterThan(1000);
@@ -139,7 +145,8 @@ class KeyShapesTests {
 				}
 			}
 			catch (InvalidDistributedLockException ex) {
-				if (!ex.problem().contains("is not set")) {
+				// The suggestion for a prefix has several parts, and a separate test.
+				if (!ex.problem().contains("is not set") && !ex.problem().contains("prefix of a key")) {
 					assertThat(parse("ids", suggestion(ex.action())).notes().warnings()).as("%s (seed %d)", text, SEED)
 						.isEmpty();
 				}
@@ -175,12 +182,10 @@ class KeyShapesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "#id", "order:#{id}", "order:#{#id}", "order:#id", "order_{id}", "#ID" })
-	void expressionInTheNameIsReportedAndTheSuggestionWorks(String name) {
-		assertThat(keys("ids", Map.of("name", name))).containsExactly(LockKey.of(name));
-		List<AnnotationProblem> warnings = this.shapes.parse("ids", Map.of("name", name)).notes().warnings();
-		assertThat(warnings).hasSize(1);
-		String[] quoted = warnings.get(0).action().split("\"");
+	@ValueSource(strings = { "#id", "order:#{id}", "order:#{#id}", "order:#id", "order_{id}", "'order:' + #id", "#ID" })
+	void expressionInTheNameIsRejectedAndBothRemediesWork(String name) {
+		String[] quoted = rejection("ids", Map.of("name", name)).split("\"");
+		assertThat(keys("ids", Map.of("name", quoted[5]))).containsExactly(LockKey.of(name));
 		Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
 		assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
 		assertThat(keys("ids", corrected))
@@ -188,7 +193,29 @@ class KeyShapesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "channel#general", "issue#1", "{eu}:stock" })
+	@ValueSource(strings = { "order:#orderId", "@keys.tenant", "T(java.lang.Thread).currentThread()", "${app.key}" })
+	void otherSpelInTheNameIsRejected(String name) {
+		assertThat(rejection("ids", Map.of("name", name))).endsWith("name = \"${:" + name + "}\".");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "name", "key" })
+	void keptLockWithoutAKeyIsRejectedAndBothRemediesWork(String attribute) {
+		for (Map.Entry<String, String> keep : Map.of("keepFor", "10m", "keep", "true").entrySet()) {
+			String[] quoted = rejection("ids", Map.ofEntries(Map.entry(attribute, "payment"), keep)).split("\"");
+			assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[1]), Map.entry("key", quoted[3]), keep)))
+				.containsExactly(LockKey.of("payment", 42));
+			assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[5]), keep)))
+				.containsExactly(LockKey.of("payment"));
+			assertThat(this.shapes.parse("getRegion", Map.ofEntries(Map.entry(attribute, "job"), keep)).keeps())
+				.isTrue();
+		}
+		assertThat(rejection("ids", Map.of("keepFor", "10m"))).endsWith("name = \"${:Shop.ids}\".");
+		assertThat(keys("ids", Map.of("name", "payment", "key", "'all'", "keepFor", "10m"))).hasSize(1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "channel#general", "issue#1", "ops@example.com", "{eu}:stock" })
 	void nameWithoutAnExpressionIsNotReported(String name) {
 		assertThat(this.shapes.parse("ids", Map.of("name", name)).notes().warnings()).isEmpty();
 	}
@@ -259,7 +286,7 @@ class KeyShapesTests {
 			.withMessageContaining("toLocalTime()");
 		assertThat(LockKey.of("n", new Timestamp(1001))).isEqualTo(LockKey.of("n", new java.util.Date(1001)));
 		Object[] arguments = { null, Date.valueOf("2026-03-01"), null, null, null, null };
-		for (String key : List.of("#date.toLocalDate()", "'' + #date")) {
+		for (String key : List.of("#date.toLocalDate()", "'' + #args[1]")) {
 			assertThat(parse("types", key).request(null, arguments).key()).isEqualTo(LockKey.of("n", "2026-03-01"));
 		}
 		this.shapes.beans.registerSingleton("user", (LockUserResolver) () -> "ann");
@@ -323,12 +350,11 @@ class KeyShapesTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "name", "key" })
-	void prefixWithoutAKeyIsReportedAndTheSuggestionWorks(String attribute) {
-		for (String prefix : List.of("coupon:issue:", "coupon:issue_")) {
+	void prefixWithoutAKeyIsRejectedAndBothRemediesWork(String attribute) {
+		for (String prefix : List.of("coupon:issue:", "coupon:issue_", "coupon:issue:%s")) {
 			assertThat(this.shapes.parse("getRegion", Map.of(attribute, prefix)).notes().warnings()).isEmpty();
-			List<AnnotationProblem> warnings = this.shapes.parse("ids", Map.of(attribute, prefix)).notes().warnings();
-			assertThat(warnings).hasSize(1);
-			String[] quoted = warnings.get(0).action().split("\"");
+			String[] quoted = rejection("ids", Map.of(attribute, prefix)).split("\"");
+			assertThat(keys("ids", Map.of("name", quoted[5]))).containsExactly(LockKey.of(prefix));
 			Map<String, ?> corrected = Map.of("name", quoted[1], "key", quoted[3]);
 			assertThat(this.shapes.parse("ids", corrected).notes().warnings()).isEmpty();
 			assertThat(keys("ids", corrected)).containsExactly(LockKey.of("coupon:issue", 42));
@@ -370,6 +396,17 @@ class KeyShapesTests {
 
 	private LockKey key(String method, String... key) {
 		return parse(method, key).request(new Shop(), KeyShapes.arguments(method)).key();
+	}
+
+	private LockKey confirmedKey(String method, String... key) {
+		return keys(method, Map.of("name", "${:n}", "key", key)).get(0);
+	}
+
+	private String rejection(String method, Map<String, ?> attributes) {
+		return assertThatExceptionOfType(InvalidDistributedLockException.class)
+			.isThrownBy(() -> this.shapes.parse(method, attributes))
+			.actual()
+			.action();
 	}
 
 	private List<LockKey> keys(String method, Map<String, ?> attributes) {

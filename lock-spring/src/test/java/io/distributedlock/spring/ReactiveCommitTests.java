@@ -93,7 +93,7 @@ class ReactiveCommitTests {
 
 	static class Payments {
 
-		@DistributedLock(name = "payment", keepFor = "1m")
+		@DistributedLock(name = "${:payment}", keepFor = "1m")
 		public Mono<Void> pay(Mono<Void> work) {
 			return work;
 		}

@@ -1,12 +1,18 @@
 package io.distributedlock.spring.audit;
 
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
+import io.distributedlock.spring.expression.AnnotationProblem;
+import io.distributedlock.spring.method.KeyNotes.Subject;
 import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.Printable;
 
 /**
@@ -22,36 +28,81 @@ public final class KeyChecks {
 	 * Checks the locks of an application, each and together.
 	 */
 	public static List<Finding> check(List<MethodLock> locks) {
+		return checkOperations(locks.stream().map(MethodLock::operation).toList());
+	}
+
+	/**
+	 * Checks the operations of single annotations, each and together.
+	 */
+	public static List<Finding> checkOperations(List<LockOperation> all) {
 		List<Finding> findings = new ArrayList<>();
-		Map<String, List<LockOperation>> byPrefix = new TreeMap<>();
-		for (MethodLock lock : locks) {
-			LockOperation operation = lock.operation();
-			operation.notes()
-				.warnings()
-				.forEach((warning) -> findings
-					.add(Finding.warning(operation.location(), warning.problem(), warning.action())));
-			String prefix = operation.notes().namelessPrefix();
-			if (prefix.codePoints().anyMatch(Character::isLetterOrDigit)) {
-				byPrefix.computeIfAbsent(prefix, (key) -> new ArrayList<>()).add(operation);
+		Map<Subject, List<LockOperation>> bySubject = new LinkedHashMap<>();
+		Map<Usage, Map<KeyForm, List<LockOperation>>> byUsage = new LinkedHashMap<>();
+		for (LockOperation operation : all) {
+			for (AnnotationProblem warning : operation.notes().warnings()) {
+				findings.add(Finding.warning(operation.location(), warning.problem(), warning.action()));
+			}
+			// Duplicate checks of different methods must not reject each other's calls.
+			for (Subject subject : operation.keeps() ? List.<Subject>of() : operation.notes().subjects()) {
+				bySubject.computeIfAbsent(subject, (key) -> new ArrayList<>()).add(operation);
+			}
+			for (KeyForm form : operation.notes().forms()) {
+				byUsage
+					.computeIfAbsent(new Usage(operation.name(), form.values()),
+							(key) -> new TreeMap<>(Comparator.comparing(KeyForm::kind)))
+					.computeIfAbsent(form, (key) -> new ArrayList<>())
+					.add(operation);
 			}
 		}
-		byPrefix.forEach((prefix, operations) -> {
+		bySubject.forEach((subject, operations) -> {
 			if (operations.stream().map(LockOperation::name).distinct().count() > 1) {
-				findings.add(separateLocks(prefix, operations));
+				findings.add(separateLocks(subject, operations));
+			}
+		});
+		byUsage.forEach((usage, forms) -> {
+			if (forms.size() > 1) {
+				findings.add(differentForms(usage.name(), forms));
 			}
 		});
 		return findings;
 	}
 
-	private static Finding separateLocks(String prefix, List<LockOperation> operations) {
-		String name = prefix.replaceAll("[^\\p{L}\\p{N}]+", "-").replaceAll("^-|-$", "");
-		return Finding.warning(
-				operations.stream().map(LockOperation::location).distinct().sorted().collect(Collectors.joining(", ")),
-				"the keys of these methods all start with '" + Printable.of(prefix) + "', but the methods do not"
-						+ " exclude each other, because a lock without a name is named after its method.",
-				"Set name = \"" + name.substring(0, Math.min(name.length(), 64)) + "\" on each of them, or set"
-						+ " distributed-lock.default-name=app to give all locks that have a key and no name a common"
-						+ " name. If the locks are meant to be separate, give them different names.");
+	private static Finding separateLocks(Subject subject, List<LockOperation> operations) {
+		return error(operations.stream(),
+				"these methods have " + subject.description() + ", but do not exclude each other, because a lock"
+						+ " without a name is named after its method.",
+				"Set name = \"" + subject.name()
+						+ "\" on each of them, or set distributed-lock.default-name=app to give"
+						+ " all locks that have a key and no name a common name. To keep the current, separate locks,"
+						+ " give each method its own name: "
+						+ join(operations.stream().map((operation) -> "name = \"" + operation.name() + "\"")) + ".");
+	}
+
+	private static Finding differentForms(String name, Map<KeyForm, List<LockOperation>> forms) {
+		List<LockOperation> operations = forms.values().stream().flatMap(List::stream).toList();
+		return error(operations.stream(),
+				"the keys of the lock '" + Printable.of(name) + "' are "
+						+ forms.keySet().stream().map(KeyForm::toString).collect(Collectors.joining(" and "))
+						+ ", so equal values do not exclude each other.",
+				"Write the values as one list in every method: key = \"{#a, #b}\" for parts, key = \"{#item.a, #item.b}\""
+						+ " for a record, and lockAll = \"#items.![{a, b}]\" for several records. If the keys protect"
+						+ " different data, use different names. To keep the current locks, write name = \"${:" + name
+						+ "}\" on "
+						+ join(operations.stream()
+							.filter((operation) -> operation.key().size() < 2)
+							.map(LockOperation::location))
+						+ ".");
+	}
+
+	private static Finding error(Stream<LockOperation> operations, String problem, String action) {
+		return new Finding(join(operations.map(LockOperation::location)), problem, action, true, null);
+	}
+
+	private static String join(Stream<String> texts) {
+		return texts.distinct().sorted().collect(Collectors.joining(", "));
+	}
+
+	private record Usage(String name, int values) {
 	}
 
 }

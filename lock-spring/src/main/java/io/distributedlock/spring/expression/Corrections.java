@@ -43,6 +43,11 @@ final class Corrections {
 	private static final Pattern USER = Pattern.compile("(^|[:+ ])(authentication\\.(name|principal|details)"
 			+ "|principal\\.(id|name|username|user|email|subject|claims|attributes|\\w+(Id|Name)))($|[.:+ ])");
 
+	// The name that the compiler gives a parameter, or one of MyBatis, which counts from
+	// 1.
+	private static final Pattern POSITION = Pattern
+		.compile("(?<![\\p{L}\\p{N}])\\$?(args?|param)(\\d)((\\." + NAME + ")*)(?![\\p{L}\\p{N}])");
+
 	private final ExpressionSite site;
 
 	private final MethodVariables variables;
@@ -57,6 +62,24 @@ final class Corrections {
 	 */
 	static boolean resemblesUser(String text) {
 		return USER.matcher(text).find();
+	}
+
+	/**
+	 * Returns the expression for plain text that names a parameter by its position, such
+	 * as {@code arg0}.
+	 * @return the expression, or null if the text names none
+	 */
+	@Nullable String positional(String text) {
+		Matcher matcher = POSITION.matcher(text);
+		if (this.site.method().getParameterCount() == 0 || !matcher.find()) {
+			return null;
+		}
+		return matcher.matches() ? variableAt(matcher) : matcher.replaceAll((match) -> "#{" + variableAt(match) + "}");
+	}
+
+	private static String variableAt(MatchResult match) {
+		int position = Integer.parseInt(match.group(2));
+		return "#p" + (match.group(1).equals("param") ? Math.max(0, position - 1) : position) + match.group(3);
 	}
 
 	private Class<?> typeOf(String parameter) {

@@ -40,6 +40,8 @@ final class CurrentUser {
 	private static final String REMEDY = " Declare a LockUserResolver bean that returns the id of the user"
 			+ " (in WebFlux, pass an Authentication whose getName() returns it).";
 
+	private static final String FAIL_ON_WARNING = "distributed-lock.audit.fail-on-warning";
+
 	private static final Logger logger = LoggerFactory.getLogger(CurrentUser.class);
 
 	private static final @Nullable Method SECURITY_CONTEXT = find(SECURITY, "getContext");
@@ -138,10 +140,20 @@ final class CurrentUser {
 		return name;
 	}
 
+	// The startup audit cannot see these values, so its property applies to the call.
 	private void warn(String action, Object value, String advice) {
+		if (this.warned.contains(value.getClass())) {
+			return;
+		}
+		String message = this.site.location() + " " + action + " of " + value.getClass().getName() + ". " + advice
+				+ " Otherwise, a duplicate is not recognized if that value changes.";
+		if (String.valueOf(this.site.placeholders().resolveStringValue("${" + FAIL_ON_WARNING + ":false}"))
+			.trim()
+			.matches("(?i)true|yes|on|1")) {
+			throw new EvaluationException(message + " The call is rejected because " + FAIL_ON_WARNING + " is set.");
+		}
 		if (this.warned.add(value.getClass())) {
-			logger.warn("{} {} of {}. {} Otherwise, a duplicate is not recognized if that value changes.",
-					this.site.location(), action, value.getClass().getName(), advice);
+			logger.warn("{}", message);
 		}
 	}
 

@@ -6,21 +6,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 import io.distributedlock.text.KeyText;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The rule for entities: the key of an entity must consist of its id. Any other key is
- * reported but not changed, because released versions use it, too.
+ * The rule for entities: the key of a stored entity must not contain fields that can
+ * change. Such a key is rejected instead of replaced, because released versions use it.
  */
 final class EntityKeys {
-
-	private static final Logger logger = LoggerFactory.getLogger(EntityKeys.class);
 
 	private static final Set<String> ENTITY = Set.of("jakarta.persistence.Entity",
 			"com.baomidou.mybatisplus.annotation.TableName");
@@ -43,7 +39,18 @@ final class EntityKeys {
 		}
 	};
 
-	private final Set<List<Object>> reported = ConcurrentHashMap.newKeySet();
+	private static final ClassValue<List<Field>> IDS = new ClassValue<>() {
+		@Override
+		protected List<Field> computeValue(Class<?> type) {
+			List<Field> ids = annotatedIds(type);
+			Stream<Field> found = ids.isEmpty() ? Stream.ofNullable(ReflectionUtils.findField(type, "id"))
+					: ids.stream();
+			return found.filter(Field::trySetAccessible).toList();
+		}
+	};
+
+	private EntityKeys() {
+	}
 
 	private static Kind kindOf(Class<?> type) {
 		if (RequestDigest.isA(type, "org.hibernate.proxy.HibernateProxy"::equals)) {
@@ -53,8 +60,7 @@ final class EntityKeys {
 		if (key.isEmpty()) {
 			return Kind.OTHER;
 		}
-		List<Field> ids = new ArrayList<>();
-		ReflectionUtils.doWithFields(type, ids::add, (field) -> Annotations.find(type, field, ID).isPresent());
+		List<Field> ids = annotatedIds(type);
 		if (ids.isEmpty() && !Annotations.isOn(type, ENTITY)) {
 			return Kind.OTHER;
 		}
@@ -70,11 +76,17 @@ final class EntityKeys {
 					|| Annotations.find(type, field, NATURAL_ID).isPresent()) ? Kind.OTHER : Kind.STATE;
 	}
 
+	private static List<Field> annotatedIds(Class<?> type) {
+		List<Field> ids = new ArrayList<>();
+		ReflectionUtils.doWithFields(type, ids::add, (field) -> Annotations.find(type, field, ID).isPresent());
+		return ids;
+	}
+
 	/**
 	 * Checks a value in a key, and replaces a Hibernate proxy, whose own fields are
 	 * empty.
 	 */
-	Object resolve(Object value, ExpressionSite site) {
+	static Object resolve(Object value, ExpressionSite site) {
 		Object resolved = value;
 		if (KINDS.get(value.getClass()) == Kind.PROXY) {
 			// The id is available without a query, also outside of a session.
@@ -84,24 +96,34 @@ final class EntityKeys {
 				.convert(Objects
 					.requireNonNull(CurrentUser.call(initializer, byId ? "getIdentifier" : "getImplementation")));
 		}
-		check(resolved.getClass(), site);
+		check(resolved, site);
 		return resolved;
 	}
 
 	/**
-	 * Warns once if a type is an entity whose key contains more than its id.
+	 * Rejects a stored entity whose key contains more than its id. A new entity has only
+	 * its other fields.
 	 */
-	void check(Class<?> type, ExpressionSite site) {
-		if (KINDS.get(type) == Kind.PROXY) {
-			check(type.getSuperclass(), site);
+	static void check(Object value, ExpressionSite site) {
+		boolean proxy = KINDS.get(value.getClass()) == Kind.PROXY;
+		Class<?> type = proxy ? value.getClass().getSuperclass() : value.getClass();
+		if (KINDS.get(type) == Kind.STATE && !site.confirmation().given() && (proxy || isStored(value))) {
+			site.confirmation()
+				.requireForCall(() -> "The key contains a stored " + type.getName() + ", whose equals method compares "
+						+ KeyText.fields(type).stream().map(Field::getName).toList()
+						+ ". One row would get a different lock whenever such a field changes. Append ."
+						+ IDS.get(type).stream().findFirst().map(Field::getName).orElse("id")
+						+ " to the entity in the key, or declare a LockKeyConverter<" + type.getSimpleName()
+						+ "> bean that returns its id.");
 		}
-		else if (KINDS.get(type) == Kind.STATE && this.reported.add(List.of(site.method(), type))) {
-			logger.warn("{} uses the entity {} in the key of @DistributedLock. Its equals method compares {}, so one"
-					+ " row gets a different lock whenever such a field changes, and updates can be lost. Use the id of the"
-					+ " entity in the key, or declare a LockKeyConverter<{}> bean that returns the id.",
-					site.location(), type.getName(), KeyText.fields(type).stream().map(Field::getName).toList(),
-					type.getSimpleName());
-		}
+	}
+
+	private static boolean isStored(Object entity) {
+		return IDS.get(entity.getClass()).stream().allMatch((field) -> {
+			Object id = ReflectionUtils.getField(field, entity);
+			return id != null
+					&& !(field.getType().isPrimitive() && id instanceof Number number && number.longValue() == 0);
+		});
 	}
 
 	private enum Kind {

@@ -5,8 +5,10 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -58,6 +60,8 @@ final class ExpressionCheck {
 
 	private final Set<Class<?>> types = new HashSet<>();
 
+	private final Map<SpelNode, ResolvableType> nodeTypes = new IdentityHashMap<>();
+
 	private final ResolvableType type;
 
 	/**
@@ -67,11 +71,29 @@ final class ExpressionCheck {
 	ExpressionCheck(ExpressionSite site, String source, SpelNode expression) {
 		this.site = site;
 		this.source = source;
-		this.type = value(expression, true);
+		this.type = value(expression, ROOT);
 	}
 
 	ResolvableType type() {
 		return this.type;
+	}
+
+	/**
+	 * Returns the declared type of a part of the expression, or {@code Object}.
+	 */
+	Class<?> typeOf(SpelNode node) {
+		return this.nodeTypes.getOrDefault(node, UNKNOWN).toClass();
+	}
+
+	/**
+	 * Applies the declared types to the tree of the corrected source, which has the same
+	 * shape.
+	 */
+	void copyTypes(SpelNode original, SpelNode corrected) {
+		this.nodeTypes.put(corrected, this.nodeTypes.getOrDefault(original, UNKNOWN));
+		for (int i = 0; i < Math.min(original.getChildCount(), corrected.getChildCount()); i++) {
+			copyTypes(original.getChild(i), corrected.getChild(i));
+		}
 	}
 
 	Set<Class<?>> types() {
@@ -106,20 +128,20 @@ final class ExpressionCheck {
 
 	/**
 	 * Checks a node and what is below it.
-	 * @param onRoot whether a bare name means a member of the root object
+	 * @param scope the type whose member a bare name means
 	 */
-	private ResolvableType value(SpelNode node, boolean onRoot) {
+	private ResolvableType value(SpelNode node, ResolvableType scope) {
 		boolean compound = node instanceof CompoundExpression;
 		int steps = compound ? node.getChildCount() : 1;
-		ResolvableType current = onRoot ? ROOT : UNKNOWN;
+		ResolvableType current = scope;
 		for (int i = 0; i < steps; i++) {
 			SpelNode step = compound ? node.getChild(i) : node;
 			SpelNode next = (i + 1 < steps) ? node.getChild(i + 1) : null;
 			if (step instanceof CompoundExpression) {
-				current = value(step, onRoot);
+				current = value(step, scope);
 				continue;
 			}
-			children(step, onRoot);
+			children(step, scopeOfChildren(step, current, scope));
 			if (step instanceof PropertyOrFieldReference property) {
 				current = (current == ROOT) ? rootProperty(property, i == 0, next)
 						: member(current, property.getName(), -1);
@@ -131,21 +153,28 @@ final class ExpressionCheck {
 				current = reference(step, next);
 			}
 		}
+		this.nodeTypes.put(node, current);
 		return current;
 	}
 
-	private void children(SpelNode node, boolean onRoot) {
+	private static ResolvableType scopeOfChildren(SpelNode step, ResolvableType target, ResolvableType scope) {
+		if (step instanceof Projection || step instanceof Selection) {
+			return Objects.requireNonNullElse(StaticTypes.element(target), UNKNOWN);
+		}
+		return (step instanceof Indexer) ? UNKNOWN : scope;
+	}
+
+	private void children(SpelNode node, ResolvableType scope) {
 		if (node instanceof Assign || node instanceof OpInc || node instanceof OpDec) {
 			throw new Mistake("assigns a value, which is not allowed.", "");
 		}
 		if (node instanceof FunctionReference) {
 			throw new Mistake("calls a function, but none is registered.", "Call a bean, as in @bean.method(...).");
 		}
-		boolean below = onRoot && !(node instanceof Projection || node instanceof Selection || node instanceof Indexer);
 		for (int i = 0; i < node.getChildCount(); i++) {
 			SpelNode child = node.getChild(i);
 			// A bare name is a string as the key of an inline map.
-			value(child, below && !(node instanceof InlineMap && i % 2 == 0));
+			value(child, (node instanceof InlineMap && i % 2 == 0) ? UNKNOWN : scope);
 		}
 	}
 

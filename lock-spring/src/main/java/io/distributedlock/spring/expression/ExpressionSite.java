@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 
+import io.distributedlock.text.KeyPart;
 import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
@@ -17,20 +18,36 @@ import org.springframework.util.StringValueResolver;
  * @param variables the parameters
  * @param beans the beans of the application
  * @param placeholders resolves placeholders
+ * @param confirmation whether a key that is probably a mistake is accepted
  */
 public record ExpressionSite(Method method, Class<?> targetClass, MethodVariables variables, KeyBeans beans,
-		StringValueResolver placeholders) {
+		StringValueResolver placeholders, Confirmation confirmation) {
+
+	/**
+	 * Creates a site that accepts every valid key.
+	 */
+	public ExpressionSite(Method method, Class<?> targetClass, MethodVariables variables, KeyBeans beans,
+			StringValueResolver placeholders) {
+		this(method, targetClass, variables, beans, placeholders, Confirmation.GIVEN);
+	}
+
+	public ExpressionSite with(Confirmation confirmation) {
+		return new ExpressionSite(this.method, this.targetClass, this.variables, this.beans, this.placeholders,
+				confirmation);
+	}
 
 	String location() {
 		return this.targetClass.getName() + "." + this.method.getName();
 	}
 
 	/**
-	 * Returns the text of a part of a key, or null if the part is empty.
+	 * Converts a value to a part of a key.
+	 * @return the part, or null if the value is empty
 	 */
-	@Nullable String text(@Nullable Object part) {
-		return KeyText.of(part, (value) -> this.beans.entities().resolve(this.beans.convert(value), this),
-				KeyText.MAX_VALUES);
+	@Nullable KeyPart part(@Nullable Object value) {
+		KeyPart part = KeyText.part(value, (each) -> EntityKeys.resolve(this.beans.convert(each), this));
+		// The form of a confirmed key is not compared with the other keys of its name.
+		return (part != null && this.confirmation.given()) ? new KeyPart(part.text(), null) : part;
 	}
 
 	/**

@@ -36,8 +36,6 @@ public final class KeyBeans {
 
 	private final SingletonSupplier<Optional<LockUserResolver>> userResolver;
 
-	private final EntityKeys entities = new EntityKeys();
-
 	public KeyBeans(Supplier<@Nullable BeanFactory> beanFactory) {
 		this.beanFactory = beanFactory;
 		this.userResolver = SingletonSupplier.of(() -> Optional.ofNullable(beanFactory.get())
@@ -85,10 +83,6 @@ public final class KeyBeans {
 			return beans.getMergedBeanDefinition(name).getResolvableType().getGeneric(0).toClass();
 		}
 		return Object.class;
-	}
-
-	EntityKeys entities() {
-		return this.entities;
 	}
 
 	/**

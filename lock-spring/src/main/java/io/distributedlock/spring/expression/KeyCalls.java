@@ -54,7 +54,10 @@ final class KeyCalls {
 
 	private final Attribute attribute;
 
-	KeyCalls(String source, Attribute attribute) {
+	private final ExpressionSite site;
+
+	KeyCalls(String source, Attribute attribute, ExpressionSite site) {
+		this.site = site;
 		this.sortsStreams = !UNSORTED_STREAM.matcher(source).find();
 		this.attribute = attribute;
 	}
@@ -160,6 +163,12 @@ final class KeyCalls {
 			if (operand != null) {
 				checkIdentity(name, operand, value);
 				checkOrder(name, library, operand, value);
+				if (value instanceof CharSequence && !(operand instanceof String)) {
+					PrintedDates.check(operand, value.toString(), this.site);
+				}
+				if (isObjectMethod(name)) {
+					EntityKeys.check(operand, this.site);
+				}
 			}
 		}
 		return result;

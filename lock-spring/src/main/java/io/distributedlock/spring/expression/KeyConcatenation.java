@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import io.distributedlock.text.KeyPart;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.convert.TypeDescriptor;
@@ -81,7 +82,7 @@ final class KeyConcatenation implements TypeConverter {
 		return Stream.concat(Stream.of(node), children(node).stream().flatMap(KeyConcatenation::nodes));
 	}
 
-	private static List<SpelNode> children(SpelNode node) {
+	static List<SpelNode> children(SpelNode node) {
 		return IntStream.range(0, node.getChildCount()).mapToObj(node::getChild).toList();
 	}
 
@@ -117,10 +118,11 @@ final class KeyConcatenation implements TypeConverter {
 			return value;
 		}
 		if (value != null && this.site.beans().converter(value.getClass()) != null) {
-			return this.site.text(value);
+			KeyPart part = this.site.part(value);
+			return (part != null) ? part.text() : null;
 		}
 		if (value != null) {
-			this.site.beans().entities().check(value.getClass(), this.site);
+			checkEntities(value);
 		}
 		Object text;
 		try {
@@ -132,11 +134,20 @@ final class KeyConcatenation implements TypeConverter {
 			throw ex;
 		}
 		rejectIdentity(value, String.valueOf(text));
+		PrintedDates.check(value, String.valueOf(text), this.site);
 		Object unordered = UnstableText.findUnordered(value);
 		if (unordered != null) {
 			throw unordered(unordered);
 		}
 		return text;
+	}
+
+	private void checkEntities(Object value) {
+		EntityKeys.check(value, this.site);
+		Collection<?> elements = UnstableText.elements(value);
+		if (elements != null) {
+			elements.stream().filter(Objects::nonNull).forEach((element) -> EntityKeys.check(element, this.site));
+		}
 	}
 
 	private static @Nullable Object toText(@Nullable Object value, @Nullable TypeDescriptor type) {

@@ -41,6 +41,7 @@ public final class KeyGenerators {
 			Object key = ((KeyGenerator) site.beans().get(name)).generate(bean, site.method(), declared);
 			if (key instanceof CharSequence) {
 				KeyCalls.checkText(Arrays.asList(bean, declared), key.toString());
+				PrintedDates.check(Arrays.asList(declared), key.toString(), site);
 			}
 			if (key instanceof Integer hash
 					&& (hash == Arrays.hashCode(declared) || hash == Arrays.deepHashCode(declared))) {
@@ -60,7 +61,7 @@ public final class KeyGenerators {
 
 	private static LockExpression expression(String name, ExpressionSite site, Evaluator evaluator) {
 		return new LockExpression("keyGenerator " + name, site, evaluator,
-				new Analysis(null, -1, "", false, List.of(), Set.of()));
+				new Analysis(null, -1, "", false, List.of(), Set.of(), List.of()));
 	}
 
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
+import io.distributedlock.text.KeyForm;
 import io.distributedlock.text.KeyText.UnusableValueException;
 import org.jspecify.annotations.Nullable;
 
@@ -55,11 +56,14 @@ public final class LockExpression {
 			return value;
 		}
 		try {
-			return this.site.text(value);
+			return this.site.part(value);
 		}
 		catch (UnusableValueException ex) {
 			throw new IllegalArgumentException("The value of \"" + this.text + "\" " + ex.getMessage()
 					+ " Alternatively, declare a LockKeyConverter bean for the type.", ex);
+		}
+		catch (EvaluationException ex) {
+			throw new IllegalArgumentException(ex.getMessage(), ex);
 		}
 	}
 
@@ -97,9 +101,10 @@ public final class LockExpression {
 	 * @param plain whether the expression is plain text, which is then the prefix
 	 * @param warnings the findings that do not fail startup
 	 * @param types the declared types whose members the expression uses
+	 * @param forms the lists and records that the values are known to be
 	 */
 	public record Analysis(@Nullable String source, int argument, String prefix, boolean plain,
-			List<AnnotationProblem> warnings, Set<Class<?>> types) {
+			List<AnnotationProblem> warnings, Set<Class<?>> types, List<KeyForm> forms) {
 	}
 
 	@FunctionalInterface

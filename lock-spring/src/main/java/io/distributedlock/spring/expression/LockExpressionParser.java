@@ -1,6 +1,7 @@
 package io.distributedlock.spring.expression;
 
 import java.lang.reflect.Modifier;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -8,13 +9,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.ExpressionCheck.Mistake;
 import io.distributedlock.spring.expression.ExpressionText.Kind;
 import io.distributedlock.spring.expression.ExpressionText.Segment;
 import io.distributedlock.spring.expression.LockExpression.Analysis;
+import io.distributedlock.text.KeyForm;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.ResolvableType;
@@ -22,9 +24,6 @@ import org.springframework.expression.ParseException;
 import org.springframework.expression.spel.SpelCompilerMode;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.SpelParserConfiguration;
-import org.springframework.expression.spel.ast.CompoundExpression;
-import org.springframework.expression.spel.ast.MethodReference;
-import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
@@ -91,64 +90,15 @@ public final class LockExpressionParser {
 	}
 
 	/**
-	 * Finds an expression in the name of a lock, where it is not evaluated.
-	 * @param key the parts of the key as they are written, or null if the annotation has
-	 * an attribute that excludes a key
+	 * Returns the constant that a part of a key is, or null if it is not plain text.
+	 * @throws AnnotationProblem if the part cannot work
 	 */
-	public Optional<AnnotationProblem> checkName(String name, @Nullable List<String> key) {
-		List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(name));
-		List<String> parts = segments.stream()
-			.filter((segment) -> segment.kind() == Kind.EXPRESSION)
-			.map(Segment::text)
-			.toList();
-		if (parts.isEmpty() && !name.matches("#\\p{L}.*")) {
-			return Optional.empty();
+	public @Nullable String plainText(String text) {
+		if (!text.contains("${") && !ExpressionText.isPlain(text)) {
+			return null;
 		}
-		String fixed = parts.isEmpty() ? ""
-				: segments.stream()
-					.filter((segment) -> segment.kind() == Kind.TEXT)
-					.map(Segment::text)
-					.collect(Collectors.joining())
-					.replaceAll("^[^\\p{L}\\p{N}]+|[^\\p{L}\\p{N}]+$", "");
-		List<String> moved = Stream.concat(parts.stream(), parts.isEmpty() ? Stream.of(name) : Stream.empty())
-			.flatMap((part) -> firstValid(Attribute.KEY,
-					Stream.of(Stream.of(part), this.corrections.proposals(part), this.corrections.examples())
-						.flatMap((proposals) -> proposals))
-				.stream())
-			.toList();
-		List<String> all = (key != null) ? Stream.concat(moved.stream(), key.stream()).distinct().toList() : List.of();
-		// Methods that share this name must still share the suggested one.
-		String words = name.replaceAll("[^\\p{L}\\p{N}]+", "-").replaceAll("^-|-$", "");
-		return Optional.of(new AnnotationProblem("the name \"" + name
-				+ "\" contains an expression, but names are not evaluated, so all calls use the" + " same name.",
-				write(fixed.isEmpty() ? (words.isEmpty() ? "lock" : words) : fixed, all)));
-	}
-
-	/**
-	 * Finds a constant lock that was probably meant as the prefix of a key.
-	 * @param constants the name, if there is one, and the plain text of each key part
-	 */
-	public Optional<AnnotationProblem> checkPrefix(List<String> constants) {
-		List<String> trimmed = constants.stream().map((text) -> text.replaceAll("(?<=[^-:_./])[-:_./]+$", "")).toList();
-		if (this.site.method().getParameterCount() == 0 || trimmed.equals(constants)) {
-			return Optional.empty();
-		}
-		String prefix = constants.stream().filter((text) -> !trimmed.contains(text)).findFirst().orElse("");
-		List<String> key = Stream
-			.concat(trimmed.stream().skip(1).map(ExpressionText::quote),
-					firstValid(Attribute.KEY, this.corrections.examples()).stream())
-			.toList();
-		return Optional.of(new AnnotationProblem(
-				"\"" + prefix + "\" ends with a separator like a prefix, but nothing is appended to it, so all calls"
-						+ " share one lock.",
-				write(trimmed.get(0), key) + " Use the argument that identifies what is locked. If all calls should"
-						+ " share one lock, only remove the separator."));
-	}
-
-	private static String write(String name, List<String> key) {
-		String parts = key.stream().map((part) -> "\"" + part + "\"").collect(Collectors.joining(", "));
-		return "Write name = \"" + name + "\""
-				+ (key.isEmpty() ? "" : ", key = " + ((key.size() == 1) ? parts : "{ " + parts + " }")) + ".";
+		Analysis analysis = parseKeyPart(text).analysis();
+		return analysis.plain() ? analysis.prefix() : null;
 	}
 
 	private LockExpression parse(Attribute attribute, String text) {
@@ -243,18 +193,29 @@ public final class LockExpressionParser {
 					Stream.concat(Stream.of(resembled),
 							this.corrections.examples().filter((example) -> example.startsWith(resembled + "."))));
 		}
-		List<AnnotationProblem> warnings = Corrections.resemblesUser(text) ? List
-			.of(problem(attribute, written, new Mistake(
-					"is a constant, not the current user, so all users share one lock.",
+		if (Corrections.resemblesUser(text)) {
+			reject(attribute, written, new Mistake("is a constant, not the current user, so all users share one lock.",
 					"Alternatively, and always in WebFlux, add the parameter 'Principal principal' and use #principal.name."),
-					Stream.of(Corrections.CURRENT_USER)))
-				: List.of();
+					Corrections.CURRENT_USER);
+		}
+		String positional = this.corrections.positional(text);
+		if (positional != null) {
+			reject(attribute, written,
+					new Mistake("looks like the position of a parameter, but is the same constant for all calls.", ""),
+					positional);
+		}
 		return new LockExpression(written, this.site, (target, arguments) -> text,
-				new Analysis(ExpressionText.quote(text), -1, text, true, warnings, Set.of()));
+				new Analysis(ExpressionText.quote(text), -1, text, true, List.of(), Set.of(), List.of()));
+	}
+
+	// Rejects a valid key that is probably a mistake, unless the annotation confirms it.
+	private void reject(Attribute attribute, String written, Mistake mistake, String proposal) {
+		this.site.confirmation().requireAtStartup(() -> problem(attribute, written, mistake, Stream.of(proposal)));
 	}
 
 	private LockExpression expression(Attribute attribute, String written, String source, boolean template) {
-		ExpressionCheck check = new ExpressionCheck(this.site, source, syntax(source).getAST());
+		SpelExpression parsed = syntax(source);
+		ExpressionCheck check = new ExpressionCheck(this.site, source, parsed.getAST());
 		String corrected = check.correctedSource();
 		if (!template && !check.bareParameters().isEmpty()) {
 			throw problem(attribute, written,
@@ -264,19 +225,46 @@ public final class LockExpressionParser {
 					Stream.concat(this.corrections.proposals(written).filter((proposal) -> proposal.contains("#{")),
 							Stream.of(corrected)));
 		}
-		SpelExpression expression = syntax(corrected);
+		SpelExpression expression = corrected.equals(source) ? parsed : syntax(corrected);
+		check.copyTypes(parsed.getAST(), expression.getAST());
+		return analyze(attribute, written, expression, check);
+	}
+
+	private LockExpression analyze(Attribute attribute, String written, SpelExpression expression,
+			ExpressionCheck check) {
+		String source = expression.getExpressionString();
 		SpelNode ast = expression.getAST();
 		Integer argument = (ast instanceof VariableReference && !ast.toStringAST().matches("#(root|this)"))
 				? this.site.variables().index(ast.toStringAST().substring(1)) : null;
 		List<AnnotationProblem> warnings = new ArrayList<>();
 		check.doubts().forEach((doubt) -> warnings.add(problem(attribute, written, doubt, Stream.empty())));
+		Sums sums = new Sums(ast, check);
 		if (attribute != Attribute.CONDITION) {
-			checkType(attribute, written, corrected, check.type(), argument).ifPresent(warnings::add);
+			checkType(attribute, written, source, check.type(), argument).ifPresent(warnings::add);
+			if (sums.isDeclared()) {
+				reject(attribute, written, new Mistake(Sums.PROBLEM, ""), sums.separated(source));
+			}
+			checkDates(attribute, written, source, PrintedDates.findDeclared(ast, check, this.site.beans()));
 		}
-		checkLiterals(attribute, written, corrected, ast).ifPresent(warnings::add);
-		return new LockExpression(written, this.site, PropertyPath.of(expression, this.site, attribute),
-				new Analysis(corrected, (argument != null) ? argument : -1, prefix(ast), false, List.copyOf(warnings),
-						check.types()));
+		checkLiterals(attribute, written, source, ast).ifPresent(warnings::add);
+		List<KeyForm> forms = this.site.confirmation().given() ? List.of()
+				: new DeclaredForms(check, this.site.beans()).find(attribute, ast);
+		return new LockExpression(written, this.site, PropertyPath.of(expression, this.site, attribute, sums),
+				new Analysis(source, (argument != null) ? argument : -1, Literals.prefix(ast), false,
+						List.copyOf(warnings), check.types(), forms));
+	}
+
+	private void checkDates(Attribute attribute, String written, String source, List<SpelNode> dates) {
+		String corrected = source;
+		for (SpelNode date : dates) {
+			corrected = corrected.replaceAll(Pattern.quote(date.toStringAST()) + "(?![\\w.])", "$0.time");
+		}
+		if (!dates.isEmpty()) {
+			reject(attribute, written,
+					new Mistake("concatenates a java.util.Date, whose text depends on the time zone of the JVM.",
+							"The property .time of a date is the same on all instances."),
+					corrected);
+		}
 	}
 
 	private static boolean isValid(String source) {
@@ -309,11 +297,12 @@ public final class LockExpressionParser {
 		ResolvableType element = (attribute == Attribute.LOCK_ALL) ? StaticTypes.element(type) : null;
 		Class<?> unusable = StaticTypes.findUnusable((element != null) ? element : type, this.site.beans());
 		if (unusable == null) {
-			Class<?> part = ((element != null) ? element : type).toClass();
-			if (this.suggests && !this.site.beans().mayConvert(part)) {
-				this.site.beans().entities().check(part, this.site);
+			if (declared != BigDecimal.class || this.site.beans().mayConvert(declared)) {
+				return Optional.empty();
 			}
-			return Optional.empty();
+			return Optional.of(problem(attribute, written,
+					new Mistake("is a BigDecimal, so 42 and 42.00 are different locks.", ""),
+					Stream.of(source + ".stripTrailingZeros().toPlainString()")));
 		}
 		Class<?> raw = type.toClass();
 		AnnotationProblem problem = problem(attribute, written,
@@ -334,36 +323,29 @@ public final class LockExpressionParser {
 	private Optional<AnnotationProblem> checkLiterals(Attribute attribute, String written, String source,
 			SpelNode ast) {
 		String corrected = source;
+		boolean variable = false;
 		for (SpelNode node : KeyConcatenation.nodes(ast).filter(StringLiteral.class::isInstance).toList()) {
-			String literal = text(node);
+			String literal = Literals.valueOf(node);
 			List<Segment> segments = ExpressionText.segments(this.corrections.asTemplate(literal));
-			if (literal.matches("(?s).*(#|\\$\\{).*")
+			// In a concatenation, braces around a word are usually a hash tag of Redis.
+			if ((node == ast || literal.contains("#") || literal.contains("${"))
 					&& segments.stream().anyMatch((segment) -> segment.kind() != Kind.TEXT)) {
+				variable |= segments.stream().anyMatch((segment) -> segment.kind() == Kind.EXPRESSION);
 				String replacement = ExpressionText.concatenate(segments, (placeholder) -> placeholder);
 				corrected = corrected.replace(source.substring(node.getStartPosition(), node.getEndPosition()),
 						(node == ast) ? replacement : "(" + replacement + ")");
 			}
 		}
-		return corrected.equals(source) ? Optional.empty()
-				: Optional.of(problem(attribute, written,
-						new Mistake("has a variable or placeholder inside quotes, where it is not evaluated.", ""),
-						Stream.of(corrected)));
-	}
-
-	private static String text(SpelNode literal) {
-		return String.valueOf(((StringLiteral) literal).getLiteralValue().getValue());
-	}
-
-	// The leftmost literal of 'a' + x, 'a'.concat(x) and T(String).format('a%s', x).
-	private static String prefix(SpelNode node) {
-		if (node instanceof StringLiteral) {
-			return text(node);
+		if (corrected.equals(source)) {
+			return Optional.empty();
 		}
-		if (node instanceof CompoundExpression && node.getChild(1) instanceof MethodReference call
-				&& call.getName().matches("format|formatted") && call.getChildCount() > 0) {
-			return prefix(call.getName().equals("format") ? call.getChild(0) : node.getChild(0)).split("[%{]", -1)[0];
+		Mistake mistake = new Mistake(
+				"has a " + (variable ? "variable" : "placeholder") + " inside quotes, where it is not evaluated.", "");
+		if (variable && attribute != Attribute.CONDITION) {
+			reject(attribute, written, mistake, corrected);
+			return Optional.empty();
 		}
-		return (node instanceof OpPlus || node instanceof CompoundExpression) ? prefix(node.getChild(0)) : "";
+		return Optional.of(problem(attribute, written, mistake, Stream.of(corrected)));
 	}
 
 	private AnnotationProblem problem(Attribute attribute, String text, Mistake mistake, Stream<String> proposals) {
@@ -386,14 +368,15 @@ public final class LockExpressionParser {
 			.trim();
 	}
 
-	private Optional<String> firstValid(Attribute attribute, Stream<String> proposals) {
+	Optional<String> firstValid(Attribute attribute, Stream<String> proposals) {
 		return this.suggests ? proposals.filter((proposal) -> tryParse(attribute, proposal) != null).findFirst()
 				: Optional.empty();
 	}
 
 	private @Nullable LockExpression tryParse(Attribute attribute, String text) {
 		try {
-			LockExpression expression = new LockExpressionParser(this.site, false).parse(attribute, text);
+			LockExpression expression = new LockExpressionParser(this.site.with(Confirmation.missing("", false)), false)
+				.parse(attribute, text);
 			return expression.analysis().warnings().isEmpty() ? expression : null;
 		}
 		catch (AnnotationProblem ex) {

@@ -4,13 +4,17 @@ import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.util.StringUtils;
 
 /**
  * The variables that expressions on one method may use, and which argument each one
@@ -19,6 +23,10 @@ import org.springframework.core.ParameterNameDiscoverer;
 public final class MethodVariables {
 
 	private static final ParameterNameDiscoverer DISCOVERER = new DefaultParameterNameDiscoverer();
+
+	private static final Pattern POSITION = Pattern.compile("#([pa]\\d+)\\b");
+
+	private static final Pattern ACCESSOR = Pattern.compile("\\.(get(?=[A-Z]))?(\\w+)\\(\\)");
 
 	private final Map<String, Integer> indexes = new HashMap<>();
 
@@ -55,6 +63,22 @@ public final class MethodVariables {
 
 	List<String> names() {
 		return List.copyOf(this.names);
+	}
+
+	/**
+	 * Returns an expression in one spelling, so that {@code #p0.getId()} equals
+	 * {@code #order.id}.
+	 */
+	public String normalize(String source) {
+		String compact = source.replaceAll("\\s|\\?(?=\\.)", "").replaceAll("(#root\\.|#)?\\bargs\\[(\\d+)]", "#p$2");
+		String named = POSITION.matcher(compact)
+			.replaceAll((match) -> Matcher.quoteReplacement("#" + nameOf(match.group(1))));
+		return ACCESSOR.matcher(named).replaceAll((match) -> "." + StringUtils.uncapitalize(match.group(2)));
+	}
+
+	private String nameOf(String position) {
+		Integer index = index(position);
+		return this.names.stream().filter((name) -> Objects.equals(index(name), index)).findFirst().orElse(position);
 	}
 
 	/**

@@ -38,8 +38,8 @@ final class PropertyPath implements Evaluator {
 	/**
 	 * Returns the fastest evaluator of an expression.
 	 */
-	static Evaluator of(SpelExpression expression, ExpressionSite site, Attribute attribute) {
-		Evaluator spel = new SpelEvaluator(expression, site, attribute);
+	static Evaluator of(SpelExpression expression, ExpressionSite site, Attribute attribute, Sums sums) {
+		Evaluator spel = new SpelEvaluator(expression, site, attribute, sums);
 		String source = expression.getExpressionString();
 		if (!source.matches("#(?!root\\.|this\\.)\\w+(\\.\\w+)+") || KeyCalls.callsAsProperty(expression.getAST())) {
 			return spel;

@@ -44,7 +44,10 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 	// Null for a condition.
 	private final @Nullable KeyConcatenation concatenation;
 
-	SpelEvaluator(SpelExpression expression, ExpressionSite site, Attribute attribute) {
+	private final Sums sums;
+
+	SpelEvaluator(SpelExpression expression, ExpressionSite site, Attribute attribute, Sums sums) {
+		this.sums = sums;
 		this.expression = expression;
 		this.site = site;
 		this.types = new StandardTypeLocator(site.targetClass().getClassLoader());
@@ -57,7 +60,7 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 			this.constructors = List.of(new ReflectiveConstructorResolver());
 			return;
 		}
-		KeyCalls calls = new KeyCalls(expression.getExpressionString(), attribute);
+		KeyCalls calls = new KeyCalls(expression.getExpressionString(), attribute, site);
 		this.concatenation = new KeyConcatenation(expression.getAST(), attribute, site);
 		this.methods = List.of(calls.methods());
 		this.constructors = List.of(calls.constructors());
@@ -70,7 +73,11 @@ final class SpelEvaluator implements LockExpression.Evaluator {
 	public @Nullable Object evaluate(@Nullable Object target, @Nullable Object[] arguments) {
 		Context context = new Context(target, arguments);
 		Object value = this.expression.getValue(context);
-		return (this.concatenation != null) ? this.concatenation.checkProjections(value, context) : value;
+		if (this.concatenation == null) {
+			return value;
+		}
+		this.sums.check(value, context, this.expression.getExpressionString(), this.site);
+		return this.concatenation.checkProjections(value, context);
 	}
 
 	private final class Context extends StandardEvaluationContext {

@@ -3,6 +3,7 @@ package io.distributedlock.spring.expression;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.net.URI;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -112,8 +113,8 @@ final class StaticTypes {
 		if (raw == void.class) {
 			return raw;
 		}
-		if (KeyText.isScalar(raw) || raw == Class.class || raw == Method.class || raw == SimpleKey.class
-				|| !visited.add(type.toString())) {
+		if (KeyText.isScalar(raw) || raw == URI.class || raw == Class.class || raw == Method.class
+				|| raw == SimpleKey.class || !visited.add(type.toString())) {
 			return null;
 		}
 		Stream<ResolvableType> parts;

@@ -85,7 +85,7 @@ public final class UnstableText {
 		return text.contains(prefix) && text.contains(prefix + Integer.toHexString(candidate.hashCode()));
 	}
 
-	private static @Nullable Object find(Object value, String text, Predicate<Object> shown) {
+	static @Nullable Object find(Object value, String text, Predicate<Object> shown) {
 		Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 		List<Object> queue = new ArrayList<>(List.of(value));
 		int limit = text.length() + UNPRINTED_OBJECTS;

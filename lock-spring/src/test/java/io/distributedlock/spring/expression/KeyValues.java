@@ -48,7 +48,7 @@ final class KeyValues {
 		int n = this.random.nextInt(1000);
 		return nest(pick(null, "sku-" + n, "ann@cafe.example", "java.lang.Object@1b6d3586", n, (long) -n, n / 8.0,
 				BigDecimal.valueOf(n, 2), 'c', true, new UUID(n, n), Size.SMALL, LocalDate.ofEpochDay(n),
-				Instant.ofEpochSecond(n), new Date(n), Duration.ofSeconds(n), ZoneId.of("UTC"), Locale.GERMANY,
+				Instant.ofEpochSecond(n), new java.sql.Date(n), Duration.ofSeconds(n), ZoneId.of("UTC"), Locale.GERMANY,
 				Currency.getInstance("EUR"), StandardCharsets.UTF_8, String.class, new StringBuilder("b" + n),
 				new Printing("java.lang.Object@1b6d3586"), new ValueHash(n),
 				new Hiding("a@cafe", new Sku(), Set.of(1, 2)), new Sorting(new HashSet<>(List.of("a", "b"))),

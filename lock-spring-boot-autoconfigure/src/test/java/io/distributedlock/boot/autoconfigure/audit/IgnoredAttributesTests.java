@@ -6,45 +6,56 @@ import java.util.List;
 
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.annotation.AliasFor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests the warning about attributes of a composed annotation that have no effect.
+ * Tests the attributes of a composed annotation that have no effect.
  */
-@ExtendWith(OutputCaptureExtension.class)
 class IgnoredAttributesTests {
 
 	private final ApplicationContextRunner runner = AuditedApplications.runner()
 		.withPropertyValues(AuditedApplications.STRICT);
 
-	@Test
-	void ignoredValuesAreReportedOnceAndTheKeyIsUnchanged(CapturedOutput output) {
-		this.runner.withBean(Payments.class).run((context) -> {
-			assertThat(context.getBean(Payments.class).pay(7)).containsExactly("order");
-			assertThat(warnings(output)).hasSize(2)
-				.allMatch((line) -> line.contains("Payments") && line.contains("@AliasFor"))
-				.anyMatch((line) -> line.contains("'key' of @OrderLock"))
-				.anyMatch((line) -> line.contains("'keepFor' of @OrderLock"));
-		});
+	@ParameterizedTest
+	@ValueSource(classes = { Payments.class, ByValue.class, ByOtherName.class })
+	void ignoredValueFailsStartup(Class<?> type) {
+		AuditedApplications.runner()
+			.withBean(type)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll(type.getSimpleName() + ".pay(", "ignores the attribute", "@AliasFor"));
 	}
 
 	@Test
-	void aliasedEmptyEqualAndUnrelatedValuesAreNotReported(CapturedOutput output) {
-		this.runner.withBean(Corrected.class).run((context) -> {
-			assertThat(context.getBean(Corrected.class).pay(7)).containsExactly("order:7");
-			assertThat(warnings(output)).isEmpty();
-		});
+	void aliasedEmptyEqualAndUnrelatedValuesAreNotReported() {
+		this.runner.withBean(Corrected.class)
+			.run((context) -> assertThat(context.getBean(Corrected.class).pay(7)).containsExactly("order:7"));
 	}
 
-	private static List<String> warnings(CapturedOutput output) {
-		return output.getAll().lines().filter((line) -> line.contains("ignores the attribute")).toList();
+	@Test
+	void valueThatMayBeADescriptionIsAWarning() {
+		AuditedApplications.runner()
+			.withBean(Described.class)
+			.run((context) -> assertThat(context.getBean(Described.class).pay(7)).containsExactly("order"));
+		this.runner.withBean(Described.class)
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("'value' of @Job"));
+	}
+
+	@Retention(RetentionPolicy.RUNTIME)
+	@DistributedLock(name = "order")
+	@interface Job {
+
+		String value() default "";
+
+		String lockKey() default "";
+
+		String note() default "";
+
 	}
 
 	@Retention(RetentionPolicy.RUNTIME)
@@ -80,6 +91,31 @@ class IgnoredAttributesTests {
 		}
 
 		public void refund(long id) {
+		}
+
+	}
+
+	static class ByValue {
+
+		@Job("#id")
+		public void pay(long id) {
+		}
+
+	}
+
+	static class ByOtherName {
+
+		@Job(lockKey = "#id")
+		public void pay(long id) {
+		}
+
+	}
+
+	static class Described {
+
+		@Job(value = "Fixes #12", note = "#id")
+		public List<String> pay(long id) {
+			return AuditedApplications.heldLocks();
 		}
 
 	}

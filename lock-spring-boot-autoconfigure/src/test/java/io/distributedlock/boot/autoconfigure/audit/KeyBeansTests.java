@@ -8,10 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.key.LockKeyConverter;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.interceptor.KeyGenerator;
 import org.springframework.cache.interceptor.SimpleKeyGenerator;
 import org.springframework.context.annotation.Bean;
@@ -24,7 +21,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 /**
  * Tests key generators, converters, bean references and default names in an application.
  */
-@ExtendWith(OutputCaptureExtension.class)
 class KeyBeansTests {
 
 	@Test
@@ -58,16 +54,13 @@ class KeyBeansTests {
 	}
 
 	@Test
-	void namelessMethodsWithTheSamePrefixAreReported(CapturedOutput output) {
-		AuditedApplications.runner().withUserConfiguration(Credits.class, Refunds.class).run((context) -> {
-			assertThat(context.getBean(Credits.class).add(1)).containsExactly("Credits.add:credit%3A1");
-			assertThat(AuditedApplications.warnings(output)).singleElement()
-				.asString()
-				.contains("Credits.add(long)", "Refunds.refund(long)")
-				.doesNotContain("other", "job");
-			assertThat(output).contains("all start with 'credit:'", "Set name = \"credit\"",
-					"distributed-lock.default-name=app");
-		});
+	void namelessMethodsWithTheSamePrefixFailStartup() {
+		AuditedApplications.runner()
+			.withUserConfiguration(Credits.class, Refunds.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("Credits.add(long)", "Refunds.refund(long)", "start with 'credit:'",
+						"Set name = \"credit\"", "distributed-lock.default-name=app")
+				.hasMessageNotContainingAny(".other", ".job"));
 	}
 
 	@Test
@@ -85,10 +78,20 @@ class KeyBeansTests {
 	}
 
 	@Test
-	void expressionsInNamesAndLiteralsAreWarnings(CapturedOutput output) {
-		AuditedApplications.runner().withUserConfiguration(Traps.class).run((context) -> {
-			assertThat(context.getBean(Traps.class).name(1)).containsExactly("order%3A%23%7Bid%7D");
-			assertThat(output).contains("Write name = \"order\", key = \"#id\".", "Write key = \"'order:' + #id\".");
+	void expressionsInNamesAndLiteralsFailStartup() {
+		AuditedApplications.runner()
+			.withUserConfiguration(Traps.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("Write name = \"order\", key = \"#id\".", "name = \"${:order:#{id}}\"",
+						"Write key = \"'order:' + #id\"."));
+	}
+
+	@Test
+	void confirmedNameKeepsItsLockAndIsWhatSpringResolves() {
+		AuditedApplications.runner().withUserConfiguration(Confirmed.class).run((context) -> {
+			assertThat(context.getBean(Confirmed.class).name(1)).containsExactly("order%3A%23%7Bid%7D");
+			assertThat(context.getEnvironment().resolveRequiredPlaceholders("${:order:#{id}}"))
+				.isEqualTo("order:#{id}");
 		});
 	}
 
@@ -226,6 +229,15 @@ class KeyBeansTests {
 
 		@DistributedLock("search_lock")
 		public List<String> search() {
+			return AuditedApplications.heldLocks();
+		}
+
+	}
+
+	static class Confirmed {
+
+		@DistributedLock(name = "${:order:#{id}}")
+		public List<String> name(long id) {
 			return AuditedApplications.heldLocks();
 		}
 

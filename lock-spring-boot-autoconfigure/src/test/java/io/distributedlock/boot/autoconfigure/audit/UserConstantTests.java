@@ -7,12 +7,9 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
 
@@ -21,7 +18,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for constant keys that look like expressions of Spring Security.
  */
-@ExtendWith(OutputCaptureExtension.class)
 class UserConstantTests {
 
 	private static final String REMEDY = "T(org.springframework.security.core.context.SecurityContextHolder)"
@@ -33,15 +29,14 @@ class UserConstantTests {
 	}
 
 	@Test
-	void constantThatNamesTheUserIsReportedAndKeepsItsLock(CapturedOutput output) {
+	void constantThatNamesTheUserFailsStartup() {
 		AuditedApplications.runner()
 			.withBean(Mistaken.class)
-			.run((context) -> assertThat(context.getBean(Mistaken.class).name())
-				.containsExactly(LockKey.of("cart", "authentication.name").id()));
-		assertThat(AuditedApplications.warnings(output)).singleElement()
-			.asString()
-			.contains(".name(", ".username(", ".id(", ".property(", ".prefixed(", ".part(", ".nameless(");
-		assertThat(output).contains("all users share one lock", "Write key = \"" + REMEDY + "\".", "#principal.name");
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll(".name(", ".username(", ".id(", ".property(", ".prefixed(", ".part(",
+						".nameless(", "all users share one lock", "Write key = \"" + REMEDY + "\".", "#principal.name",
+						"name = \"${:cart}\".",
+						"name = \"${:authentication.principal}\" and remove that text from the key."));
 	}
 
 	@Test
@@ -55,6 +50,8 @@ class UserConstantTests {
 					assertThat(context.getBean(Correct.class).holder()).containsExactly("cart:" + user);
 					assertThat(context.getBean(Correct.class).parameter(() -> user)).containsExactly("cart:" + user);
 				}
+				assertThat(context.getBean(Correct.class).confirmed())
+					.containsExactly(LockKey.of("cart", "authentication.name").id());
 			});
 	}
 
@@ -132,6 +129,11 @@ class UserConstantTests {
 
 		@DistributedLock(name = "cart", key = "#principal.name")
 		public List<String> parameter(Principal principal) {
+			return AuditedApplications.heldLocks();
+		}
+
+		@DistributedLock(name = "${:cart}", key = "authentication.name")
+		public List<String> confirmed() {
 			return AuditedApplications.heldLocks();
 		}
 

@@ -112,7 +112,7 @@ class AsynchronousTransactionRuleTests {
 	}
 
 	@Transactional
-	@DistributedLock(name = "payment", waitTime = "0s", keepFor = "1m")
+	@DistributedLock(name = "${:payment}", waitTime = "0s", keepFor = "1m")
 	static class Payments {
 
 		public CompletableFuture<Void> future(Exception failure) throws Exception {

@@ -19,13 +19,11 @@ import org.hibernate.Hibernate;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
@@ -33,12 +31,12 @@ import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 /**
  * Tests for keys that contain entities, with Lombok and Hibernate.
  */
 @Tag("gate")
-@ExtendWith(OutputCaptureExtension.class)
 class EntityKeyTests {
 
 	private static final String SOURCE = """
@@ -78,8 +76,6 @@ class EntityKeyTests {
 			}
 			""";
 
-	private static final String WARNING = " uses the entity ";
-
 	@TempDir
 	static Path classes;
 
@@ -98,11 +94,8 @@ class EntityKeyTests {
 	}
 
 	@Test
-	void entityWhoseKeyContainsItsStateIsReportedAndAProxyHasTheKeyOfItsEntity(CapturedOutput output) throws Exception {
+	void storedEntityWhoseKeyContainsItsStateIsRejectedAndAProxyHasTheKeyOfItsEntity() throws Exception {
 		run(false, (context, entities) -> {
-			assertThat(warnings(output)).satisfiesExactlyInAnyOrder(
-					(line) -> assertThat(line).contains("Deposits.deposit" + WARNING + "bank.Account", "[balance, id]"),
-					(line) -> assertThat(line).contains("Deposits.close" + WARNING + "bank.Wallet", "[balance]"));
 			Keys keys = context.getBean(Keys.class);
 			Object proxy = entities.getReference(type("Card"), 1L);
 			assertThat(keys.of(proxy)).isEqualTo("row:1");
@@ -110,19 +103,25 @@ class EntityKeyTests {
 			entities.clear();
 			assertThat(keys.of(List.of(proxy))).isEqualTo(keys.of(List.of(entities.find(type("Card"), 1L))));
 			assertThat(keys.of(entities.getReference(type("Giro"), 1L))).isEqualTo("row:DE01");
-			assertThat(warnings(output)).hasSize(2);
-			// The key is that of the released versions.
-			assertThat(keys.of(entities.getReference(type("Account"), 1L))).isEqualTo("row:%2850%2C1%29");
+			assertRejected(() -> keys.concatenated(entities.getReference(type("Account"), 1L)), "Account");
+			assertRejected(() -> keys.of(entities.getReference(type("Account"), 1L)), "Account");
 			entities.clear();
-			assertThat(keys.of(entities.find(type("Account"), 1L))).isEqualTo("row:%2850%2C1%29");
-			keys.concatenated(entities.find(type("Account"), 1L));
-			assertThat(output.toString()).containsOnlyOnce("Keys.of" + WARNING + "bank.Account")
-				.containsOnlyOnce("Keys.concatenated" + WARNING + "bank.Account");
+			Object account = entities.find(type("Account"), 1L);
+			assertRejected(() -> keys.of(account), "Account");
+			assertRejected(() -> keys.of(List.of(account)), "Account");
+			assertRejected(() -> keys.concatenated(account), "Account");
+			assertThat(keys.byId(account)).isEqualTo("row:1");
+			// The key is that of the released versions.
+			assertThat(keys.confirmed(account)).isEqualTo("row:%2850%2C1%29");
+			Object wallet = BeanUtils.instantiateClass(type("Wallet"));
+			assertThat(keys.of(wallet)).as("a new entity").isEqualTo("row:0");
+			ReflectionTestUtils.setField(wallet, "id", 1L);
+			assertRejected(() -> keys.of(wallet), "Wallet");
 		});
 	}
 
 	@Test
-	void converterGivesOneRowOneLockWithoutAWarning(CapturedOutput output) throws Exception {
+	void converterGivesOneRowOneLock() throws Exception {
 		run(true, (context, entities) -> {
 			Keys keys = context.getBean(Keys.class);
 			assertThat(keys.of(entities.getReference(type("Account"), 1L))).isEqualTo("row:1");
@@ -131,12 +130,13 @@ class EntityKeyTests {
 			ReflectionTestUtils.setField(account, "balance", 51);
 			assertThat(keys.of(account)).isEqualTo("row:1");
 			entities.clear();
-			assertThat(warnings(output)).noneMatch((line) -> line.contains("bank.Account"));
 		});
 	}
 
-	private static List<String> warnings(CapturedOutput output) {
-		return output.toString().lines().filter((line) -> line.contains(WARNING)).toList();
+	private static void assertRejected(Runnable call, String entity) {
+		assertThatIllegalArgumentException().isThrownBy(call::run)
+			.withMessageContainingAll("a stored bank." + entity, "Append .id", "LockKeyConverter<" + entity + ">",
+					"To keep the current lock, write name = \"${:");
 	}
 
 	private static Class<?> type(String name) {
@@ -187,6 +187,16 @@ class EntityKeyTests {
 
 		@DistributedLock(name = "row", key = "#value")
 		public String of(Object value) {
+			return LockContext.leases().get(0).key().id();
+		}
+
+		@DistributedLock(name = "${:row}", key = "#value")
+		public String confirmed(Object value) {
+			return LockContext.leases().get(0).key().id();
+		}
+
+		@DistributedLock(name = "row", key = "#value.id")
+		public String byId(Object value) {
 			return LockContext.leases().get(0).key().id();
 		}
 
