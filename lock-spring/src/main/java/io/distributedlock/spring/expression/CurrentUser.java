@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.ServerValues.Source;
@@ -41,6 +42,9 @@ final class CurrentUser {
 			+ " (in WebFlux, pass an Authentication whose getName() returns it).";
 
 	private static final String FAIL_ON_WARNING = "distributed-lock.audit.fail-on-warning";
+
+	// The text that records, Lombok and IDEs generate for an object ends with a bracket.
+	private static final Pattern OBJECT_TEXT = Pattern.compile("(?s).*[)\\]}]");
 
 	private static final Logger logger = LoggerFactory.getLogger(CurrentUser.class);
 
@@ -134,7 +138,8 @@ final class CurrentUser {
 			warn("identifies its user by the toString()", custom,
 					"It has no property userId, id or username." + REMEDY);
 		}
-		else if (name.isPresent() && !RequestDigest.isA(principal.getClass(), AUTHENTICATION::equals)) {
+		else if (name.filter(OBJECT_TEXT.asMatchPredicate()).isPresent()
+				&& !RequestDigest.isA(principal.getClass(), AUTHENTICATION::equals)) {
 			warn("identifies its user by the name", principal, "That may be the toString() of an entity." + REMEDY);
 		}
 		return name;

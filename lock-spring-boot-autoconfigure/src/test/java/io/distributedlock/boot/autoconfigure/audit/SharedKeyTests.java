@@ -73,11 +73,13 @@ class SharedKeyTests {
 
 	@Test
 	void warningAboutAnUncertainUserRejectsTheCallOnRequest() {
-		this.runner.withBean(Forms.class)
+		this.strict.withBean(Forms.class)
 			.run((context) -> assertThat(context.getBean(Forms.class).submit(() -> "ann")).hasSize(1));
+		this.runner.withBean(Forms.class)
+			.run((context) -> assertThat(context.getBean(Forms.class).submit(() -> "User(id=7)")).hasSize(1));
 		this.strict.withBean(Forms.class)
 			.run((context) -> assertThatIllegalArgumentException()
-				.isThrownBy(() -> context.getBean(Forms.class).submit(() -> "ann"))
+				.isThrownBy(() -> context.getBean(Forms.class).submit(() -> "User(id=7)"))
 				.withMessageContainingAll("LockUserResolver", "fail-on-warning"));
 	}
 
