@@ -298,6 +298,22 @@ public final class LockOwner {
 	}
 
 	/**
+	 * Returns whether this owner's thread has acquired a lease that neither a running
+	 * call nor a transaction releases. For the library, not for applications.
+	 * @param lease a lease of this owner
+	 * @return true if the application decides when the lease ends
+	 */
+	public boolean holdsOutsideCall(Lease lease) {
+		this.mutex.lock();
+		try {
+			return this.open.isOutsideCall(lease);
+		}
+		finally {
+			this.mutex.unlock();
+		}
+	}
+
+	/**
 	 * Says which thread acts for this owner from now on. Of several that do at once, the
 	 * last one is known, or none.
 	 * @param acting the thread, or null if it does so no more

@@ -156,6 +156,11 @@ final class OpenLeases {
 		return found != null && found.confined;
 	}
 
+	boolean isOutsideCall(Lease lease) {
+		Entry found = find(lease);
+		return found != null && found.confined && !found.encloses;
+	}
+
 	/** Ends the nesting of other owners in a lease that stays open. */
 	void stopEnclosing(Lease lease) {
 		Entry found = find(lease);

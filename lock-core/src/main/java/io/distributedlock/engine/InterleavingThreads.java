@@ -1,19 +1,21 @@
 package io.distributedlock.engine;
 
 import java.util.Arrays;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
+import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
-import io.distributedlock.engine.time.EngineLog;
+import io.distributedlock.engine.gate.LeaseHandle;
+import io.distributedlock.text.Printable;
 
 /**
- * Warns if the owner of a lease is a thread that runs parts of several requests in turn.
+ * Rejects a re-entry on a thread that runs parts of several requests in turn. A lease
+ * that was returned to the application may belong to another request. A lease of a
+ * running call cannot, because the thread serves no other request until the call returns.
  */
 final class InterleavingThreads {
-
-	private static final int MAX_WARNINGS = 1000;
 
 	private static final ClassValue<Boolean> INTERLEAVES = new ClassValue<>() {
 
@@ -30,21 +32,28 @@ final class InterleavingThreads {
 
 	};
 
-	private final Set<String> warned = ConcurrentHashMap.newKeySet();
+	private InterleavingThreads() {
+	}
 
-	void check(LockRequest request) {
-		if (!request.isWork() && request.owner() == null && INTERLEAVES.get(Thread.currentThread().getClass())
-				&& LockContext.boundOwner() == null && this.warned.size() < MAX_WARNINGS
-				&& this.warned.add(request.key().name())) {
-			EngineLog.logger.atWarn()
-				.addKeyValue("lock.key", request.key().id())
-				.log("Lock '{}' is requested for the thread '{}', which runs parts of several requests or coroutines."
-						+ " If the code suspends or returns before it releases the lock, other callers on this thread"
-						+ " re-enter the lock instead of being excluded. Use @DistributedLock,"
-						+ " ReactiveLockTemplate.execute or acquireAsync. In Kotlin, write"
-						+ " acquireAsync(request).await().use { ... }. This warning is logged once for each lock name.",
-						request.key().toDisplayString(), Thread.currentThread().getName());
+	static void check(LockRequest request, LockEngine engine) {
+		if (!INTERLEAVES.get(Thread.currentThread().getClass()) || request.owner() != null
+				|| LockContext.boundOwner() != null) {
+			return;
 		}
+		List<LeaseHandle> open = engine.openLeases(request);
+		if (!open.isEmpty() && mayBelongToAnotherRequest(open.get(0), request)) {
+			throw new IllegalStateException("Lock '" + request.key().toDisplayString() + "' cannot be re-entered on"
+					+ " the thread '" + Printable.of(Thread.currentThread().getName()) + "'. This thread runs parts of"
+					+ " several requests or coroutines, so its open lease may belong to another one. Replace acquire,"
+					+ " tryAcquire and asLock with @DistributedLock, LockTemplate.execute or"
+					+ " ReactiveLockTemplate.execute, which permit nested calls. To keep the lease, use acquireAsync."
+					+ " In Kotlin, write acquireAsync(request).await().use { ... }.");
+		}
+	}
+
+	private static boolean mayBelongToAnotherRequest(Lease outermost, LockRequest request) {
+		boolean readers = outermost.mode() == LockMode.READ && request.mode() == LockMode.READ;
+		return !readers && LockContext.owner().holdsOutsideCall(outermost);
 	}
 
 }

@@ -93,8 +93,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private final DetachedLocks detachedLocks;
 
-	private final InterleavingThreads interleaving = new InterleavingThreads();
-
 	private LockEngine(Builder builder) {
 		this.parts = EngineParts.create(builder.configuration());
 		this.targets = this.parts.targets();
@@ -230,7 +228,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		LockSettings settings = this.targets.settings(request);
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
-		this.interleaving.check(request);
+		InterleavingThreads.check(request, this);
 		this.beforeAcquire.run();
 		Lease lease = new BlockingAcquire(this.callers, gates, request, profile, null).run();
 		if (this.preparation != null && needsPreparation(lease)) {
@@ -336,7 +334,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public MultiLease acquireAll(Collection<LockRequest> requests) {
 		List<Target> targets = this.targets.sorted(scope(requests));
-		targets.forEach((target) -> this.interleaving.check(target.request()));
+		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
 		this.beforeAcquire.run();
 		LeaseGroup leases = new MultiAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()), targets)
 			.run();
@@ -383,7 +381,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		if (targets.isEmpty()) {
 			return List.of();
 		}
-		targets.forEach((target) -> this.interleaving.check(target.request()));
+		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
 		this.beforeAcquire.run();
 		List<LockOutcome> outcomes = new EachAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()),
 				targets)

@@ -6,23 +6,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockContext;
+import io.distributedlock.LockMode;
+import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.ReactiveLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.ReactiveLockTemplate;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import kotlinx.coroutines.Dispatchers;
 import kotlinx.coroutines.ExecutorsKt;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -34,93 +36,105 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * Tests the warning about leases whose owner is a thread that several requests share.
+ * Tests re-entry on a thread that several requests share.
  */
 class InterleavingThreadsTests {
 
-	private static final LockRequest STOCK = LockRequest.of("stock", 42);
+	private static final LockRequest STOCK = LockRequest.of("stock", 42).withWaitTime(Duration.ZERO);
 
 	@ParameterizedTest
 	@EnumSource
-	void eachAcquisitionForTheThreadWarnsOnceForItsName(Threads threads) {
-		List<String> warnings = warningsOf(threads.executor, (context) -> {
+	void leaseThatTheApplicationHoldsCannotBeReentered(Threads threads) {
+		run(threads.executor, (context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);
-			for (int key = 1; key <= 2; key++) {
-				locks.acquire(LockRequest.of("acquire", key)).close();
-				locks.tryAcquire(LockRequest.of("try", key)).orElseThrow().close();
-				Lock view = locks.asLock(LockRequest.of("view", key));
-				view.lock();
-				view.unlock();
-				locks.acquireAll(List.of(LockRequest.of("from", key), LockRequest.of("to", key))).close();
-				locks.tryAcquireEach(List.of(LockRequest.of("each", key))).get(0).lease().orElseThrow().close();
+			Lock view = locks.asLock(STOCK);
+			view.lock();
+			assertThatReentryIsRejected(context);
+			view.unlock();
+			for (Supplier<Lease> first : List.<Supplier<Lease>>of(() -> locks.acquire(STOCK),
+					() -> locks.tryAcquire(STOCK).orElseThrow(), () -> locks.acquireAll(List.of(STOCK)).leases().get(0),
+					() -> locks.execute(STOCK, (outer) -> locks.acquire(STOCK)))) {
+				Lease lease = first.get();
+				assertThatReentryIsRejected(context);
+				assertThat(lease.release()).isTrue();
 			}
 		});
-		assertThat(warnings).allMatch((warning) -> warning.contains("acquireAsync(request).await().use { ... }"))
-			.map((warning) -> warning.split("'")[1])
-			.containsExactly("acquire:1", "try:1", "view:1", "from:1", "to:1", "each:1");
+	}
+
+	private static void assertThatReentryIsRejected(ApplicationContext context) {
+		LockTemplate locks = context.getBean(LockTemplate.class);
+		List<ThrowingCallable> calls = List.of(() -> locks.acquire(STOCK), () -> locks.tryAcquire(STOCK),
+				() -> locks.acquire(STOCK.withMode(LockMode.READ)), () -> locks.asLock(STOCK).tryLock(),
+				() -> locks.acquireAll(List.of(STOCK)), () -> locks.tryAcquireEach(List.of(STOCK)),
+				() -> locks.execute(STOCK, (lease) -> "sold"), () -> context.getBean(Shop.class).buy(() -> true));
+		calls.forEach((call) -> assertThatIllegalStateException().isThrownBy(call)
+			.withMessageContainingAll("'stock:42' cannot be re-entered", "acquireAsync(request).await().use { ... }"));
 	}
 
 	@ParameterizedTest
 	@EnumSource
-	void correctFormsDoNotWarn(Threads threads) {
-		assertThat(warningsOf(threads.executor, (context) -> {
+	void runningCallsReadersAndExplicitOwnersReenter(Threads threads) {
+		run(threads.executor, (context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);
-			context.getBean(Shop.class).buy();
-			locks.execute(STOCK, (lease) -> "sold");
-			locks.executeAll(List.of(STOCK), (leases) -> "sold");
-			locks.acquireAsync(STOCK).join().close();
-			locks.acquire(STOCK.withOwner(LockOwner.create("request"))).close();
+			Shop shop = context.getBean(Shop.class);
+			assertThat(
+					locks.<Boolean, RuntimeException>execute(STOCK, (lease) -> shop.buy(() -> reenter(locks, STOCK))))
+				.isTrue();
+			assertThat(reenter(locks, STOCK.withMode(LockMode.READ))).isTrue();
+			assertThat(reenter(locks, STOCK.withOwner(LockOwner.create("request")))).isTrue();
 			LockContext.Scope scope = LockContext.bind(LockOwner.create("request"));
-			locks.acquire(STOCK).close();
-			scope.close();
-		})).isEmpty();
-	}
-
-	@ParameterizedTest
-	@EnumSource
-	void reactiveFormsDoNotWarn(Threads threads) {
-		assertThat(warningsOf(Runnable::run, (context) -> {
-			ReactiveLockTemplate reactive = context.getBean(ReactiveLockTemplate.class);
-			for (Mono<Boolean> call : List.of(context.getBean(Shop.class).buyLater(context.getBean(LockTemplate.class)),
-					reactive.acquire(STOCK).map(Lease::release), reactive.execute(STOCK, (lease) -> Mono.just(true)))) {
-				assertThat(call.subscribeOn(Schedulers.fromExecutor(threads.executor)).block(Duration.ofSeconds(10)))
-					.isTrue();
+			try {
+				assertThat(reenter(locks, STOCK)).isTrue();
 			}
-		})).isEmpty();
+			finally {
+				scope.close();
+			}
+		});
 	}
 
 	@Test
-	void threadsThatRunOneTaskAtATimeDoNotWarn() {
-		Consumer<ApplicationContext> acquisition = (
-				context) -> context.getBean(LockTemplate.class).acquire(STOCK).close();
-		assertThat(warningsOf(Runnable::run, acquisition)).isEmpty();
-		assertThat(warningsOf(Schedulers.boundedElastic()::schedule, acquisition)).isEmpty();
+	void asynchronousAcquisitionsExcludeEachOther() {
+		run(Threads.NETTY.executor, (context) -> {
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			Lease first = locks.acquireAsync(STOCK).join();
+			assertThatException().isThrownBy(locks.acquireAsync(STOCK)::join)
+				.withCauseInstanceOf(LockNotAcquiredException.class);
+			first.release();
+		});
 	}
 
 	@Test
-	void generatedNamesCauseALimitedNumberOfWarnings() {
-		assertThat(warningsOf(Threads.NETTY.executor, (context) -> IntStream.range(0, 10_000)
-			.forEach((number) -> context.getBean(LockTemplate.class).acquire(LockRequest.of("name" + number)).close())))
-			.hasSize(1000);
+	void reactiveMethodReentersItsLock() {
+		run(Runnable::run,
+				(context) -> assertThat(context.getBean(Shop.class)
+					.buyLater(() -> reenter(context.getBean(LockTemplate.class), STOCK))
+					.block(Duration.ofSeconds(20))).isTrue());
 	}
 
-	private static List<String> warningsOf(Executor executor, Consumer<ApplicationContext> calls) {
-		try (Warnings warnings = new Warnings()) {
-			new ApplicationContextRunner()
-				.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
-						DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
-						ReactiveLockAutoConfiguration.class))
-				.withPropertyValues("distributed-lock.store=memory")
-				.withBean(Shop.class)
-				.run((context) -> CompletableFuture.runAsync(() -> calls.accept(context), executor)
-					.get(20, TimeUnit.SECONDS));
-			return warnings.messages()
-				.stream()
-				.filter((warning) -> warning.contains("parts of several requests"))
-				.toList();
+	@Test
+	void threadThatRunsOneTaskAtATimeReenters() {
+		run(Schedulers.boundedElastic()::schedule,
+				(context) -> assertThat(reenter(context.getBean(LockTemplate.class), STOCK)).isTrue());
+	}
+
+	private static boolean reenter(LockTemplate locks, LockRequest request) {
+		try (Lease outer = locks.acquire(request)) {
+			return locks.acquire(request).release() && outer.isHeld();
 		}
+	}
+
+	private static void run(Executor executor, Consumer<ApplicationContext> calls) {
+		new ApplicationContextRunner()
+			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
+					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
+			.withPropertyValues("distributed-lock.store=memory")
+			.withBean(Shop.class)
+			.run((context) -> CompletableFuture.runAsync(() -> calls.accept(context), executor)
+				.get(30, TimeUnit.SECONDS));
 	}
 
 	enum Threads {
@@ -143,13 +157,14 @@ class InterleavingThreadsTests {
 
 	static class Shop {
 
-		@DistributedLock(name = "order")
-		void buy() {
+		@DistributedLock(name = "stock", key = "'42'")
+		boolean buy(BooleanSupplier body) {
+			return body.getAsBoolean();
 		}
 
-		@DistributedLock(name = "order")
-		Mono<Boolean> buyLater(LockTemplate locks) {
-			return Mono.just(locks.acquire(STOCK).release());
+		@DistributedLock(name = "stock", key = "'42'")
+		Mono<Boolean> buyLater(BooleanSupplier body) {
+			return Mono.just(body.getAsBoolean());
 		}
 
 	}
