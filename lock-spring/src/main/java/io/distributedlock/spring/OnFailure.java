@@ -10,7 +10,8 @@ public enum OnFailure {
 
 	/**
 	 * The method does not run; the caller gets null or an empty {@code Optional}. For
-	 * jobs that another instance does already.
+	 * jobs that another instance does already. Only contention is skipped. After an
+	 * interrupt or during a shutdown, the call throws the exception.
 	 */
 	SKIP
 

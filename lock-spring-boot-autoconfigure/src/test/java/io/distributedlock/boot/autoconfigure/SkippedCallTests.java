@@ -5,11 +5,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
+import io.distributedlock.Lease;
+import io.distributedlock.LockNotAcquiredException;
+import io.distributedlock.LockRequest;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.OnFailure;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,9 +25,11 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.TaskDecorator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
  * {@code onFailure = SKIP} hides contention, but neither a failure nor a shutdown.
@@ -34,6 +40,7 @@ class SkippedCallTests {
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 				DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
+		.withBean(TaskDecorator.class, () -> (task) -> task)
 		.withBean(Jobs.class)
 		.withPropertyValues("distributed-lock.store=memory");
 
@@ -67,18 +74,31 @@ class SkippedCallTests {
 			style.call.accept(jobs, this.failsOnce);
 			style.call.accept(jobs, this.failsOnce);
 			assertThat(this.attempts).hasValue(2);
-			assertThat(output).doesNotContain("replace minHold", "no other instance");
+			assertThat(output).doesNotContain("replace minHold");
 		});
 	}
 
 	@ParameterizedTest
 	@EnumSource
-	void callThatIsSkippedBecauseOfShutdownIsLogged(Style style, CapturedOutput output) {
+	void callDuringAShutdownIsNotSkipped(Style style) {
 		this.runner.run((context) -> {
 			context.getBean(LockEngine.class).stop(Duration.ZERO);
-			style.call.accept(context.getBean(Jobs.class), this.failsOnce);
+			assertThatException().isThrownBy(() -> style.call.accept(context.getBean(Jobs.class), this.failsOnce))
+				.withMessageContaining("shutting down");
 			assertThat(this.attempts).hasValue(0);
-			assertThat(output.getAll()).containsPattern("WARN.*Skipped .*Jobs\\..*'job'.*shutting down");
+		});
+	}
+
+	@Test
+	void interruptedCallIsNotSkipped() {
+		this.runner.withPropertyValues("distributed-lock.locks.job.wait-time=20s").run((context) -> {
+			Jobs jobs = context.getBean(Jobs.class);
+			Lease other = context.getBean(LockEngine.class).acquireAsync(LockRequest.of("job")).join();
+			Thread.currentThread().interrupt();
+			Throwable failure = catchThrowable(() -> jobs.blocking(this.failsOnce));
+			assertThat(Thread.interrupted()).isTrue();
+			other.release();
+			assertThat(failure).isInstanceOf(LockNotAcquiredException.class).hasMessageContaining("interrupted");
 		});
 	}
 

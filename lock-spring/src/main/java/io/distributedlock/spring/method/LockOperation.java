@@ -274,14 +274,26 @@ public record LockOperation(Method method, String location, KeyNotes notes, Stri
 	}
 
 	/**
-	 * Tells whether a call that did not get the lock is passed over.
-	 * @param failure why it did not get the lock
+	 * Returns whether a call that has not acquired its lock is skipped.
+	 * @param failure the failure of the acquisition
 	 */
 	public boolean skips(Throwable failure) {
-		return failure instanceof LockNotAcquiredException refusal && (this.parts.isEmpty() ? this.skipsRefused
-				: this.parts.stream()
-					.filter((part) -> part.isConcernedBy(refusal))
-					.allMatch(LockOperation::skipsRefused));
+		if (!(failure instanceof LockNotAcquiredException rejection)) {
+			return false;
+		}
+		List<LockOperation> concerned = this.parts.stream().filter((part) -> part.isConcernedBy(rejection)).toList();
+		return concerned.isEmpty() ? skips(rejection.reason())
+				: concerned.stream().allMatch((part) -> part.skips(rejection.reason()));
+	}
+
+	// Only contention is skipped. Otherwise the lock may be free, and no caller does the
+	// work. An overloaded instance also rejects calls, even for a free lock.
+	private boolean skips(Reason reason) {
+		return this.skipsRefused && switch (reason) {
+			case BUSY, TIMED_OUT -> true;
+			case PREDICTED_TIMEOUT -> Boolean.TRUE.equals(this.settings.shed());
+			case INTERRUPTED, SHUTTING_DOWN -> false;
+		};
 	}
 
 	/**

@@ -2,8 +2,6 @@ package io.distributedlock.spring.method;
 
 import java.time.Duration;
 
-import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
 import io.distributedlock.text.Printable;
 import org.aopalliance.intercept.MethodInvocation;
@@ -75,15 +73,7 @@ public final class SkippedCalls {
 				&& proxied.getUserAttribute(FAILURE) instanceof Failure earlier && earlier.applies()) {
 			throw earlier.exception();
 		}
-		boolean contention = rejection instanceof LockNotAcquiredException ex && ex.reason() != Reason.SHUTTING_DOWN
-				&& ex.reason() != Reason.INTERRUPTED;
-		if (contention) {
-			log.debug("Skipped {}: {}", operation.location(), rejection.getMessage());
-		}
-		else {
-			log.warn("Skipped {}, and it is possible that no other instance runs it: {}", operation.location(),
-					rejection.getMessage());
-		}
+		log.debug("Skipped {}: {}", operation.location(), rejection.getMessage());
 		return operation.skipResult();
 	}
 
