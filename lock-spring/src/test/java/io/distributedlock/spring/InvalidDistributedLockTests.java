@@ -443,7 +443,7 @@ class InvalidDistributedLockTests {
 		assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> this.source.findAll(type))
 			.satisfies((ex) -> {
 				assertThat(ex.problem()).contains("its processing may continue after the method has returned");
-				assertThat(ex.action()).contains("acquireAsync");
+				assertThat(ex.action()).containsAnyOf("acquireAsync", "Move the annotation");
 			});
 	}
 

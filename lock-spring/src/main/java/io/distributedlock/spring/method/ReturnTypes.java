@@ -29,14 +29,23 @@ import org.springframework.util.ClassUtils;
  */
 public final class ReturnTypes {
 
+	private static final String STREAMING_BODY = "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody";
+
+	private static final String EMITTER = "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter";
+
+	private static final String RETURN_A_SUPPORTED_TYPE = "Return a CompletableFuture, a CompletionStage, a Mono, a Flux"
+			+ " or a synchronous result. Alternatively, use LockTemplate.acquireAsync"
+			+ " and release the lease when the result is available.";
+
+	private static final String UNWRAP_THE_RESULT = "Move the annotation to a method of another bean that returns the"
+			+ " final values in a single CompletableFuture, Mono or Flux, and wrap that result in this method.";
+
 	// By name, since they need not be there.
 	private static final Set<String> REFUSED = Set.of("kotlinx.coroutines.Job",
 			"org.springframework.web.context.request.async.DeferredResult",
-			"org.springframework.web.context.request.async.WebAsyncTask",
-			"org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
-			"org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody", "io.vertx.core.Future",
-			"io.reactivex.Completable", "io.reactivex.Maybe", "io.reactivex.Observable", "io.reactivex.Single",
-			"scala.concurrent.Future");
+			"org.springframework.web.context.request.async.WebAsyncTask", EMITTER, STREAMING_BODY,
+			"io.vertx.core.Future", "io.reactivex.Completable", "io.reactivex.Maybe", "io.reactivex.Observable",
+			"io.reactivex.Single", "scala.concurrent.Future");
 
 	// A type variable may be bounded by itself.
 	private static final int MAX_DEPTH = 8;
@@ -87,7 +96,7 @@ public final class ReturnTypes {
 		}
 		// Spring MVC calls a Callable when the method has returned.
 		if (goesOn(type) || type == Callable.class) {
-			throw unknownEnd("returns a " + type.getSimpleName());
+			throw unknownEnd("returns a " + type.getSimpleName(), remedy(type, RETURN_A_SUPPORTED_TYPE));
 		}
 		return MethodStyle.BLOCKING;
 	}
@@ -100,7 +109,8 @@ public final class ReturnTypes {
 		for (ResolvableType value : (depth > 0) ? carried(type) : List.<ResolvableType>of()) {
 			if (goesOn(value.toClass())) {
 				throw unknownEnd(
-						"returns a " + type.toClass().getSimpleName() + " of " + value.toClass().getSimpleName());
+						"returns a " + type.toClass().getSimpleName() + " of " + value.toClass().getSimpleName(),
+						remedy(value.toClass(), UNWRAP_THE_RESULT));
 			}
 			refuseWorkWithin(value, depth - 1);
 		}
@@ -154,7 +164,8 @@ public final class ReturnTypes {
 
 	private static MethodStyle suspending(Method method) {
 		if (!KotlinDetector.isSuspendingFunction(method)) {
-			throw unknownEnd("has a Continuation parameter but is not a Kotlin suspend function");
+			throw unknownEnd("has a Continuation parameter but is not a Kotlin suspend function",
+					RETURN_A_SUPPORTED_TYPE);
 		}
 		if (!COROUTINES_PRESENT) {
 			throw new AnnotationProblem(
@@ -165,13 +176,22 @@ public final class ReturnTypes {
 		return MethodStyle.SUSPENDING;
 	}
 
-	private static AnnotationProblem unknownEnd(String what) {
-		return new AnnotationProblem(
-				"the method " + what + ", so its processing may continue after the method"
-						+ " has returned and the lock has been released.",
-				"Return a CompletableFuture, a CompletionStage, a Mono, a Flux"
-						+ " or a synchronous result. Alternatively, use LockTemplate.acquireAsync"
-						+ " and release the lease when the result is available.");
+	private static AnnotationProblem unknownEnd(String what, String remedy) {
+		return new AnnotationProblem("the method " + what + ", so its processing may continue after the method"
+				+ " has returned and the lock has been released.", remedy);
+	}
+
+	// Spring MVC writes these responses after the method and its future have completed.
+	private static String remedy(Class<?> type, String otherwise) {
+		if (isSubtype(type, STREAMING_BODY)) {
+			return "Move the annotation to a void method of another bean that writes the content to an OutputStream,"
+					+ " and call that method from the StreamingResponseBody, as in (out) -> exports.write(out).";
+		}
+		if (isSubtype(type, EMITTER)) {
+			return "Move the annotation to a void method of another bean that sends the content to the emitter,"
+					+ " and call that method from your background task.";
+		}
+		return otherwise;
 	}
 
 	private static @Nullable ReactiveAdapter adapter(Class<?> type) {
