@@ -2,8 +2,6 @@ package io.distributedlock.otherstarter;
 
 import java.util.Optional;
 
-import javax.sql.DataSource;
-
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 
@@ -15,13 +13,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportSelector;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
-import org.springframework.integration.support.locks.PassThruLockRegistry;
-import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Auto-configurations whose names sort after those of this library.
@@ -45,23 +40,6 @@ public final class Starters {
 	@AutoConfiguration
 	@Import(Provider.class)
 	public static class Importer {
-
-	}
-
-	@AutoConfiguration
-	public static class Defaults {
-
-		@Bean
-		@ConditionalOnMissingBean
-		LockProvider databaseProvider(DataSource source) {
-			return (configuration) -> Optional.empty();
-		}
-
-		@Bean
-		@ConditionalOnMissingBean(LockRegistry.class)
-		LockRegistry<?> localRegistry() {
-			return new DefaultLockRegistry();
-		}
 
 	}
 
@@ -100,17 +78,10 @@ public final class Starters {
 	}
 
 	@AutoConfiguration
-	public static class Indirect {
+	public static class Unconditional {
 
 		@Bean
-		@Lazy
-		JdbcTemplate lockTable(DataSource source) {
-			return new JdbcTemplate(source);
-		}
-
-		@Bean
-		@ConditionalOnMissingBean
-		LockProvider tableProvider(JdbcTemplate table) {
+		LockProvider fixedProvider() {
 			return (configuration) -> Optional.empty();
 		}
 
@@ -145,17 +116,6 @@ public final class Starters {
 	}
 
 	@AutoConfiguration
-	public static class Broken {
-
-		@Bean
-		@ConditionalOnMissingBean
-		LockProvider brokenProvider() {
-			throw new IllegalStateException("The provider has no server");
-		}
-
-	}
-
-	@AutoConfiguration
 	public static class Decorator {
 
 		@Bean
@@ -175,39 +135,6 @@ public final class Starters {
 		LockProvider primaryProvider() {
 			return (configuration) -> Optional.empty();
 		}
-
-	}
-
-	@AutoConfiguration
-	public static class PassThru {
-
-		@Bean
-		@ConditionalOnMissingBean(LockRegistry.class)
-		LockRegistry<?> passThruRegistry() {
-			return new PassThruLockRegistry();
-		}
-
-	}
-
-	/** The tests load this class without {@link Absent}. */
-	@AutoConfiguration
-	public static class AbsentCondition {
-
-		@Bean
-		@ConditionalOnMissingBean(Absent.class)
-		public String unrelated() {
-			return "unrelated";
-		}
-
-		@Bean
-		@ConditionalOnMissingBean({ LockProvider.class, Absent.class })
-		public LockProvider databaseProvider(DataSource source) {
-			throw new IllegalStateException("No test has a data source");
-		}
-
-	}
-
-	public static class Absent {
 
 	}
 

@@ -88,6 +88,7 @@ public final class DistributedLockAspectAutoConfiguration {
 	}
 
 	@Bean
+	@Lazy(false)
 	static AdapterLog distributedLockAdapterLog(BeanFactory beanFactory) {
 		return new AdapterLog((ConfigurableListableBeanFactory) beanFactory);
 	}

@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-import javax.sql.DataSource;
-
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.otherstarter.Starters;
@@ -33,16 +31,14 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
-import org.springframework.core.OverridingClassLoader;
 import org.springframework.integration.support.locks.LockRegistry;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 
 /**
- * Tests the choice of a provider, and its warning, with the auto-configurations that
- * {@link EnableAutoConfiguration} selects and filters.
+ * Tests the choice between an adapter and the bean of another starter, with the
+ * auto-configurations that {@link EnableAutoConfiguration} selects and filters.
  */
 @Tag("gate")
 @ExtendWith(OutputCaptureExtension.class)
@@ -56,84 +52,52 @@ class OtherStarterTests {
 	Path folder;
 
 	@ParameterizedTest
-	@CsvSource({ "Importer, Provider, importedProvider", "SwitchedOff, SwitchedOff, distributedLockProvider",
-			"WithoutClient, WithoutClient, distributedLockProvider", "Inheritor, Inheritor, distributedLockProvider",
-			"Selecting, Provider, distributedLockProvider", "PrimaryDefault, PrimaryDefault, primaryProvider",
-			"GuardedImporter, PrimaryProvider, guardedProvider" })
-	void oneWarningNamesTheStarterAndTheBeanInUse(String starter, String named, String bean, CapturedOutput output)
+	@CsvSource({ "Importer, Provider, shedlock", "Inheritor, Provider, shedlock", "Selecting, Provider, shedlock",
+			"PrimaryDefault, PrimaryDefault, shedlock", "GuardedImporter, GuardedImporter, shedlock",
+			"Unconditional, Unconditional, shedlock", "Local, Local, integration", "Earlier, Earlier, integration" })
+	void secondOfferFailsStartupUntilTheApplicationHasChosen(String starter, String named, String adapter)
 			throws IOException {
-		application(starter)
-			.run((context) -> assertThat(context).getBeanNames(LockProvider.class).containsExactly(bean));
-		assertThat(warnings(output)).singleElement()
-			.asString()
-			.contains("WARN", "Starters$" + named, "in use is '" + bean + "'", "declare a DistributedLockProvider bean",
-					"distributed-lock.shedlock.enabled=false");
-	}
-
-	@ParameterizedTest
-	@ValueSource(strings = { "Importer", "SwitchedOff", "Selecting" })
-	void bothRemediesSelectTheirBeanAndEndTheWarning(String starter, CapturedOutput output) throws IOException {
-		ApplicationContextRunner application = application(starter).withPropertyValues("other.enabled=true");
-		application.withUserConfiguration(ChosenAdapter.class)
-			.run((context) -> assertThat(context.getBean(LockProvider.class))
-				.isInstanceOf(DistributedLockProvider.class));
-		application.withPropertyValues("distributed-lock.shedlock.enabled=false")
-			.run((context) -> assertThat(context.getBean(LockProvider.class))
-				.isNotInstanceOf(DistributedLockProvider.class));
-		assertThat(warnings(output)).isEmpty();
+		Class<?> type = adapter.equals("shedlock") ? LockProvider.class : LockRegistry.class;
+		ApplicationContextRunner application = application(starter);
+		application.withPropertyValues("distributed-lock." + adapter + ".name=jobs")
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("Starters$" + named, "distributed-lock." + adapter + ".enabled=false",
+						"new Distributed" + type.getSimpleName() + "(locks, \"jobs\")"));
+		application.withUserConfiguration(ChosenAdapters.class)
+			.run((context) -> assertThat(context.getBean(type))
+				.isSameAs(context.getBean("chosen" + type.getSimpleName())));
+		application.withPropertyValues("distributed-lock." + adapter + ".enabled=false")
+			.run((context) -> assertThat(context.getBean(type)).isNotInstanceOfAny(DistributedLockProvider.class,
+					DistributedLockRegistry.class));
 	}
 
 	@Test
-	void providerOfTheApplicationOrItsParentEndsTheWarning(CapturedOutput output) throws IOException {
+	void providerOfTheApplicationOrItsParentIsAChoice() throws IOException {
 		ApplicationContextRunner application = application("Importer");
 		LockProvider provider = (configuration) -> Optional.empty();
-		application.withBean(LockProvider.class, () -> provider).run((context) -> assertThat(context).hasNotFailed());
+		application.withBean(LockProvider.class, () -> provider)
+			.run((context) -> assertThat(context).getBean(LockProvider.class).isSameAs(provider));
 		new ApplicationContextRunner().withBean(LockProvider.class, () -> provider)
 			.run((parent) -> application.withParent(parent).run((context) -> assertThat(context).hasNotFailed()));
-		assertThat(warnings(output)).isEmpty();
 	}
 
 	@Test
-	void starterThatOnlyUsesTheAdaptersCausesNoWarning(CapturedOutput output) throws IOException {
-		application("Consumer").run((context) -> assertThat(context).hasBean("job"));
-		assertThat(warnings(output)).isEmpty();
+	void inactiveStartersLeaveTheAdaptersInUse(CapturedOutput output) throws IOException {
+		application("SwitchedOff", "WithoutClient")
+			.withPropertyValues("distributed-lock.cache.enabled=true", "distributed-lock.shedlock.name=jobs")
+			.run((context) -> assertThat(context).hasSingleBean(LockProvider.class).hasSingleBean(LockRegistry.class));
+		assertThat(output).contains("ShedLock's LockProvider uses the lock store 'memory' and the lock name 'jobs'",
+				"Spring Integration's LockRegistry uses the lock store 'memory'",
+				"Cache locking uses the lock store 'memory'");
 	}
 
 	@Test
-	void defaultThatFindsTwoDataSourcesIsReplacedAfterAWarning(CapturedOutput output) throws IOException {
-		application("Defaults").withBean("orders", DataSource.class, DriverManagerDataSource::new)
-			.withBean("reports", DataSource.class, DriverManagerDataSource::new)
-			.run((context) -> assertThat(context).getBean(LockProvider.class)
-				.isInstanceOf(DistributedLockProvider.class));
-		assertThat(output).containsSubsequence("Defaults also declares a LockProvider", "'databaseProvider', unless",
-				"replaces the bean 'databaseProvider'");
-	}
-
-	@Test
-	void warningPrecedesTheFailureOfADefault(CapturedOutput output) throws IOException {
-		application("Broken").run((context) -> assertThat(context).hasFailed());
-		assertThat(warnings(output)).singleElement().asString().contains("'brokenProvider'");
-	}
-
-	@Test
-	void primaryDecoratorReceivesTheAdapter() throws IOException {
-		application("Decorator", "Consumer").run((context) -> assertThat(context).hasBean("job")
-			.getBeanNames(LockProvider.class)
-			.containsExactlyInAnyOrder("distributedLockProvider", "meteredProvider"));
-	}
-
-	@Test
-	void adapterReplacesARegistryThatLocksNothing(CapturedOutput output) throws IOException {
-		application("PassThru").run((context) -> assertThat(context).getBean(LockRegistry.class)
-			.isInstanceOf(DistributedLockRegistry.class));
-		assertThat(warnings(output)).singleElement().asString().contains("distributed-lock.integration.enabled=false");
-	}
-
-	@Test
-	void conditionsMayNameAnAbsentClass() throws IOException {
-		application("AbsentCondition").run((context) -> assertThat(context).hasBean("unrelated")
-			.getBean(LockProvider.class)
-			.isInstanceOf(DistributedLockProvider.class));
+	void startersMayUseDecorateOrAccompanyTheAdapters() throws IOException {
+		application("Decorator", "Consumer", "Named").run((context) -> assertThat(context).hasBean("job")
+			.hasBean("distributedLockProvider")
+			.hasBean("meteredProvider")
+			.hasBean("distributedLockRegistry")
+			.hasBean("aggregatorRegistry"));
 	}
 
 	@ParameterizedTest
@@ -144,15 +108,11 @@ class OtherStarterTests {
 			.run((context) -> assertThat(context).hasSingleBean(LockProvider.class));
 	}
 
-	private static List<String> warnings(CapturedOutput output) {
-		return output.getAll().lines().filter((line) -> line.contains("also declares")).toList();
-	}
-
 	private ApplicationContextRunner application(String... starters) throws IOException {
-		Stream<String> ours = Stream.of("DistributedLockAutoConfiguration", "DistributedLockAspectAutoConfiguration",
-				"memory.MemoryLockStoreAutoConfiguration", "shedlock.ShedLockAutoConfiguration",
-				"integration.IntegrationLockAutoConfiguration", "adapter.AdapterOrder$ShedLockOrderAutoConfiguration",
-				"adapter.AdapterOrder$IntegrationOrderAutoConfiguration")
+		Stream<String> ours = Stream
+			.of("DistributedLockAutoConfiguration", "DistributedLockAspectAutoConfiguration",
+					"memory.MemoryLockStoreAutoConfiguration", "shedlock.ShedLockAutoConfiguration",
+					"integration.IntegrationLockAutoConfiguration", "cache.CacheLockAutoConfiguration")
 			.map(OURS::concat);
 		Path imports = Files.write(this.folder.resolve("imports"),
 				Stream.concat(ours, Stream.of(starters).map((name) -> Starters.class.getName() + "$" + name)).toList());
@@ -166,18 +126,23 @@ class OtherStarterTests {
 
 	}
 
-	static class ChosenAdapter {
+	static class ChosenAdapters {
 
 		@Bean
 		@Primary
-		DistributedLockProvider chosenProvider(LockTemplate locks) {
-			return new DistributedLockProvider(locks);
+		DistributedLockProvider chosenLockProvider(LockTemplate locks) {
+			return new DistributedLockProvider(locks, "shedlock");
+		}
+
+		@Bean
+		DistributedLockRegistry chosenLockRegistry(LockTemplate locks) {
+			return new DistributedLockRegistry(locks, "integration");
 		}
 
 	}
 
-	/** Replaces the list of auto-configurations, and hides {@link Starters.Absent}. */
-	private static final class StarterLoader extends OverridingClassLoader {
+	/** Replaces the list of auto-configurations. */
+	private static final class StarterLoader extends ClassLoader {
 
 		private final URL imports;
 
@@ -189,19 +154,6 @@ class OtherStarterTests {
 		@Override
 		public Enumeration<URL> getResources(String name) throws IOException {
 			return name.equals(IMPORTS) ? Collections.enumeration(List.of(this.imports)) : super.getResources(name);
-		}
-
-		@Override
-		protected boolean isEligibleForOverriding(String name) {
-			return name.startsWith(Starters.class.getName());
-		}
-
-		@Override
-		protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-			if (name.equals(Starters.Absent.class.getName())) {
-				throw new ClassNotFoundException(name);
-			}
-			return super.loadClass(name, resolve);
 		}
 
 	}

@@ -3,15 +3,12 @@ package io.distributedlock.boot3.autoconfigure;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterChoice;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.integration6.DistributedLockRegistry;
 
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -19,7 +16,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.Ordered;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
@@ -27,7 +23,6 @@ import org.springframework.integration.support.locks.LockRegistry;
  * Spring Integration 6.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
-@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass(LockRegistry.class)
 @ConditionalOnLockSwitches(onByDefault = { "enabled", "integration.enabled" })
 @EnableConfigurationProperties(IntegrationLockProperties.class)
@@ -41,11 +36,8 @@ public final class IntegrationLockAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnMissingBean(DistributedLockRegistry.class)
-	static AdapterFallback integrationLockFallback(BeanFactory beans,
-			ObjectProvider<IntegrationLockProperties> properties) {
-		return new AdapterFallback(beans, DistributedLockRegistry.class, DistributedLockRegistry::new,
-				"integrationLockName", () -> properties.getObject().name(), AdapterLockName::new);
+	static AdapterChoice integrationLockChoice() {
+		return new AdapterChoice(LockRegistry.class, DistributedLockRegistry.class, IntegrationLockAutoConfiguration.class, "integration");
 	}
 
 	@Bean

@@ -1,5 +1,6 @@
 /**
- * Orders the adapters among other auto-configurations. Internal: not for applications.
+ * Internal. The check that an application has chosen between an adapter and the bean of
+ * another starter.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.adapter;

@@ -3,14 +3,11 @@ package io.distributedlock.boot.autoconfigure.integration;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterChoice;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.integration.DistributedLockRegistry;
 
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -18,7 +15,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.Ordered;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
 
@@ -27,7 +23,6 @@ import org.springframework.integration.support.locks.LockRegistry;
  * {@link LockRegistry}.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
-@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass({ LockRegistry.class, DistributedLock.class })
 @ConditionalOnLockSwitches(onByDefault = { "enabled", "integration.enabled" })
 @EnableConfigurationProperties(IntegrationLockProperties.class)
@@ -41,11 +36,9 @@ public final class IntegrationLockAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnMissingBean(DistributedLockRegistry.class)
-	static AdapterFallback integrationLockFallback(BeanFactory beans,
-			ObjectProvider<IntegrationLockProperties> properties) {
-		return new AdapterFallback(beans, DistributedLockRegistry.class, DistributedLockRegistry::new,
-				"integrationLockName", () -> properties.getObject().name(), AdapterLockName::new);
+	static AdapterChoice integrationLockChoice() {
+		return new AdapterChoice(LockRegistry.class, DistributedLockRegistry.class,
+				IntegrationLockAutoConfiguration.class, "integration");
 	}
 
 	@Bean

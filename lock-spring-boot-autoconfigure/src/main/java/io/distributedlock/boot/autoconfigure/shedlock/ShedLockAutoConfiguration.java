@@ -4,16 +4,14 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.adapter.AdapterFallback;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterChoice;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -21,13 +19,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.Ordered;
 
 /**
  * {@link EnableAutoConfiguration Auto-configuration} of ShedLock's {@link LockProvider}.
  */
 @AutoConfiguration(after = DistributedLockAutoConfiguration.class)
-@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass(LockProvider.class)
 @ConditionalOnLockSwitches(onByDefault = { "enabled", "shedlock.enabled" })
 @EnableConfigurationProperties(ShedLockProperties.class)
@@ -41,10 +37,9 @@ public final class ShedLockAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnMissingBean(DistributedLockProvider.class)
-	static AdapterFallback shedLockFallback(BeanFactory beans, ObjectProvider<ShedLockProperties> properties) {
-		return new AdapterFallback(beans, DistributedLockProvider.class, DistributedLockProvider::new, "shedLockName",
-				() -> properties.getObject().name(), AdapterLockName::new);
+	static AdapterChoice shedLockChoice() {
+		return new AdapterChoice(LockProvider.class, DistributedLockProvider.class, ShedLockAutoConfiguration.class,
+				"shedlock");
 	}
 
 	@Bean

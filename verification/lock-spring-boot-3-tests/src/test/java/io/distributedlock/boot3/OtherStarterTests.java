@@ -3,7 +3,6 @@ package io.distributedlock.boot3;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot3.autoconfigure.IntegrationLockAutoConfiguration;
-import io.distributedlock.spring.integration6.DistributedLockRegistry;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -21,23 +20,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests the registry in an application in which another starter offers one.
  */
-class AdapterOrderTests {
+class OtherStarterTests {
+
+	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
+				DistributedLockAutoConfiguration.class, IntegrationLockAutoConfiguration.class, OtherStarter.class))
+		.withPropertyValues("distributed-lock.store=memory");
 
 	@Test
-	void registryYieldsToALateAutoConfiguration() {
-		new ApplicationContextRunner()
-			.withConfiguration(AutoConfigurations.of(IntegrationLockAutoConfiguration.class, OtherStarter.class))
-			.run((context) -> assertThat(context).getBeanNames(LockRegistry.class).containsExactly("otherRegistry"));
+	void secondRegistryFailsStartup() {
+		this.runner.run((context) -> assertThat(context).getFailure()
+			.hasMessageContainingAll("OtherStarter#otherRegistry", "distributed-lock.integration.enabled=false"));
 	}
 
 	@Test
-	void registryReplacesALocalDefault() {
-		new ApplicationContextRunner()
-			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
-					DistributedLockAutoConfiguration.class, IntegrationLockAutoConfiguration.class, OtherStarter.class))
-			.withPropertyValues("distributed-lock.store=memory")
-			.run((context) -> assertThat(context).getBean(LockRegistry.class)
-				.isInstanceOf(DistributedLockRegistry.class));
+	void disabledAdapterLeavesTheOtherRegistry() {
+		this.runner.withPropertyValues("distributed-lock.integration.enabled=false")
+			.run((context) -> assertThat(context).getBeanNames(LockRegistry.class).containsExactly("otherRegistry"));
 	}
 
 	@AutoConfiguration
