@@ -25,7 +25,8 @@ public interface LockTenantResolver {
 
 	/**
 	 * Returns the tenant of the calling thread. This method is called once for each
-	 * acquisition, before the caller waits, and when code looks up a lease by its key.
+	 * acquisition, before the caller waits, and when code looks up a lease by its key. It
+	 * is also called on each thread that an asynchronous call passes until its body runs.
 	 * @return the tenant, or {@code null} if the thread has none
 	 */
 	@Nullable String currentTenant();

@@ -10,6 +10,7 @@ import io.distributedlock.LockTenantResolver;
 import io.distributedlock.TenantKeys;
 import io.distributedlock.spring.future.FutureCall;
 import io.distributedlock.spring.future.MethodThreads;
+import io.distributedlock.spring.held.CallerTenant;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.LockedCall;
 import io.distributedlock.spring.method.MethodStyle;
@@ -73,13 +74,15 @@ final class AsynchronousCalls {
 		}
 		LockTemplate template = this.locks.get();
 		LockTenantResolver resolver = template.tenantResolver();
+		CallerTenant tenant = CallerTenant.capture(resolver);
 		try {
-			requests = TenantKeys.scope(resolver, requests);
+			requests = (resolver != null) ? TenantKeys.scope(resolver, requests, tenant::resolve) : requests;
 		}
 		catch (IllegalStateException ex) {
 			return CompletableFuture.failedFuture(ex);
 		}
-		return new FutureCall(operation, new LockedCall(invocation, lock), this.threads.get(), this.transactions.get())
+		return new FutureCall(operation, new LockedCall(invocation, lock), tenant, this.threads.get(),
+				this.transactions.get())
 			.start(template, requests);
 	}
 

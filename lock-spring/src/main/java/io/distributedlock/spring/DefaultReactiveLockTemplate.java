@@ -11,6 +11,8 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.call.BatchLimit;
+import io.distributedlock.spring.held.CallerTenant;
+import io.distributedlock.spring.held.CallerTenant.Propagation;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.reactive.ReactiveSection;
 import io.distributedlock.spring.reactive.SubscriberTenant;
@@ -45,51 +47,59 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	@Override
 	public Mono<Lease> acquire(LockRequest request) {
-		return one(List.of(request), (scoped, context) -> begin(scoped.get(0), context).heldForGood())
-			.map(DefaultReactiveLockTemplate::lease);
+		return hold(List.of(request), this::begin).map(DefaultReactiveLockTemplate::lease);
 	}
 
 	@Override
 	public <T> Mono<T> execute(LockRequest request, Function<Lease, ? extends Mono<T>> work) {
-		return one(List.of(request.asWork()),
-				(scoped, context) -> ReactiveSection.<T>one(() -> begin(scoped.get(0), context),
-						(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
+		return one(List.of(request.asWork()), this::begin, (held) -> work.apply(lease(held)));
 	}
 
 	@Override
 	public <T> Flux<T> executeMany(LockRequest request, Function<Lease, ? extends Publisher<T>> work) {
-		return many(List.of(request.asWork()),
-				(scoped, context) -> ReactiveSection.<T>many(() -> begin(scoped.get(0), context),
-						(section, held) -> section.bound(() -> work.apply(lease(held))), Mono::error));
+		return many(List.of(request.asWork()), this::begin, (held) -> work.apply(lease(held)));
 	}
 
 	@Override
 	public Mono<MultiLease> acquireAll(Collection<LockRequest> requests) {
-		return one(atLeastOne(requests), (scoped, context) -> beginAll(scoped, context).heldForGood())
-			.map(DefaultReactiveLockTemplate::leases);
+		return hold(atLeastOne(requests), this::beginAll).map(DefaultReactiveLockTemplate::leases);
 	}
 
 	@Override
 	public <T> Mono<T> executeAll(Collection<LockRequest> requests, Function<MultiLease, ? extends Mono<T>> work) {
-		return one(ofWork(requests), (scoped, context) -> ReactiveSection.<T>one(() -> beginAll(scoped, context),
-				(section, held) -> section.bound(() -> work.apply(leases(held))), Mono::error));
+		return one(ofWork(requests), this::beginAll, (held) -> work.apply(leases(held)));
 	}
 
 	@Override
 	public <T> Flux<T> executeAllMany(Collection<LockRequest> requests,
 			Function<MultiLease, ? extends Publisher<T>> work) {
-		return many(ofWork(requests), (scoped, context) -> ReactiveSection.<T>many(() -> beginAll(scoped, context),
-				(section, held) -> section.bound(() -> work.apply(leases(held))), Mono::error));
+		return many(ofWork(requests), this::beginAll, (held) -> work.apply(leases(held)));
 	}
 
-	private <T> Mono<T> one(List<LockRequest> requests, BiFunction<List<LockRequest>, ContextView, Mono<T>> section) {
-		return Mono.deferContextual(
-				(context) -> SubscriberTenant.one(this.locks, requests, (scoped) -> section.apply(scoped, context)));
+	private Mono<HeldLocks> hold(List<LockRequest> requests,
+			BiFunction<List<LockRequest>, ContextView, ReactiveSection> begin) {
+		return Mono.deferContextual((context) -> SubscriberTenant.one(this.locks, requests,
+				(scoped, tenant) -> begin.apply(scoped, context).heldForGood()));
 	}
 
-	private <T> Flux<T> many(List<LockRequest> requests, BiFunction<List<LockRequest>, ContextView, Flux<T>> section) {
-		return Flux.deferContextual(
-				(context) -> SubscriberTenant.many(this.locks, requests, (scoped) -> section.apply(scoped, context)));
+	private <T> Mono<T> one(List<LockRequest> requests,
+			BiFunction<List<LockRequest>, ContextView, ReactiveSection> begin, Function<HeldLocks, Publisher<T>> work) {
+		return Mono.deferContextual((context) -> SubscriberTenant.one(this.locks, requests,
+				(scoped, tenant) -> ReactiveSection.<T>one(() -> begin.apply(scoped, context),
+						(section, held) -> run(section, held, tenant, work), Mono::error)));
+	}
+
+	private <T> Flux<T> many(List<LockRequest> requests,
+			BiFunction<List<LockRequest>, ContextView, ReactiveSection> begin, Function<HeldLocks, Publisher<T>> work) {
+		return Flux.deferContextual((context) -> SubscriberTenant.many(this.locks, requests,
+				(scoped, tenant) -> ReactiveSection.<T>many(() -> begin.apply(scoped, context),
+						(section, held) -> run(section, held, tenant, work), Mono::error)));
+	}
+
+	private static <T> Publisher<T> run(ReactiveSection section, HeldLocks held, CallerTenant tenant,
+			Function<HeldLocks, Publisher<T>> work) {
+		SubscriberTenant.require(tenant, "The callback of ReactiveLockTemplate", Propagation.REACTOR, held);
+		return section.bound(() -> work.apply(held));
 	}
 
 	private static List<LockRequest> atLeastOne(Collection<LockRequest> requests) {
@@ -113,8 +123,9 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 		return ((HeldLocks.Several) held).all();
 	}
 
-	private ReactiveSection begin(LockRequest request, ContextView context) {
-		checkTransaction(List.of(request), context);
+	private ReactiveSection begin(List<LockRequest> requests, ContextView context) {
+		checkTransaction(requests, context);
+		LockRequest request = requests.get(0);
 		return ReactiveSection.begin(this.locks, request, keeps(request) ? HeldLocks::keepIfHeld : (held, failed) -> {
 		}, context, request.key().name());
 	}

@@ -49,6 +49,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 
 	private final Advice advice;
 
+	private final BooleanSupplier losesThreadLocals;
+
 	private volatile @Nullable BeanFactory beanFactory;
 
 	/**
@@ -84,6 +86,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
+		this.losesThreadLocals = () -> settingsOnce.get().enabled() && !threads.get().hasDecorators();
 		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
 				new AsynchronousCalls(locksOnce, threads, transactions), transactions,
@@ -127,6 +130,10 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 	static DeclaredLock declaredLock(MethodLock lock) {
 		LockOperation operation = lock.operation();
 		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
+	}
+
+	boolean losesThreadLocals() {
+		return this.losesThreadLocals.getAsBoolean();
 	}
 
 	LockOperationSource source() {

@@ -207,6 +207,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			try {
 				LockedClass locked = advisor.source().inspect(bean.type());
 				findings.addAll(locked.findings());
+				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
 				if (bean.instance() instanceof Advised proxy) {
 					for (MethodLock lock : locked.locks()) {
 						OuterAdvice.check(proxy, advisor.getAdvice(), lock.operation(), bean.type());

@@ -26,6 +26,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -57,6 +58,7 @@ class BackgroundReleasePropertyTests {
 		.withPropertyValues("distributed-lock.ttl=10m", "distributed-lock.command-timeout=30s")
 		.withBean(LockStore.class, this.store::store)
 		.withBean(MeterRegistry.class, () -> this.registry)
+		.withBean(TaskDecorator.class, () -> (task) -> task)
 		.withBean(Orders.class);
 
 	@Test

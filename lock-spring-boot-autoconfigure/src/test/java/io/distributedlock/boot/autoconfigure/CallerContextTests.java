@@ -187,7 +187,7 @@ class CallerContextTests {
 		withUserInTheContext(() -> {
 			Hooks.enableAutomaticContextPropagation();
 			try {
-				this.runner.run((context) -> {
+				this.runner.withBean(TaskDecorator.class, () -> (task) -> task).run((context) -> {
 					Shop shop = context.getBean(Shop.class);
 					assertThat(shop.mono().block(PATIENCE)).isEqualTo("ada ada ada");
 					assertThat(shop.flux().collectList().block(PATIENCE)).containsExactly("ada", "ada", "ada");

@@ -33,6 +33,7 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
@@ -65,6 +66,7 @@ class MethodAnnotationsTests {
 				DistributedLockAspectAutoConfiguration.class, DistributedLockTransactionAutoConfiguration.class))
 		.withPropertyValues("distributed-lock.store=memory", "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID())
 		.withUserConfiguration(Everything.class)
+		.withBean(TaskDecorator.class, () -> (task) -> task)
 		.withBean(Shop.class);
 
 	@Test

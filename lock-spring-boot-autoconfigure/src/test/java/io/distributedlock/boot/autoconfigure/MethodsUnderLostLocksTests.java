@@ -19,6 +19,7 @@ import reactor.core.publisher.Mono;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.task.TaskDecorator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -33,6 +34,7 @@ class MethodsUnderLostLocksTests {
 			.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
 			.withPropertyValues("distributed-lock.store=memory")
+			.withBean(TaskDecorator.class, () -> (task) -> task)
 			.withBean(Shop.class)
 			.run((context) -> {
 				Shop shop = context.getBean(Shop.class);

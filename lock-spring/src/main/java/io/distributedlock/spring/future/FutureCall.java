@@ -20,6 +20,8 @@ import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.AbandonedWork;
 import io.distributedlock.spring.held.Acquisition;
 import io.distributedlock.spring.held.CallerScope;
+import io.distributedlock.spring.held.CallerTenant;
+import io.distributedlock.spring.held.CallerTenant.Propagation;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.method.LockOperation;
@@ -56,6 +58,8 @@ public final class FutureCall {
 
 	private final LockedCall call;
 
+	private final CallerTenant tenant;
+
 	private final MethodThreads threads;
 
 	// For the method or what answers instead of it.
@@ -80,10 +84,12 @@ public final class FutureCall {
 	// The exception of the acquisition, or one that was thrown instead of a future.
 	private volatile @Nullable Throwable startFailure;
 
-	public FutureCall(LockOperation operation, LockedCall call, MethodThreads threads, TransactionRule transactions) {
+	public FutureCall(LockOperation operation, LockedCall call, CallerTenant tenant, MethodThreads threads,
+			TransactionRule transactions) {
 		this.transactions = transactions;
 		this.operation = operation;
 		this.call = call;
+		this.tenant = tenant;
 		this.threads = threads;
 		this.beginning = threads.callerContext();
 		this.owner = LockContext.owner().forCall(operation.location());
@@ -157,6 +163,7 @@ public final class FutureCall {
 		}
 		CompletionStage<?> stage;
 		try {
+			this.tenant.requireOnCurrentThread(this.operation.location(), Propagation.TASK_DECORATOR);
 			// Without the owner, which is for the work only.
 			this.ending = this.threads.callerContext();
 			stage = this.operation.keeps() ? this.transactions.observe(this.operation.method(), this::begin,
@@ -252,7 +259,9 @@ public final class FutureCall {
 	private void refused(Throwable failure) {
 		try {
 			if (failure instanceof LockException refusal && this.operation.fallback().answers(refusal)) {
-				stage(this.call.answer(this.operation.fallback(), refusal))
+				this.tenant.requireOnCurrentThread("The fallback of " + this.operation.location(),
+						Propagation.TASK_DECORATOR);
+				stage(this.call.answer(this.operation.fallback(), this.call.arguments(), refusal))
 					.whenComplete((value, thrown) -> Futures.complete(this.result, value, thrown));
 			}
 			else if (this.operation.skips(failure)) {

@@ -85,6 +85,10 @@ public final class MethodThreads implements Executor {
 		return new CallerContext(this.decorators);
 	}
 
+	public boolean hasDecorators() {
+		return !this.decorators.isEmpty();
+	}
+
 	@Override
 	public void execute(Runnable task) {
 		this.executor.execute(task);

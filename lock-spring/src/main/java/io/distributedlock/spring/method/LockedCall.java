@@ -109,10 +109,10 @@ public final class LockedCall {
 	/**
 	 * Runs a fallback instead, exposed to the thread like the method.
 	 */
-	public @Nullable Object answer(FallbackMethods fallback, io.distributedlock.LockException refusal)
-			throws Throwable {
-		return new Run(this.exposure, arguments(),
-				(method) -> fallback.answer(this.invocation.getThis(), arguments(), refusal))
+	public @Nullable Object answer(FallbackMethods fallback, @Nullable Object[] arguments,
+			io.distributedlock.LockException refusal) throws Throwable {
+		return new Run(this.exposure, arguments,
+				(method) -> fallback.answer(this.invocation.getThis(), arguments, refusal))
 			.proceed();
 	}
 

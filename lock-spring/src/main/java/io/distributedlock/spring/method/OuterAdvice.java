@@ -62,7 +62,14 @@ public final class OuterAdvice {
 
 	static boolean waitsForResult(List<Object> outer, Method method, Class<?> type) {
 		return outer.stream().anyMatch(AsyncExecutionInterceptor.class::isInstance)
-				&& annotations(AopUtils.getMostSpecificMethod(method, type), type, ASYNCHRONOUS).isEmpty();
+				&& !needsFutureImmediately(method, type);
+	}
+
+	/**
+	 * Returns whether advice prevents the thread of {@code @Async} from running a method.
+	 */
+	public static boolean needsFutureImmediately(Method method, Class<?> type) {
+		return !annotations(AopUtils.getMostSpecificMethod(method, type), type, ASYNCHRONOUS).isEmpty();
 	}
 
 	private static List<String> annotations(Method method, Class<?> type, Set<String> names) {

@@ -76,10 +76,14 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 	 * this element in its context, which Spring hands on to the function.
 	 */
 	@Nullable Object[] putInto(@Nullable Object[] arguments) {
+		return withElement(arguments, this);
+	}
+
+	static @Nullable Object[] withElement(@Nullable Object[] arguments, CoroutineContext element) {
 		@Nullable Object[] changed = arguments.clone();
 		int last = changed.length - 1;
 		if (changed[last] instanceof Continuation<?> continuation) {
-			changed[last] = new Owned<>(continuation, continuation.getContext().plus(this));
+			changed[last] = new Owned<>(continuation, continuation.getContext().plus(element));
 		}
 		return changed;
 	}
@@ -90,8 +94,21 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 	 * @param subscription the context of the subscription
 	 */
 	Publisher<Object> publisher(Object flow, ContextView subscription) {
-		CoroutineContext collector = subscription.getOrDefault(COLLECTOR, EmptyCoroutineContext.INSTANCE);
-		return ReactorFlowKt.asFlux(cast(flow), collector.plus(this));
+		return ReactorFlowKt.asFlux(cast(flow), collector(subscription).plus(this));
+	}
+
+	/**
+	 * Collects the flow of a fallback, in the context of the caller's collector.
+	 */
+	static Publisher<Object> collect(Object flow, ContextView subscription) {
+		return ReactorFlowKt.asFlux(cast(flow), collector(subscription));
+	}
+
+	/**
+	 * Returns the context of the coroutine that collects the values of a subscription.
+	 */
+	static CoroutineContext collector(ContextView subscription) {
+		return subscription.<CoroutineContext>getOrEmpty(COLLECTOR).orElse(EmptyCoroutineContext.INSTANCE);
 	}
 
 	/**

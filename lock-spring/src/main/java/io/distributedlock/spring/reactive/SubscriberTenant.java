@@ -1,21 +1,25 @@
 package io.distributedlock.spring.reactive;
 
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.TenantKeys;
+import io.distributedlock.job.CancellableMinHold;
+import io.distributedlock.spring.held.CallerTenant;
+import io.distributedlock.spring.held.CallerTenant.Propagation;
+import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.tenant.ReactiveLockTenantResolver;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Scopes the requests of one subscription to its tenant. Both methods must be called at
- * subscription time, on the subscribing thread.
+ * Scopes the requests of one subscription to its tenant. {@link #one} and {@link #many}
+ * must be called at subscription time, on the subscribing thread.
  */
 public final class SubscriberTenant {
 
@@ -23,41 +27,51 @@ public final class SubscriberTenant {
 	}
 
 	public static <T> Mono<T> one(LockTemplate locks, List<LockRequest> requests,
-			Function<List<LockRequest>, Mono<T>> section) {
+			BiFunction<List<LockRequest>, CallerTenant, Mono<T>> section) {
 		LockTenantResolver resolver = locks.tenantResolver();
-		return (resolver != null) ? scope(resolver, requests).flatMap(section) : section.apply(requests);
+		CallerTenant ofThread = CallerTenant.capture(resolver);
+		return (resolver != null)
+				? scope(resolver, requests, ofThread).flatMap((scoped) -> section.apply(scoped, ofThread))
+				: section.apply(requests, ofThread);
 	}
 
 	public static <T> Flux<T> many(LockTemplate locks, List<LockRequest> requests,
-			Function<List<LockRequest>, Flux<T>> section) {
+			BiFunction<List<LockRequest>, CallerTenant, Flux<T>> section) {
 		LockTenantResolver resolver = locks.tenantResolver();
-		return (resolver != null) ? scope(resolver, requests).flatMapMany(section) : section.apply(requests);
+		CallerTenant ofThread = CallerTenant.capture(resolver);
+		return (resolver != null)
+				? scope(resolver, requests, ofThread).flatMapMany((scoped) -> section.apply(scoped, ofThread))
+				: section.apply(requests, ofThread);
 	}
 
-	private static Mono<List<LockRequest>> scope(LockTenantResolver resolver, List<LockRequest> requests) {
+	/**
+	 * Checks the tenant of the thread that is about to run locked code. Code that has not
+	 * run starts no minimum-hold period.
+	 * @throws IllegalStateException if it is not the subscriber's tenant
+	 */
+	public static void require(CallerTenant tenant, String code, Propagation propagation, HeldLocks held) {
+		try {
+			tenant.requireOnCurrentThread(code, propagation);
+		}
+		catch (IllegalStateException ex) {
+			held.leases().forEach(CancellableMinHold::cancel);
+			throw ex;
+		}
+	}
+
+	private static Mono<List<LockRequest>> scope(LockTenantResolver resolver, List<LockRequest> requests,
+			CallerTenant ofThread) {
 		if (!(resolver instanceof ReactiveLockTenantResolver reactive)
 				|| requests.stream().noneMatch((request) -> TenantKeys.needsTenant(resolver, request))) {
-			return Mono.just(TenantKeys.scope(resolver, requests));
+			return Mono.just(TenantKeys.scope(resolver, requests, ofThread::resolve));
 		}
-		// When the Mono completes, any thread, including this one, may carry the tenant
-		// of
-		// an unrelated caller.
-		Supplier<@Nullable String> ofThread = captureCurrentTenant(resolver);
+		// When the Mono completes, any thread may carry the tenant of an unrelated
+		// caller.
 		return Mono.defer(reactive::subscriberTenant)
 			.<Supplier<@Nullable String>>map((tenant) -> () -> tenant)
 			.onErrorResume(RuntimeException.class, (ex) -> Mono.just(failing(ex)))
-			.defaultIfEmpty(ofThread)
+			.defaultIfEmpty(ofThread::resolve)
 			.map((tenant) -> TenantKeys.scope(resolver, requests, tenant));
-	}
-
-	private static Supplier<@Nullable String> captureCurrentTenant(LockTenantResolver resolver) {
-		try {
-			String tenant = resolver.currentTenant();
-			return () -> tenant;
-		}
-		catch (RuntimeException ex) {
-			return failing(ex);
-		}
 	}
 
 	private static Supplier<@Nullable String> failing(RuntimeException failure) {

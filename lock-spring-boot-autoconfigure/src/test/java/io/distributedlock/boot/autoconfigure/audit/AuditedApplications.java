@@ -10,6 +10,7 @@ import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfigura
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.task.TaskDecorator;
 
 /**
  * Applications with the in-memory store, for the tests of the audit.
@@ -27,6 +28,7 @@ public final class AuditedApplications {
 		return new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, MemoryLockStoreAutoConfiguration.class,
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
+			.withBean(TaskDecorator.class, () -> (task) -> task)
 			.withPropertyValues("distributed-lock.store=memory");
 	}
 

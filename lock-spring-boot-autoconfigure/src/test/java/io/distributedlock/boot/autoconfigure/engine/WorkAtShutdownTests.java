@@ -86,7 +86,9 @@ class WorkAtShutdownTests {
 	@MethodSource("cells")
 	void workRunsUnderItsLocksAndLeavesNoLockAndNoWarning(Store store, Kind kind) {
 		Job job = new Job(store + "-" + kind);
-		ApplicationContextRunner application = servers.application(store).withBean(Mails.class);
+		ApplicationContextRunner application = servers.application(store)
+			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean(Mails.class);
 		kind.setup.apply(application, job).run((context) -> {
 			job.mails = context.getBean(Mails.class);
 			kind.beforeClose(context, job);
@@ -113,6 +115,7 @@ class WorkAtShutdownTests {
 	void configurationClassThatDeclaresTheConnectionFactoryAcquiresLocksWhenDestroyed() {
 		Job job = new Job("configuration");
 		servers.application(Store.LETTUCE)
+			.withBean(TaskDecorator.class, () -> (task) -> task)
 			.withBean(Mails.class)
 			.withBean(Job.class, () -> job)
 			.withUserConfiguration(OwnConnectionFactory.class)
@@ -166,20 +169,23 @@ class WorkAtShutdownTests {
 
 	@Test
 	void threadThatLocksInAnEndlessLoopDoesNotDelayTheShutdown() {
-		servers.application(Store.LETTUCE).withBean(Mails.class).run((context) -> {
-			Mails mails = context.getBean(Mails.class);
-			CountDownLatch looping = new CountDownLatch(1);
-			CompletableFuture<Void> loop = CompletableFuture.runAsync(() -> {
-				while (mails.send("loop") != null) {
-					looping.countDown();
-				}
-			}, (task) -> new Thread(task).start());
-			looping.await();
-			long start = System.nanoTime();
-			context.close();
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
-			assertShuttingDown(loop);
-		});
+		servers.application(Store.LETTUCE)
+			.withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean(Mails.class)
+			.run((context) -> {
+				Mails mails = context.getBean(Mails.class);
+				CountDownLatch looping = new CountDownLatch(1);
+				CompletableFuture<Void> loop = CompletableFuture.runAsync(() -> {
+					while (mails.send("loop") != null) {
+						looping.countDown();
+					}
+				}, (task) -> new Thread(task).start());
+				looping.await();
+				long start = System.nanoTime();
+				context.close();
+				assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
+				assertShuttingDown(loop);
+			});
 	}
 
 	@Test
@@ -249,7 +255,6 @@ class WorkAtShutdownTests {
 		FIRST_FUTURE_IN_DESTROY_WITH_LAZY_BEANS((application, job) -> application
 			.withInitializer(
 					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
-			.withBean(TaskDecorator.class, () -> (task) -> task)
 			.withBean("worker", DisposableBean.class, () -> job::runAsFutures,
 					(definition) -> definition.setLazyInit(false))),
 

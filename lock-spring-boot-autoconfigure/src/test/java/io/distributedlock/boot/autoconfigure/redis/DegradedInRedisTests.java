@@ -36,6 +36,7 @@ import org.springframework.boot.micrometer.metrics.autoconfigure.export.simple.S
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.TaskDecorator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -75,7 +76,8 @@ class DegradedInRedisTests {
 	void methodsRunWithinTheInstanceWhileRedisIsDownAndInRedisWhenItIsBack(CapturedOutput output) {
 		// Which level it has here depends on the tests that ran before.
 		LoggingSystem.get(getClass().getClassLoader()).setLogLevel(LockEngine.class.getName(), LogLevel.INFO);
-		runner().withBean(Shop.class)
+		runner().withBean(TaskDecorator.class, () -> (task) -> task)
+			.withBean(Shop.class)
 			.withPropertyValues("distributed-lock.locks.shop-buy.on-outage=local")
 			.run((context) -> {
 				Shop shop = context.getBean(Shop.class);

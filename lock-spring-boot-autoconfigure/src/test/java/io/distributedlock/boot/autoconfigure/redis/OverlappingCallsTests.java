@@ -34,6 +34,7 @@ import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.task.TaskDecorator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -74,6 +75,7 @@ class OverlappingCallsTests {
 					DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class))
 			.withPropertyValues(TestTimes.TIMEOUT_PROPERTY, "spring.data.redis.host=127.0.0.1",
 					"spring.data.redis.port=" + redis.port(), "distributed-lock.store=" + store)
+			.withBean(TaskDecorator.class, () -> (task) -> task)
 			.withBean(Shop.class)
 			.withBean(SuspendingShop.class)
 			.run((context) -> overlap(context, store, kind));

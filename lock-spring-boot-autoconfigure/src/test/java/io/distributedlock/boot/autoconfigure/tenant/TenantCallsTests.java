@@ -196,11 +196,9 @@ class TenantCallsTests {
 	}
 
 	@Test
-	void tenantIsReadOncePerCall() {
+	void tenantIsReadOncePerBlockingCall() {
 		Resolver resolver = context.getBean(Resolver.class);
 		List<Supplier<?>> calls = List.of(() -> this.orders.pay(2, () -> "paid"),
-				() -> this.orders.payLater(2, () -> "paid").join(),
-				() -> this.orders.payReactively(2, Mono.just("paid")).block(),
 				() -> this.orders.submit(List.of(3L, 4L)),
 				() -> this.engine.execute(LockRequest.of("order", 2), (lease) -> 1));
 		for (Supplier<?> call : calls) {
@@ -274,8 +272,10 @@ class TenantCallsTests {
 		for (boolean sameThread : List.of(true, false)) {
 			CompletableFuture<String> empty = new CompletableFuture<>();
 			CompletableFuture<String> tenant = TenantApplication.as("acme",
-					() -> this.orders.stream(11)
-						.single()
+					() -> context.getBean(ReactiveLockTemplate.class)
+						.acquire(LockRequest.of("order", 11))
+						.doOnNext(Lease::releaseAsync)
+						.map((lease) -> lease.key().tenant())
 						.contextWrite(Context.of("tenant", Mono.fromFuture(empty)))
 						.toFuture());
 			Runnable complete = () -> TenantApplication.as("globex", () -> empty.complete(null));

@@ -88,7 +88,7 @@ class TenantTemplatesTests {
 		try (LockEngine engine = engine(this.inherited::get)) {
 			Orders orders = orders(engine, virtual);
 			CompletableFuture<String> nested = orders.payLater(1, () -> orders.pay(2, () -> Orders.tenantOfLease(2)));
-			assertThat(nested.exceptionally(Throwable::getMessage).join()).contains("'order:2' requires a tenant");
+			assertThat(nested.exceptionally(Throwable::getMessage).join()).contains("finds no tenant on the thread");
 		}
 		finally {
 			this.inherited.remove();

@@ -21,6 +21,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -45,6 +46,7 @@ class AsynchronousTransactionRuleTests {
 		.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class,
 				DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
 				DistributedLockTransactionAutoConfiguration.class, ReactiveLockAutoConfiguration.class))
+		.withBean(TaskDecorator.class, () -> (task) -> task)
 		.withBean(Payments.class)
 		.withPropertyValues("distributed-lock.store=memory");
 

@@ -6,8 +6,10 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.EnableAspectJAutoProxy;
+import org.springframework.core.task.TaskDecorator;
 
 /**
  * An application with the aspects of Micrometer and Resilience4j, and no database.
@@ -16,6 +18,11 @@ import org.springframework.context.annotation.EnableAspectJAutoProxy;
 @EnableAutoConfigurationWithoutDatabase
 @EnableAspectJAutoProxy(proxyTargetClass = true, exposeProxy = true)
 class AspectsApplication {
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 	static ConfigurableApplicationContext start(RedisServerProcess redis, Class<?>... beans) {
 		return new SpringApplicationBuilder(AspectsApplication.class).sources(beans)

@@ -27,6 +27,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.EnableRetry;
 import org.springframework.retry.annotation.Recover;
@@ -128,6 +130,11 @@ class AsyncResilienceTests {
 	@EnableRetry
 	@EnableAutoConfigurationWithoutDatabase
 	static class Application {
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 	}
 

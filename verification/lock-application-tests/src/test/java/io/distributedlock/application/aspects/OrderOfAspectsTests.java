@@ -25,6 +25,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.task.TaskDecorator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -92,6 +93,11 @@ class OrderOfAspectsTests {
 	@Configuration(proxyBeanMethods = false)
 	@EnableAutoConfigurationWithoutDatabase
 	static class Application {
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 		@Bean
 		Shop shop() {

@@ -83,6 +83,8 @@ class RequestRecipesTests {
 				public void async() { }
 				@DistributedLock(name = "export", waitTime = "0s")
 				public CompletableFuture<Void> future() { return CompletableFuture.completedFuture(null); }
+				@org.springframework.context.annotation.Bean
+				static org.springframework.core.task.TaskDecorator noPropagation() { return (task) -> task; }
 			}
 			""";
 

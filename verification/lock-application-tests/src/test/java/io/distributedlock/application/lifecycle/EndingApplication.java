@@ -11,8 +11,10 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.task.TaskDecorator;
 
 /**
  * An application that ends itself while it has a lock, in the way that its first argument
@@ -24,6 +26,11 @@ import org.springframework.context.annotation.Import;
 class EndingApplication {
 
 	static final String ENDING = "ending";
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 	public static void main(String[] arguments) {
 		ConfigurableApplicationContext context = new SpringApplicationBuilder(EndingApplication.class)

@@ -7,8 +7,10 @@ import io.distributedlock.application.EnableAutoConfigurationWithoutDatabase;
 import io.distributedlock.spring.DistributedLock;
 import reactor.core.publisher.Mono;
 
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.task.TaskDecorator;
 
 /**
  * Methods of all kinds, each of which insists on its lock.
@@ -49,6 +51,11 @@ class Shop {
 	@EnableAutoConfigurationWithoutDatabase
 	@Import(Shop.class)
 	static class Application {
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 	}
 

@@ -4,6 +4,8 @@ import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
 /**
@@ -14,5 +16,10 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @EnableScheduling
 @EnableSchedulerLock(defaultLockAtMostFor = "1m")
 public class ShopApplication {
+
+@Bean
+TaskDecorator noPropagation() {
+return (task) -> task;
+}
 
 }
