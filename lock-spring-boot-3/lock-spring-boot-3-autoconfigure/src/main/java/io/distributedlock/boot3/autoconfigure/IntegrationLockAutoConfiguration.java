@@ -37,7 +37,8 @@ public final class IntegrationLockAutoConfiguration {
 
 	@Bean
 	static AdapterChoice integrationLockChoice() {
-		return new AdapterChoice(LockRegistry.class, DistributedLockRegistry.class, IntegrationLockAutoConfiguration.class, "integration");
+		return new AdapterChoice(LockRegistry.class, DistributedLockRegistry.class,
+				IntegrationLockAutoConfiguration.class, "integration");
 	}
 
 	@Bean

@@ -19,10 +19,10 @@ import org.springframework.core.task.TaskDecorator;
 @EnableAspectJAutoProxy(proxyTargetClass = true, exposeProxy = true)
 class AspectsApplication {
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+	@Bean
+	TaskDecorator noPropagation() {
+		return (task) -> task;
+	}
 
 	static ConfigurableApplicationContext start(RedisServerProcess redis, Class<?>... beans) {
 		return new SpringApplicationBuilder(AspectsApplication.class).sources(beans)

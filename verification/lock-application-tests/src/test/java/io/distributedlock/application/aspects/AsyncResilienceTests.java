@@ -131,10 +131,10 @@ class AsyncResilienceTests {
 	@EnableAutoConfigurationWithoutDatabase
 	static class Application {
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+		@Bean
+		TaskDecorator noPropagation() {
+			return (task) -> task;
+		}
 
 	}
 

@@ -94,10 +94,10 @@ class OrderOfAspectsTests {
 	@EnableAutoConfigurationWithoutDatabase
 	static class Application {
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+		@Bean
+		TaskDecorator noPropagation() {
+			return (task) -> task;
+		}
 
 		@Bean
 		Shop shop() {

@@ -27,10 +27,10 @@ class EndingApplication {
 
 	static final String ENDING = "ending";
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+	@Bean
+	TaskDecorator noPropagation() {
+		return (task) -> task;
+	}
 
 	public static void main(String[] arguments) {
 		ConfigurableApplicationContext context = new SpringApplicationBuilder(EndingApplication.class)

@@ -52,10 +52,10 @@ class Shop {
 	@Import(Shop.class)
 	static class Application {
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+		@Bean
+		TaskDecorator noPropagation() {
+			return (task) -> task;
+		}
 
 	}
 
