@@ -283,6 +283,10 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		unlessUnloadable(bean, () -> {
 			LockedClass locked = advisor.source().inspect(bean.type());
 			findings.addAll(locked.findings());
+			// This check creates the decorators, which may depend on an unfinished bean.
+			if (bean.instance() != null || !this.beanFactory.isCurrentlyInCreation(bean.name())) {
+				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
+			}
 			if (bean.instance() instanceof Advised) {
 				findings.addAll(ScheduledJobs.check(locked.locks(), this.beanFactory));
 			}
