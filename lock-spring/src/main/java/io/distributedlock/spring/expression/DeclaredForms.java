@@ -57,8 +57,8 @@ record DeclaredForms(ExpressionCheck check, KeyBeans beans) {
 			return Stream.empty();
 		}
 		try {
-			return Stream.ofNullable(KeyForm.of(KeyForm.Kind.RECORD, KeyText.fields(type).size()))
-				.filter((form) -> !this.beans.mayConvert(type));
+			KeyForm form = KeyForm.of(KeyForm.Kind.RECORD, KeyText.fields(type).size());
+			return (form == null || this.beans.mayConvert(type)) ? Stream.empty() : Stream.of(form);
 		}
 		catch (LinkageError | TypeNotPresentException ex) {
 			// The type refers to a missing class, and the method may never be called.

@@ -17,9 +17,9 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @EnableSchedulerLock(defaultLockAtMostFor = "1m")
 public class ShopApplication {
 
-@Bean
-TaskDecorator noPropagation() {
-return (task) -> task;
-}
+	@Bean
+	TaskDecorator noPropagation() {
+		return (task) -> task;
+	}
 
 }
