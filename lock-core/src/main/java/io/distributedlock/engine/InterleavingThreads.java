@@ -46,8 +46,9 @@ final class InterleavingThreads {
 					+ " the thread '" + Printable.of(Thread.currentThread().getName()) + "'. This thread runs parts of"
 					+ " several requests or coroutines, so its open lease may belong to another one. Replace acquire,"
 					+ " tryAcquire and asLock with @DistributedLock, LockTemplate.execute or"
-					+ " ReactiveLockTemplate.execute, which permit nested calls. To keep the lease, use acquireAsync."
-					+ " In Kotlin, write acquireAsync(request).await().use { ... }.");
+					+ " ReactiveLockTemplate.execute, which permit nested calls. To keep a lease without nested calls, use acquireAsync."
+					+ " In Kotlin, write acquireAsync(request).await().use { ... }. Run code that needs a Lock, such as"
+					+ " Spring Integration, on an ordinary thread, as with publishOn(Schedulers.boundedElastic()).");
 		}
 	}
 

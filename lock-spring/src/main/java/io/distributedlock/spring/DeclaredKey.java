@@ -55,9 +55,8 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 		String given = firstWithText(ownName, nameInKey, keyed ? defaultName : null);
 		String name = checked((given != null) ? given : methodName(method));
 		String written = annotation.getString("name");
-		ExpressionSite site = method.with(!Confirmation.strip(written).equals(written) ? Confirmation.GIVEN
-				: Confirmation.missing(ownName.isEmpty() ? name : written, nameInKey != null));
-
+		ExpressionSite site = method
+			.with(confirmation(written, name, (nameInKey != null) ? key.get(0) : null, given != null));
 		LockExpressionParser parser = new LockExpressionParser(site);
 		List<LockExpression> all = generator.isEmpty() ? key.stream().map(parser::parseKeyPart).toList()
 				: List.of(generator.equals(DistributedLock.USER_AND_ARGUMENTS)
@@ -89,6 +88,23 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 			new SharedLocks(this.site).checkKept(this.name);
 		}
 		return settings;
+	}
+
+	/**
+	 * The advice repeats placeholders as they are written, so that the lock keeps its id
+	 * in every environment.
+	 * @param nameInKey the first part of the key if that is the name
+	 * @param named whether the name is not that of the method
+	 */
+	private static Confirmation confirmation(String written, String name, @Nullable String nameInKey, boolean named) {
+		if (!Confirmation.strip(written).equals(written)) {
+			return Confirmation.GIVEN;
+		}
+		if (nameInKey != null) {
+			return Confirmation.missing(nameInKey.contains("${") ? nameInKey.trim() : name, true);
+		}
+		return named ? Confirmation.missing(written.isBlank() ? name : written, false)
+				: Confirmation.missingOnMethod(name);
 	}
 
 	private static @Nullable String firstWithText(@Nullable String... candidates) {

@@ -92,7 +92,8 @@ final class Interception {
 				"calls of the bean '" + bean.name() + "' would not be locked, because the bean has no proxy.",
 				"If a BeanPostProcessor or another early bean depends on it, annotate that parameter or field with"
 						+ " @Lazy, or inject an ObjectProvider. If it is an aspect, an advisor or an instance that was"
-						+ " registered directly, move the method to an ordinary bean.");
+						+ " registered directly, move the method to an ordinary bean. In a test, declare a fake as a"
+						+ " @Primary @Bean instead of a @TestBean.");
 	}
 
 	// A generic interface may declare other types of parameters than the class.

@@ -75,7 +75,8 @@ public final class KeyChecks {
 						+ "\" on each of them, or set distributed-lock.default-name=app to give"
 						+ " all locks that have a key and no name a common name. To keep the current, separate locks,"
 						+ " give each method its own name: "
-						+ join(operations.stream().map((operation) -> "name = \"" + operation.name() + "\"")) + ".");
+						+ join(operations.stream().map((operation) -> "name = \"" + operation.name() + "\"")) + "."
+						+ " If the methods inherit one annotation, repeat it on an override in each class.");
 	}
 
 	private static Finding differentForms(String name, Map<KeyForm, List<LockOperation>> forms) {

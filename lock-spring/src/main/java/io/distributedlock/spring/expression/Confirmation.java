@@ -30,6 +30,14 @@ public record Confirmation(boolean given, String advice) {
 	}
 
 	/**
+	 * Returns the decision for a lock that is named after its class and method.
+	 */
+	public static Confirmation missingOnMethod(String name) {
+		return new Confirmation(false, missing(name, false).advice()
+				+ " If several classes inherit the annotation, repeat it on an override in each, with the name of that class.");
+	}
+
+	/**
 	 * Returns a name without its confirmation.
 	 * @return the name itself if it has none
 	 */

@@ -96,9 +96,10 @@ public final class CallerTenant {
 				+ " afterwards. For a ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR),
 
 		/** For reactive types. */
-		REACTOR("Add io.micrometer:context-propagation, set spring.reactor.context-propagation=auto, and register"
+		REACTOR("Add io.micrometer:context-propagation, call Hooks.enableAutomaticContextPropagation() at startup, and register"
 				+ " the tenant's ThreadLocal with ContextRegistry.getInstance().registerThreadLocalAccessor(\"tenant\","
-				+ " TENANT). If your code subscribes to the result, call contextCapture() on it first."),
+				+ " TENANT). If your code subscribes to the result, call contextCapture() on it first."
+				+ " If the subscriber sets the tenant with contextWrite, call the method inside Mono.defer or Flux.defer."),
 
 		/** For suspend functions and flows. */
 		COROUTINE("Add the tenant's ThreadLocal to the context of the coroutine that calls the function or collects"

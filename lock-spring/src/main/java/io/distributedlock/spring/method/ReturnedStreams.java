@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReturnedStreams {
 
 	// An infinite stream would otherwise hold the lock until the heap is exhausted.
-	private static final int MAX_UNSIZED_ELEMENTS = 1_000_000;
+	private static final int MAX_ELEMENTS = 1_000_000;
 
 	private static final Set<Class<?>> TYPES = Set.of(Stream.class, IntStream.class, LongStream.class,
 			DoubleStream.class);
@@ -34,11 +34,11 @@ public final class ReturnedStreams {
 	}
 
 	/**
-	 * Consumes and closes the stream that a method has returned.
-	 * @return a stream of the same kind with the same elements
+	 * Consumes the stream that a method has returned.
+	 * @return a stream of the same kind with the same elements, which closes the original
 	 */
 	public static Object collect(LockOperation operation, BaseStream<?, ?> lazy) {
-		try (lazy) {
+		try {
 			// The caller of a generic method may cast the result to the stream's class.
 			if (!isCollected(operation) && !lazy.getClass().getName().startsWith("java.")) {
 				throw new IllegalStateException(operation.location() + " returned a " + lazy.getClass().getName()
@@ -48,18 +48,24 @@ public final class ReturnedStreams {
 			boolean parallel = lazy.isParallel();
 			// Other threads would not hold the lock.
 			BaseStream<?, ?> collected = asKindOf(lazy, elements(lazy.sequential().spliterator(), operation));
-			return parallel ? collected.parallel() : collected;
+			return (parallel ? collected.parallel() : collected).onClose(lazy::close);
+		}
+		catch (RuntimeException | Error ex) {
+			// The caller does not receive the stream, and so cannot close it.
+			try (lazy) {
+				throw ex;
+			}
 		}
 	}
 
 	private static List<@Nullable Object> elements(Spliterator<?> source, LockOperation operation) {
-		long limit = Math.max(source.getExactSizeIfKnown(), MAX_UNSIZED_ELEMENTS);
 		List<@Nullable Object> elements = new ArrayList<>();
 		source.forEachRemaining((element) -> {
-			if (elements.size() == limit) {
-				throw new IllegalStateException(operation.location() + " returned a stream of unknown size with more"
-						+ " than " + limit + " elements, which must all be computed under the lock. Limit the stream,"
-						+ " process it inside the method, or return a List.");
+			if (elements.size() == MAX_ELEMENTS) {
+				throw new IllegalStateException(operation.location() + " returned a stream with more than "
+						+ MAX_ELEMENTS
+						+ " elements, which must all be computed under the lock. Limit the stream, process it inside"
+						+ " the method, or return a List.");
 			}
 			elements.add(element);
 		});

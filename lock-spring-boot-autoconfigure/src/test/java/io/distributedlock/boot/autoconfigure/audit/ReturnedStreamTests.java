@@ -47,12 +47,25 @@ class ReturnedStreamTests {
 	}
 
 	@Test
-	void sourceIsClosedUnderTheLockAndMayContainNull() {
-		List<Integer> heldAtClose = new ArrayList<>();
-		run((streams) -> assertThat(
-				streams.objects(() -> Arrays.asList("a", null).stream().onClose(() -> heldAtClose.add(held()))))
-			.containsExactly("a", null));
-		assertThat(heldAtClose).containsExactly(1);
+	void sourceIsClosedByTheCallerAndMayContainNull() {
+		List<String> events = new ArrayList<>();
+		run((streams) -> {
+			try (Stream<String> result = streams
+				.objects(() -> Arrays.asList("a", null).stream().onClose(() -> events.add("closed")))) {
+				result.forEach(events::add);
+			}
+		});
+		assertThat(events).containsExactly("a", null, "closed");
+	}
+
+	@Test
+	void hugeStreamOfKnownSizeFailsTheCallAndIsClosed() {
+		List<String> events = new ArrayList<>();
+		run((streams) -> assertThatIllegalStateException()
+			.isThrownBy(() -> streams
+				.objects(() -> LongStream.range(0, Long.MAX_VALUE).boxed().onClose(() -> events.add("closed"))))
+			.withMessageContaining("Limit the stream"));
+		assertThat(events).containsExactly("closed");
 	}
 
 	@Test

@@ -40,6 +40,15 @@ class UserConstantTests {
 	}
 
 	@Test
+	void formThatKeepsTheLockRepeatsAPlaceholderOfTheKey() {
+		AuditedApplications.runner()
+			.withPropertyValues("stage=test")
+			.withBean(Staged.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContaining("name = \"${:${stage}-cart}\" and remove that text from the key."));
+	}
+
+	@Test
 	void remediesLockPerUserAndOrdinaryConstantsAreNotReported() {
 		AuditedApplications.runner()
 			.withPropertyValues(AuditedApplications.STRICT)
@@ -141,6 +150,14 @@ class UserConstantTests {
 				key = { "report.daily", "authentication", "authentication.cleanup", "authentication.name-sync",
 						"principal.repayment", "principal.paid", "loan.principal.id", "'authentication.name'" })
 		public void constants() {
+		}
+
+	}
+
+	static class Staged {
+
+		@DistributedLock(key = { "${stage}-cart", "principal.name" })
+		public void checkOut() {
 		}
 
 	}

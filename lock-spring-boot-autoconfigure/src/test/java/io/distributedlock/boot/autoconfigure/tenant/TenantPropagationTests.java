@@ -156,7 +156,7 @@ class TenantPropagationTests {
 		assertThatException().as(style.name())
 			.isThrownBy(() -> call(style, context))
 			.withMessageContainingAll(text, "its caller has the tenant 'north'", "finds no tenant on the thread",
-					(style == Style.FUTURE) ? "TaskDecorator" : "spring.reactor.context-propagation=auto");
+					(style == Style.FUTURE) ? "TaskDecorator" : "Hooks.enableAutomaticContextPropagation()");
 	}
 
 	private Object call(Style style, ApplicationContext context) {
