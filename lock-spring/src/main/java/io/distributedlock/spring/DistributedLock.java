@@ -25,8 +25,8 @@ import org.springframework.core.annotation.AliasFor;
  * On a class, it applies to the unannotated public methods that the class and its
  * subclasses declare. It also works on interfaces, on abstract methods, and as a
  * meta-annotation whose attributes are set with {@link AliasFor @AliasFor}. Calls from
- * within the same object bypass the proxy and are not locked; the startup audit reports
- * them.
+ * within the same object would bypass the proxy, so startup fails if such a call
+ * definitely lacks the lock.
  * <p>
  * A method with several annotations acquires all of their locks together, in the same
  * global order as {@link #lockAll}, and waits for the shortest of their wait times,
@@ -167,6 +167,9 @@ public @interface DistributedLock {
 	 * What the lock protects, the same for all keys, such as {@code stock}. It is shown
 	 * in meters and names the lock's entry in the configuration. Methods that protect the
 	 * same thing use the same name.
+	 * <p>
+	 * A key that is probably a mistake is rejected. To accept it unchanged, write the
+	 * name as a placeholder that has only a default, as in <code>${:stock}</code>.
 	 * @return the name, which is not an expression. If it is empty, the name is a plain
 	 * text {@link #key}, or {@code distributed-lock.default-name} for a lock with a key,
 	 * or else {@code SimpleClassName.methodName}

@@ -49,6 +49,8 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 
 	private final Advice advice;
 
+	private final BooleanSupplier losesThreadLocals;
+
 	private volatile @Nullable BeanFactory beanFactory;
 
 	/**
@@ -79,11 +81,11 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 		Supplier<AspectSettings> settingsOnce = SingletonSupplier.of(settings);
 		this.source = new LockOperationSource(
 				new LockOperationParser(settingsOnce, placeholders, () -> this.beanFactory));
-		this.pointcut = new DistributedLockPointcut(this.source,
-				(name, type) -> PrimaryAnnotations.preserveClass(name, type, this.beanFactory));
+		this.pointcut = new DistributedLockPointcut(this.source);
 		Supplier<LockTemplate> locksOnce = SingletonSupplier.of(locks);
 		Supplier<MethodThreads> threads = SingletonSupplier
 			.of(() -> new MethodThreads(virtualThreads.getAsBoolean(), decorators.get()));
+		this.losesThreadLocals = () -> settingsOnce.get().enabled() && !threads.get().hasDecorators();
 		Supplier<TransactionRule> transactions = SingletonSupplier.of(() -> transactionRule(settingsOnce.get()));
 		this.advice = new DistributedLockInterceptor(this.source, locksOnce, settingsOnce,
 				new AsynchronousCalls(locksOnce, threads, transactions), transactions,
@@ -108,7 +110,7 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 	 */
 	public List<DeclaredLock> check(ConfigurableListableBeanFactory beanFactory) {
 		new LockedBeans(beanFactory).audit(this, false, (lock) -> {
-		});
+		}, (lock) -> List.of());
 		return declaredLocks();
 	}
 
@@ -127,6 +129,10 @@ public final class DistributedLockAdvisor implements PointcutAdvisor, Ordered, B
 	static DeclaredLock declaredLock(MethodLock lock) {
 		LockOperation operation = lock.operation();
 		return new DeclaredLock(operation.location(), operation.name(), operation.settings(), operation.mode());
+	}
+
+	boolean losesThreadLocals() {
+		return this.losesThreadLocals.getAsBoolean();
 	}
 
 	LockOperationSource source() {

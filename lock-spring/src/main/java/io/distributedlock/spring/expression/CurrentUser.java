@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.expression.ServerValues.Source;
@@ -39,6 +40,11 @@ final class CurrentUser {
 
 	private static final String REMEDY = " Declare a LockUserResolver bean that returns the id of the user"
 			+ " (in WebFlux, pass an Authentication whose getName() returns it).";
+
+	private static final String FAIL_ON_WARNING = "distributed-lock.audit.fail-on-warning";
+
+	// The text that records, Lombok and IDEs generate for an object ends with a bracket.
+	private static final Pattern OBJECT_TEXT = Pattern.compile("(?s).*[)\\]}]");
 
 	private static final Logger logger = LoggerFactory.getLogger(CurrentUser.class);
 
@@ -132,16 +138,27 @@ final class CurrentUser {
 			warn("identifies its user by the toString()", custom,
 					"It has no property userId, id or username." + REMEDY);
 		}
-		else if (name.isPresent() && !RequestDigest.isA(principal.getClass(), AUTHENTICATION::equals)) {
+		else if (name.filter(OBJECT_TEXT.asMatchPredicate()).isPresent()
+				&& !RequestDigest.isA(principal.getClass(), AUTHENTICATION::equals)) {
 			warn("identifies its user by the name", principal, "That may be the toString() of an entity." + REMEDY);
 		}
 		return name;
 	}
 
+	// The startup audit cannot see these values, so its property applies to the call.
 	private void warn(String action, Object value, String advice) {
+		if (this.warned.contains(value.getClass())) {
+			return;
+		}
+		String message = this.site.location() + " " + action + " of " + value.getClass().getName() + ". " + advice
+				+ " Otherwise, a duplicate is not recognized if that value changes.";
+		if (String.valueOf(this.site.placeholders().resolveStringValue("${" + FAIL_ON_WARNING + ":false}"))
+			.trim()
+			.matches("(?i)true|yes|on|1")) {
+			throw new EvaluationException(message + " The call is rejected because " + FAIL_ON_WARNING + " is set.");
+		}
 		if (this.warned.add(value.getClass())) {
-			logger.warn("{} {} of {}. {} Otherwise, a duplicate is not recognized if that value changes.",
-					this.site.location(), action, value.getClass().getName(), advice);
+			logger.warn("{}", message);
 		}
 	}
 

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Currency;
-import java.util.Date;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -48,7 +47,7 @@ final class KeyValues {
 		int n = this.random.nextInt(1000);
 		return nest(pick(null, "sku-" + n, "ann@cafe.example", "java.lang.Object@1b6d3586", n, (long) -n, n / 8.0,
 				BigDecimal.valueOf(n, 2), 'c', true, new UUID(n, n), Size.SMALL, LocalDate.ofEpochDay(n),
-				Instant.ofEpochSecond(n), new Date(n), Duration.ofSeconds(n), ZoneId.of("UTC"), Locale.GERMANY,
+				Instant.ofEpochSecond(n), new java.sql.Date(n), Duration.ofSeconds(n), ZoneId.of("UTC"), Locale.GERMANY,
 				Currency.getInstance("EUR"), StandardCharsets.UTF_8, String.class, new StringBuilder("b" + n),
 				new Printing("java.lang.Object@1b6d3586"), new ValueHash(n),
 				new Hiding("a@cafe", new Sku(), Set.of(1, 2)), new Sorting(new HashSet<>(List.of("a", "b"))),

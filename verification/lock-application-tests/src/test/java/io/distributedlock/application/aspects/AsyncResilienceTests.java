@@ -27,6 +27,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.EnableRetry;
 import org.springframework.retry.annotation.Recover;
@@ -55,6 +57,7 @@ class AsyncResilienceTests {
 	static void start() {
 		context = new SpringApplicationBuilder(Application.class, Jobs.class).web(WebApplicationType.NONE)
 			.run("--distributed-lock.store=memory", "--spring.main.banner-mode=off",
+					"--distributed-lock.audit.fail-on-warning=false",
 					"--resilience4j.retry.configs.default.wait-duration=1ms",
 					"--resilience4j.timelimiter.configs.default.timeout-duration=10ms",
 					"--resilience4j.bulkhead.configs.default.max-concurrent-calls=1",
@@ -111,8 +114,8 @@ class AsyncResilienceTests {
 
 	@Test
 	void onlyTheMethodWithoutAsyncIsReported(CapturedOutput output) {
-		assertThat(output.getAll()).containsOnlyOnce("has no effect on")
-			.containsPattern("@Retryable has no effect on .*withoutAsync");
+		assertThat(output.getAll()).containsOnlyOnce("has no effect, because")
+			.containsPattern("withoutAsync.*@Retryable has no effect");
 	}
 
 	private CompletableFuture<Object> fail() {
@@ -128,6 +131,11 @@ class AsyncResilienceTests {
 	@EnableRetry
 	@EnableAutoConfigurationWithoutDatabase
 	static class Application {
+
+		@Bean
+		TaskDecorator noPropagation() {
+			return (task) -> task;
+		}
 
 	}
 
