@@ -144,16 +144,17 @@ class RedlockStartTests {
 	void aClientThatCannotBeLoadedIsAnErrorAndNobodyWaitsForIt() {
 		List<RedisConnectionFactory> broken = new ArrayList<>();
 		for (int i = 0; i < 3; i++) {
-			broken.add(new LettuceConnectionFactory(new RedisStandaloneConfiguration("broken" + i)) {
-				@Override
-				public RedisStandaloneConfiguration getStandaloneConfiguration() {
-					// Asked for the address at first.
-					if (Thread.currentThread().getName().contains("redlock-connect")) {
-						throw new NoClassDefFoundError("io/lettuce/Another");
+			broken
+				.add(new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", FreePorts.reserve())) {
+					@Override
+					public String getHostName() {
+						// Asked for the address at first.
+						if (Thread.currentThread().getName().contains("redlock-connect")) {
+							throw new NoClassDefFoundError("io/lettuce/Another");
+						}
+						return super.getHostName();
 					}
-					return super.getStandaloneConfiguration();
-				}
-			});
+				});
 		}
 		assertThat(CompletableFuture.runAsync(() -> RedlockLockStore.builder(broken).build()))
 			.failsWithin(Duration.ofSeconds(5))
