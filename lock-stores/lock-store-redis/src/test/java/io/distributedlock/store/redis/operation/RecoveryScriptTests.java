@@ -320,6 +320,13 @@ class RecoveryScriptTests {
 	}
 
 	@Test
+	void restoredShareHasItsTokenAndItsInstance() {
+		pause();
+		recover('+', FORMER, FUTURE);
+		assertThat(redis.command("HGET", OWNERS, this.holder)).isEqualTo("h" + TOKEN + "one");
+	}
+
+	@Test
 	void keptPermitIsRestoredAsAReleaseWritesIt() {
 		pause();
 		store('+', this.holder, TOKEN, TTL / 6);

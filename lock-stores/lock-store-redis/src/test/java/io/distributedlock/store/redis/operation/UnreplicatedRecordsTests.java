@@ -125,6 +125,13 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 	}
 
 	@Test
+	void recordIsRemovedOnce() {
+		HeldRecord record = detach("detached");
+		assertThat(this.records.remove(record)).isTrue();
+		assertThat(this.records.remove(record)).isFalse();
+	}
+
+	@Test
 	void renewedLockIsDiscardedLast() {
 		HeldRecord renewed = detach("renewed");
 		HeldRecord other = detach("other");
