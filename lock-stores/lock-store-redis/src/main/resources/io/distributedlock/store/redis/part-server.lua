@@ -22,7 +22,7 @@ local function meet_server(mark_key, server_key, time, known)
 
   local stored = redis.call('GET', server_key)
   local stored_id, ends, limit, inherited = string.match(stored or '', '^(%w+),(%d+),(%d+)(,?%d*)$')
-  if stored_id ~= id then inherited = string.match(',' .. (redis.call('GET', mark_key) or ''), '^,%d+$') or '' end
+  if stored_id ~= id then inherited = string.match(',' .. tostring(redis.pcall('GET', mark_key)), '^,%d+$') or '' end
   local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
   if stored_id == id then
     ends = tonumber(ends)
