@@ -108,7 +108,7 @@ class RedlockEngineTests {
 
 	/**
 	 * Two at a time, one frozen and one restarted empty; each is back for longer than any
-	 * hold before the next goes.
+	 * hold before the next goes. A restarted server is back only after its pause.
 	 */
 	private int trouble(CountDownLatch done) {
 		int troubles = 0;
@@ -117,18 +117,18 @@ class RedlockEngineTests {
 			int killed = (troubles + 2) % 5;
 			this.redlock.server(frozen).freeze();
 			this.redlock.server(killed).kill();
-			pause(done);
+			pause(done, 250);
 			this.redlock.server(killed).restart();
 			this.redlock.server(frozen).thaw();
-			pause(done);
+			pause(done, 1500 + 250);
 			troubles++;
 		}
 		return troubles;
 	}
 
-	private static void pause(CountDownLatch done) {
+	private static void pause(CountDownLatch done, long millis) {
 		try {
-			if (done.await(250, TimeUnit.MILLISECONDS)) {
+			if (done.await(millis, TimeUnit.MILLISECONDS)) {
 				logger.debug("done");
 			}
 		}
