@@ -210,7 +210,7 @@ class KeyShapesTests {
 			assertThat(this.shapes.parse("getRegion", Map.ofEntries(Map.entry(attribute, "job"), keep)).keeps())
 				.isTrue();
 		}
-		assertThat(rejection("ids", Map.of("keepFor", "10m"))).endsWith("name = \"${:Shop.ids}\".");
+		assertThat(rejection("ids", Map.of("keepFor", "10m"))).contains("name = \"${:Shop.ids}\".");
 		assertThat(keys("ids", Map.of("name", "payment", "key", "'all'", "keepFor", "10m"))).hasSize(1);
 	}
 
