@@ -35,6 +35,10 @@ import org.springframework.core.annotation.AliasFor;
  * tried first, and does not limit the wait for the others. An annotation on an overriding
  * method replaces those on the overridden method.
  * <p>
+ * With {@code @Scheduled(cron = ...)}, one instance runs each trigger and the others skip
+ * it, unless {@link #waitTime}, {@link #minHold} or {@link #keepFor} is set. A direct
+ * call only acquires the lock.
+ * <p>
  * A method may also return a {@code CompletableFuture}, a {@code CompletionStage}, a
  * {@code Mono}, a {@code Flux} or another reactive type, or be a suspend function of
  * Kotlin. The lock is then taken without blocking a thread, held until the work is over,
@@ -197,8 +201,8 @@ public @interface DistributedLock {
 	String renew() default "";
 
 	/**
-	 * How long the lock stays taken at least, also when the method ends sooner: for
-	 * scheduled jobs, so that a second instance whose clock is late does not run again.
+	 * How long the lock stays taken at least, also when the method ends sooner: for jobs
+	 * with a fixed rate or delay, so that a second instance does not run again.
 	 * @return the duration, counted from acquisition
 	 */
 	String minHold() default "";

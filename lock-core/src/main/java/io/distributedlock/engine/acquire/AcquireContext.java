@@ -18,6 +18,7 @@ import io.distributedlock.engine.stats.HotKeys;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
+import io.distributedlock.job.TriggerMarker;
 
 /**
  * What all callers of one engine have in common on their way to a lock: whether they are
@@ -99,7 +100,9 @@ public final class AcquireContext {
 				// Such a caller has not waited, but others do.
 				this.timeouts.add(key, RecentTimeouts.PERIOD, clock().now());
 			}
-			listeners().notify((listener) -> listener.onRefused(key, store, refused, waited));
+			if (!TriggerMarker.isSkip(key, refused)) {
+				listeners().notify((listener) -> listener.onRefused(key, store, refused, waited));
+			}
 		}
 		else if (failure instanceof LockStoreException outage) {
 			listeners().notify((listener) -> listener.onFailed(key, store, outage, waited));

@@ -14,6 +14,7 @@ import io.distributedlock.boot.autoconfigure.engine.LockStoreChoiceException;
 import io.distributedlock.boot.autoconfigure.engine.NoLockStoreException;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
+import io.distributedlock.spring.CronJobDetector;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.FakeLocks;
 import io.distributedlock.spring.expression.LockExpressionRoot;
@@ -40,8 +41,11 @@ import org.springframework.core.test.tools.CompileWithForkedClassLoader;
 import org.springframework.core.test.tools.TestCompiler;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.javapoet.ClassName;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Tests for ahead-of-time processing: what a native image is told, and that the generated
@@ -94,6 +98,16 @@ class DistributedLockAotTests {
 	}
 
 	@Test
+	@CompileWithForkedClassLoader
+	void generatedApplicationClaimsTheTriggerOfACronJob() {
+		process(Map.of(),
+				(generation, generated) -> runGenerated(generated, Map.of("cron", "* * * * * *"),
+						(context) -> await().untilAsserted(
+								() -> assertThat(context.getBean(CronJobDetector.class).jobs()).singleElement()
+									.satisfies((job) -> assertThat(job.activity().latestRun()).isNotNull()))));
+	}
+
+	@Test
 	void storeThatIsMissingFromTheBuildIsAttributedToAot() {
 		SpringProperties.setFlag(AotDetector.AOT_ENABLED);
 		try {
@@ -112,8 +126,8 @@ class DistributedLockAotTests {
 	private static void process(Map<String, Object> properties, BiConsumer<GenerationContext, Generated> test) {
 		AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 		context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
-		context.register(AopAutoConfiguration.class, DataRedisAutoConfiguration.class, Shop.class, FakeLocks.class,
-				RedisLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
+		context.register(AopAutoConfiguration.class, DataRedisAutoConfiguration.class, Shop.class, Report.class,
+				FakeLocks.class, RedisLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
 				DistributedLockAspectAutoConfiguration.class, DistributedLockTransactionAutoConfiguration.class);
 		InMemoryGeneratedFiles files = new InMemoryGeneratedFiles();
 		DefaultGenerationContext generated = new DefaultGenerationContext(
@@ -149,6 +163,16 @@ class DistributedLockAotTests {
 	}
 
 	public record Order(String id) {
+
+	}
+
+	@EnableScheduling
+	public static class Report {
+
+		@Scheduled(cron = "${cron:-}")
+		@DistributedLock(name = "report")
+		public void create() {
+		}
 
 	}
 

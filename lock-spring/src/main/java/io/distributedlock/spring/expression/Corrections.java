@@ -266,7 +266,8 @@ final class Corrections {
 									ResolvableType.forMethodParameter(this.site.method(),
 											Objects.requireNonNull(this.variables.index(name)))),
 							Stream.of("#" + name)));
-		return names.isEmpty() ? Stream.of("#root.methodName") : parameters;
+		// With keepFor, a constant key would make a job skip its next run.
+		return (names.isEmpty() && !this.site.isScheduled()) ? Stream.of("#root.methodName") : parameters;
 	}
 
 }

@@ -8,6 +8,8 @@ import io.distributedlock.text.KeyText;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.KotlinDetector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.StringValueResolver;
 
 /**
@@ -34,6 +36,10 @@ public record ExpressionSite(Method method, Class<?> targetClass, MethodVariable
 	public ExpressionSite with(Confirmation confirmation) {
 		return new ExpressionSite(this.method, this.targetClass, this.variables, this.beans, this.placeholders,
 				confirmation);
+	}
+
+	boolean isScheduled() {
+		return !AnnotatedElementUtils.findMergedRepeatableAnnotations(this.method, Scheduled.class).isEmpty();
 	}
 
 	String location() {

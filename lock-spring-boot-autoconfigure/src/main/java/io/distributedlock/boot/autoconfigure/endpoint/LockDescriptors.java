@@ -26,10 +26,12 @@ import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.BreachDesc
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HotLockDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.JobDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.LockStatisticsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.RejectionDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
+import io.distributedlock.spring.cron.CronJob;
 import io.distributedlock.spring.event.LockBreachEvent;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +122,11 @@ final class LockDescriptors {
 		return new RejectionDescriptor(id(rejection.key()), rejection.store(),
 				rejection.time().truncatedTo(ChronoUnit.MILLIS), rejection.reason(), rejection.holder(),
 				rejection.earlierCallCompleted());
+	}
+
+	JobDescriptor job(CronJob job) {
+		CronJob.Activity activity = job.activity();
+		return new JobDescriptor(job.location(), job.beanName(), activity.latestTrigger(), activity.latestRun());
 	}
 
 	FindingDescriptor finding(Finding finding) {

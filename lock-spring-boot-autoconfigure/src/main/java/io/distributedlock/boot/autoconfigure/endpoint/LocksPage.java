@@ -89,6 +89,10 @@ final class LocksPage {
 						Printable.ofId(call.id()) + ((locks.stores().size() > 1) ? "\nin store " + call.store() : ""),
 						call.rejectedAt(), call.reason(), Objects.requireNonNullElse(call.holder(),
 								call.earlierCallCompleted() ? "none (kept after an earlier call)" : "unknown")));
+		table("Cron jobs", locks.jobs(), locks.jobs().size(),
+				List.of("Method", "Bean", "Latest trigger", "Latest run on this instance"),
+				(job) -> List.of(job.method(), job.bean(), Objects.toString(job.latestTrigger(), "none"),
+						Objects.toString(job.latestRun(), "none")));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
 				List.of("Lock", "Share of wait time", "Waits", "Longest wait"),
 				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(),

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -41,15 +42,11 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		if (ANNOTATIONS_PRESENT && schedulesJobs()) {
+			rejectUnlockedJobs();
+		}
 		if (!this.beanFactory.containsBean("shedLockName")) {
 			return;
-		}
-		Set<String> unlocked = ANNOTATIONS_PRESENT ? SchedulerLocks.notIntercepted(this.beanFactory) : Set.of();
-		if (!unlocked.isEmpty()) {
-			logger.warn(
-					"@SchedulerLock has no effect on {}, so every instance runs these jobs. Add"
-							+ " @EnableSchedulerLock(defaultLockAtMostFor = \"10m\") to a configuration class.",
-					unlocked);
 		}
 		this.properties.entryFor(this.name).ifPresent((entry) -> {
 			List<String> ignored = ignored(entry);
@@ -64,6 +61,22 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 				refuseLeastTimes();
 			}
 		});
+	}
+
+	private boolean schedulesJobs() {
+		return this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
+				false).length > 0;
+	}
+
+	private void rejectUnlockedJobs() {
+		Set<String> jobs = SchedulerLocks.notIntercepted(this.beanFactory);
+		if (!jobs.isEmpty()) {
+			throw new LockStoreSetupException(
+					"@SchedulerLock has no effect on " + String.join(", ", jobs)
+							+ ", so every instance would run these jobs.",
+					"Add @EnableSchedulerLock(defaultLockAtMostFor = \"10m\") to a configuration class. To run the jobs"
+							+ " without a lock, as in a test, set distributed-lock.shedlock.enabled=false.");
+		}
 	}
 
 	private static List<String> ignored(DistributedLockProperties.Lock entry) {

@@ -19,7 +19,6 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.resilience.annotation.ConcurrencyLimit;
 import org.springframework.resilience.annotation.EnableResilientMethods;
-import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -69,7 +68,6 @@ class AuditWarningTests {
 						Arguments.of(ReadOnly.class, "inherits @Transactional(readOnly = true)"),
 						Arguments.of(TwoWaitTimes.class, "shortest wait time"),
 						Arguments.of(Limited.class, "@ConcurrencyLimit has no effect"),
-						Arguments.of(Poller.class, "is scheduled on every instance"),
 						Arguments.of(ShortTtl.class, "three command timeouts"),
 						Arguments.of(LongTtl.class, "is kept for its ttl")));
 	}
@@ -223,15 +221,6 @@ class AuditWarningTests {
 		@DistributedLock(name = "report")
 		public Mono<String> create() {
 			return Mono.empty();
-		}
-
-	}
-
-	static class Poller {
-
-		@Scheduled(fixedDelay = 1000)
-		@DistributedLock(name = "outbox")
-		public void poll() {
 		}
 
 	}

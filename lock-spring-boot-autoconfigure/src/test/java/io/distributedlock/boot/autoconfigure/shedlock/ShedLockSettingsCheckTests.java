@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.shedlock;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 import io.distributedlock.Lease;
@@ -28,6 +29,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -102,13 +104,18 @@ class ShedLockSettingsCheckTests {
 	}
 
 	@Test
-	void jobWithoutEnableSchedulerLockIsReported(CapturedOutput output) {
-		this.runner.withUserConfiguration(Scheduling.class)
-			.withBean(Job.class)
-			.run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).doesNotContain("@EnableSchedulerLock");
+	void jobWithoutEnableSchedulerLockFailsStartupIfJobsAreScheduled() {
 		this.runner.withBean(Job.class).run((context) -> assertThat(context).hasNotFailed());
-		assertThat(output).contains("@EnableSchedulerLock", Job.class.getName() + ".run");
+		ApplicationContextRunner scheduling = this.runner.withBean(Job.class)
+			.withBean(ScheduledAnnotationBeanPostProcessor.class);
+		for (ApplicationContextRunner each : List.of(scheduling,
+				scheduling.withBean(LockProvider.class, () -> (configuration) -> Optional.empty()))) {
+			each.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("@EnableSchedulerLock", Job.class.getName() + ".run"));
+		}
+		scheduling.withUserConfiguration(Scheduling.class).run((context) -> assertThat(context).hasNotFailed());
+		scheduling.withPropertyValues("distributed-lock.shedlock.enabled=false")
+			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test
