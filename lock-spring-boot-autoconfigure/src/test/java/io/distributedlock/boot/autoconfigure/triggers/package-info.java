@@ -1,0 +1,7 @@
+/**
+ * The drill of cron jobs on real stores.
+ */
+@NullMarked
+package io.distributedlock.boot.autoconfigure.triggers;
+
+import org.jspecify.annotations.NullMarked;
