@@ -67,8 +67,8 @@ seckill:
   second-instance: true
   # Each store has a database of its own, and so a cache of its own.
   cache-prefix: "seckill-${distributed-lock.store}:"
-  # Every second, for whoever watches. Every few minutes is enough for a daily job.
-  statistics-cron: "* * * * * *"
+  # Every minute, so that a missing report is soon written.
+  statistics-cron: "0 * * * * *"
 
 server:
   # The shop has no login, and its load runner is meant for your own machine.

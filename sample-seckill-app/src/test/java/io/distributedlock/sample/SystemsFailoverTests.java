@@ -51,7 +51,8 @@ class SystemsFailoverTests {
 	private static final String SERVERS = "target/test-cluster";
 
 	private static final String[] PROPERTIES = {
-			"distributed-lock.store=" + System.getProperty("lock.test.store", "redis"), "distributed-lock.ttl=3s" };
+			"distributed-lock.store=" + System.getProperty("lock.test.store", "redis"), "distributed-lock.ttl=3s",
+			"seckill.statistics-cron=* * * * * *" };
 
 	private static final Instances instances = new Instances();
 

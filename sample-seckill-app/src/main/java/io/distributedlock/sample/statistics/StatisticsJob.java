@@ -2,12 +2,14 @@ package io.distributedlock.sample.statistics;
 
 import java.time.LocalDate;
 
+import io.distributedlock.spring.DistributedLock;
+
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /**
- * Looks for days without statistics, on every instance and more often than once a day.
- * That is how the work of an instance that has died is taken over.
+ * Looks for days without statistics. One instance runs each trigger, and a later trigger
+ * takes over the work of an instance that has died.
  */
 @Component
 class StatisticsJob {
@@ -21,7 +23,8 @@ class StatisticsJob {
 	}
 
 	@Scheduled(cron = "${seckill.statistics-cron}")
-	void catchUp() {
+	@DistributedLock(name = "statistics-job")
+	public void catchUp() {
 		LocalDate today = StatisticsService.openDay();
 		today.minusDays(DAYS_TO_CATCH_UP)
 			.datesUntil(today)
