@@ -88,7 +88,8 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 			if (autoCommit) {
 				return found;
 			}
-			boolean doubtful = names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection);
+			boolean doubtful = names.isOpen() && sessions.poolMaySetSchema()
+					&& dialect.sql().mayHaveLostItsSchema(connection);
 			List<String> schemas = doubtful ? dialect.sql().schemasWithTable(connection, names.given()) : List.of();
 			connection.commit();
 			// While this connection is not given back, the pool gives another one.

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -174,9 +175,23 @@ class BorrowedConnectionsTests {
 		assertThat(other.acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Refused.class);
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "DEFAULT, public", "shop, shop" })
+	void ofAPoolThatSetsNoSchemaUseTheSearchPathOfTheServer(String searchPath, String schema) throws SQLException {
+		server.query("ALTER DATABASE " + this.url.replaceAll(".*/|\\?.*", "") + " SET search_path TO " + searchPath);
+		StoreFixture holder = store(pool((pool) -> pool.setSchema(schema)));
+		assertThat(holder.acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Granted.class);
+		HikariDataSource plain = pool((pool) -> pool.setMaximumPoolSize(4));
+		forAll(plain, Connection::rollback);
+		assertThat(store(plain).acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Refused.class);
+	}
+
 	@Test
 	void areNotWaitedForAnyMoreWhenTheStoreHasStarted() {
-		HikariDataSource pool = pool((one) -> one.setMaximumPoolSize(1));
+		HikariDataSource pool = pool((one) -> {
+			one.setMaximumPoolSize(1);
+			one.setConnectionInitSql("SELECT 1");
+		});
 		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
 			Databases.execute(plain, "DROP SCHEMA shop CASCADE");
 		}

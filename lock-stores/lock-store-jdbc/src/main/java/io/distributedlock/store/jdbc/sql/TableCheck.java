@@ -80,7 +80,7 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 			this.warnings.add("The primary key of " + table + " is not " + key + ", so each lock scans the table, and"
 					+ " can time out or be lost. Run: ALTER TABLE " + table + " " + repair + ";");
 		}
-		checkStorage(session, table, schema, name);
+		checkStorage(session, table, schema, name, own.stream().anyMatch((column) -> column.endsWith("token")));
 	}
 
 	/** Returns the names of the columns. */
@@ -121,14 +121,22 @@ record TableCheck(SqlDialect dialect, List<String> errors, List<String> warnings
 		}
 	}
 
-	private void checkStorage(Session session, String table, @Nullable String schema, String name) throws SQLException {
+	private void checkStorage(Session session, String table, @Nullable String schema, String name,
+			boolean storesHolders) throws SQLException {
 		String query = this.dialect.storageRepair();
 		if (query != null && schema != null) {
 			try (PreparedStatement statement = Sql.of(query, schema, name).prepare(session.connection());
 					ResultSet repair = statement.executeQuery()) {
-				if (repair.next()) {
-					this.errors.add("The table " + table + " lacks transactions or loses its rows in a crash, so a lock"
-							+ " can have two holders. Run: ALTER TABLE " + table + " " + repair.getString(1) + ";");
+				if (!repair.next()) {
+					return;
+				}
+				String finding = "The table " + table + " lacks transactions or loses its rows in a crash, so ";
+				String remedy = " Run: ALTER TABLE " + table + " " + repair.getString(1) + ";";
+				if (storesHolders) {
+					this.errors.add(finding + "a lock can have two holders." + remedy);
+				}
+				else {
+					this.warnings.add(finding + "a waiting caller can lose its place." + remedy);
 				}
 			}
 		}
