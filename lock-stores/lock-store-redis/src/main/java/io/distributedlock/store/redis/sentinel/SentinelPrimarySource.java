@@ -234,7 +234,8 @@ public final class SentinelPrimarySource implements PrimarySource {
 					ended.primary());
 		}
 		else if (next.paused()) {
-			logger.info("A Sentinel is promoting a replica of '{}'. Lock commands wait for the new primary.", name);
+			logger.info("The Sentinels are replacing the primary of '{}'. Lock commands wait for the new primary.",
+					name);
 		}
 		else {
 			logger.warn("The failover of '{}' was aborted or has not completed in time. Locks continue to use {}"

@@ -66,11 +66,11 @@ class PrimaryTrackerTests {
 	}
 
 	private Term report(int sentinel, RedisNode primary, long epoch) {
-		return update(sentinel, new SentinelReport(primary, epoch, false, 0));
+		return update(sentinel, new SentinelReport(primary, epoch, false, 0, true));
 	}
 
 	private Term promoting(int sentinel, RedisNode primary, long epoch) {
-		return update(sentinel, new SentinelReport(primary, epoch, true, 0));
+		return update(sentinel, new SentinelReport(primary, epoch, true, 0, true));
 	}
 
 	private Term update(int sentinel, SentinelReport report) {
@@ -110,7 +110,23 @@ class PrimaryTrackerTests {
 
 	@Test
 	void reportWithoutAnEpochDoesNotLoseAgainstAnInitialEpoch() {
-		assertThat(SentinelReport.of(Map.of(), List.of("a", "1"))).isEqualTo(new SentinelReport(A, 0, false, 0));
+		assertThat(SentinelReport.of(Map.of(), List.of("a", "1"))).isEqualTo(new SentinelReport(A, 0, false, 0, false));
+	}
+
+	@Test
+	void locksPauseWhileTheOnlyRespondingSentinelNamesAnotherServerWithoutAnEpoch() {
+		start(2);
+		update(0, new SentinelReport(A, 0, false, 0, false));
+		assertThat(update(0, new SentinelReport(B, 0, false, 0, false))).isEqualTo(new Term(A, true));
+		assertThat(update(1, new SentinelReport(A, 0, false, 0, false))).isEqualTo(new Term(A, false));
+		assertThat(update(1, new SentinelReport(B, 0, false, 0, false))).isEqualTo(new Term(B, false));
+	}
+
+	@Test
+	void locksContinueIfThatSentinelShowsThatItsEpochIsNotHigher() {
+		start(2);
+		report(0, A, 0);
+		assertThat(report(0, B, 0)).isEqualTo(new Term(A, false));
 	}
 
 	@Test
@@ -328,7 +344,7 @@ class PrimaryTrackerTests {
 	void halfOfTheSentinelsDoesNotConfirmThePrimary() {
 		start(4);
 		for (int sentinel = 0; sentinel < 4; sentinel++) {
-			this.tracker.update("sentinel-" + sentinel, new SentinelReport(A, 1, false, 0), this.now);
+			this.tracker.update("sentinel-" + sentinel, new SentinelReport(A, 1, false, 0, true), this.now);
 			assertThat(this.tracker.isConfirmed(this.now)).isEqualTo(sentinel >= 2);
 		}
 	}
@@ -381,10 +397,10 @@ class PrimaryTrackerTests {
 
 	@Test
 	void replicasAreTheHighestNumberThatIsReportedForTheCurrentPrimary() {
-		update(0, new SentinelReport(A, 1, false, 3));
-		update(1, new SentinelReport(A, 1, false, 2));
+		update(0, new SentinelReport(A, 1, false, 3, true));
+		update(1, new SentinelReport(A, 1, false, 2, true));
 		assertThat(this.tracker.replicas()).isEqualTo(3);
-		update(2, new SentinelReport(B, 2, false, 1));
+		update(2, new SentinelReport(B, 2, false, 1, true));
 		assertThat(this.tracker.replicas()).isOne();
 	}
 
@@ -418,9 +434,9 @@ class PrimaryTrackerTests {
 
 	@Test
 	void sentinelIsPromotingFromItsElectionUntilItNamesTheReplica() {
-		assertThat(reportOf("wait_start", "a")).isEqualTo(new SentinelReport(A, 3, false, 0));
-		assertThat(reportOf("wait_promotion", "a")).isEqualTo(new SentinelReport(A, 3, true, 0));
-		assertThat(reportOf("wait_promotion", "b")).isEqualTo(new SentinelReport(B, 3, false, 0));
+		assertThat(reportOf("wait_start", "a")).isEqualTo(new SentinelReport(A, 3, false, 0, true));
+		assertThat(reportOf("wait_promotion", "a")).isEqualTo(new SentinelReport(A, 3, true, 0, true));
+		assertThat(reportOf("wait_promotion", "b")).isEqualTo(new SentinelReport(B, 3, false, 0, true));
 	}
 
 	private static SentinelReport reportOf(String state, String locatedHost) {
@@ -456,7 +472,7 @@ class PrimaryTrackerTests {
 					default -> {
 						highest = Math.max(highest, known[sentinel]);
 						Term term = update(sentinel, new SentinelReport(new RedisNode("server", known[sentinel] + 1),
-								known[sentinel], random.nextBoolean(), 0));
+								known[sentinel], random.nextBoolean(), 0, true));
 						assertThat(term.primary()).as("seed %d", seed).isEqualTo(new RedisNode("server", highest + 1));
 					}
 				}

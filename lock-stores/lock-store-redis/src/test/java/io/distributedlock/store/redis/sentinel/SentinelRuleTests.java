@@ -94,7 +94,7 @@ class SentinelRuleTests {
 		private SentinelReport anyReport() {
 			RedisNode server = new RedisNode((this.random.nextInt(5) == 0) ? "alias" : "host",
 					this.random.nextInt(SERVERS));
-			return new SentinelReport(server, Math.max(0, this.random.nextInt(6) - 3), false, 0);
+			return new SentinelReport(server, Math.max(0, this.random.nextInt(6) - 3), false, 0, true);
 		}
 
 		private void changeSomething() {

@@ -18,7 +18,7 @@ public final class SentinelVotes {
 		tracker.connect(3, now);
 		tracker.beginSelection(now);
 		for (int i = 0; i < votes; i++) {
-			tracker.update("sentinel-" + i, new SentinelReport(new RedisNode("a", 1), 1, false, replicas), now);
+			tracker.update("sentinel-" + i, new SentinelReport(new RedisNode("a", 1), 1, false, replicas, true), now);
 		}
 	}
 
