@@ -78,7 +78,8 @@ final class SimultaneousJobs implements AutoCloseable {
 						.add(store.inspect(LockKey.of("idle"), RedlockFixture.TIMEOUT).toCompletableFuture()));
 			}
 			CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)).exceptionally((ex) -> null).join();
-			// The calls do not wait for the last server.
+			// The calls do not wait for the last server, and the store does not report
+			// its replies.
 			Thread.sleep(100);
 		}
 		await().until(() -> this.stores.stream().allMatch((store) -> RedlockFixture.leftBehind(store) == 0));
