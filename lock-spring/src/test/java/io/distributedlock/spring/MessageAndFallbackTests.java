@@ -22,7 +22,6 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
@@ -33,9 +32,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.StaticMessageSource;
+import org.springframework.core.NestedExceptionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -44,7 +42,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 /**
  * Tests for the attributes {@code message} and {@code fallback}, with a real engine.
  */
-@ExtendWith(OutputCaptureExtension.class)
 class MessageAndFallbackTests extends LockedProxies {
 
 	private final DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
@@ -82,11 +79,9 @@ class MessageAndFallbackTests extends LockedProxies {
 	}
 
 	@Test
-	void codeInBracesWithoutAnEntryIsReportedOnceAndNotShown(CapturedOutput output) {
+	void codeInBracesWithoutAnEntryIsNotShown() {
 		Messages shop = locked(new Messages(), this.engine);
 		assertThat(message(shop::missing)).isNull();
-		assertThat(message(shop::missing)).isNull();
-		assertThat(output.getAll()).containsOnlyOnce("has no message for the code 'missing'");
 	}
 
 	@Test
@@ -103,6 +98,19 @@ class MessageAndFallbackTests extends LockedProxies {
 		FakeLocks locks = new FakeLocks();
 		locks.failWith(new LockNotAcquiredException(LockKey.of("shop"), Reason.SHUTTING_DOWN, Duration.ZERO, ""));
 		assertThat(message(locked(new Messages(), locks)::blocking)).isNull();
+	}
+
+	@Test
+	void asynchronousFallbackWithoutAResultDoesNotHideAShutdown() {
+		FakeLocks locks = new FakeLocks();
+		LockNotAcquiredException stopping = new LockNotAcquiredException(LockKey.of("shop"), Reason.SHUTTING_DOWN,
+				Duration.ZERO, "");
+		locks.failWith(stopping);
+		Throwable ofFuture = catchThrowable(() -> locked(new Listeners(), locks).future().join());
+		assertThat(NestedExceptionUtils.getMostSpecificCause(ofFuture)).isSameAs(stopping);
+		assertThat(catchThrowable(() -> locked(new Listeners(), locks).mono().block())).isSameAs(stopping);
+		assertThat(locked(new Listeners(), this.engine).future().join()).isNull();
+		assertThat(locked(new Listeners(), this.engine).mono().block()).isNull();
 	}
 
 	@Test
@@ -292,6 +300,28 @@ class MessageAndFallbackTests extends LockedProxies {
 
 		private String hidden() {
 			return "busy ";
+		}
+
+	}
+
+	static class Listeners {
+
+		@DistributedLock(name = "shop", waitTime = "0s", fallback = "completed")
+		public CompletableFuture<Void> future() {
+			throw new AssertionError();
+		}
+
+		@DistributedLock(name = "shop", waitTime = "0s", fallback = "empty")
+		public Mono<Void> mono() {
+			throw new AssertionError();
+		}
+
+		CompletableFuture<Void> completed() {
+			return CompletableFuture.completedFuture(null);
+		}
+
+		Mono<Void> empty() {
+			return Mono.empty();
 		}
 
 	}

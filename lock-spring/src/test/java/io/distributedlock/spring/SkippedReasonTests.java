@@ -12,10 +12,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.aop.framework.ProxyFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
- * Tests which rejections {@code onFailure = SKIP} hides.
+ * Tests which rejections {@code onFailure = SKIP} and a fallback hide.
  */
 class SkippedReasonTests {
 
@@ -24,18 +25,56 @@ class SkippedReasonTests {
 			"PREDICTED_TIMEOUT, false, false", "INTERRUPTED, true, false", "SHUTTING_DOWN, true, false" })
 	void onlyContentionIsSkipped(Reason reason, boolean shed, boolean skipped) {
 		LockNotAcquiredException rejection = new LockNotAcquiredException(LockKey.of("job"), reason, Duration.ZERO, "");
+		Jobs jobs = rejectedWith(rejection, shed);
+		assertThat(catchThrowable(jobs::oneLock)).isSameAs(skipped ? null : rejection);
+		assertThat(catchThrowable(jobs::twoLocks)).isSameAs(skipped ? null : rejection);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "BUSY, true", "TIMED_OUT, true", "PREDICTED_TIMEOUT, true", "INTERRUPTED, false",
+			"SHUTTING_DOWN, false" })
+	void fallbackWithoutAResultHidesNoInterruptOrShutdownUnlessItTakesTheException(Reason reason, boolean hidden) {
+		LockNotAcquiredException rejection = new LockNotAcquiredException(LockKey.of("job"), reason, Duration.ZERO, "");
+		Jobs jobs = rejectedWith(rejection, false);
+		assertThat(catchThrowable(jobs::withFallback)).isSameAs(hidden ? null : rejection);
+		assertThatNoException().isThrownBy(jobs::withInformedFallback);
+		assertThat(jobs.withResult()).isEqualTo("busy");
+	}
+
+	private static Jobs rejectedWith(LockNotAcquiredException rejection, boolean shed) {
 		FakeLocks locks = new FakeLocks();
 		locks.failWith(rejection);
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS.withShed(shed),
 				(name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Jobs());
 		factory.addAdvisor(new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text));
-		Jobs jobs = (Jobs) factory.getProxy();
-		assertThat(catchThrowable(jobs::oneLock)).isSameAs(skipped ? null : rejection);
-		assertThat(catchThrowable(jobs::twoLocks)).isSameAs(skipped ? null : rejection);
+		return (Jobs) factory.getProxy();
 	}
 
 	static class Jobs {
+
+		@DistributedLock(name = "job", fallback = "ignore")
+		public void withFallback() {
+		}
+
+		@DistributedLock(name = "job", fallback = "report")
+		public void withInformedFallback() {
+		}
+
+		@DistributedLock(name = "job", fallback = "busy")
+		public String withResult() {
+			return "done";
+		}
+
+		void ignore() {
+		}
+
+		void report(LockNotAcquiredException ex) {
+		}
+
+		String busy() {
+			return "busy";
+		}
 
 		@DistributedLock(name = "job", onFailure = OnFailure.SKIP)
 		public void oneLock() {

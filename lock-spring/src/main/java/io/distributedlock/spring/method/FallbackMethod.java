@@ -21,9 +21,11 @@ import org.springframework.util.ReflectionUtils;
  * @param method the method
  * @param takesArguments whether it receives the arguments of the locked method
  * @param takesException whether it receives the exception after them
+ * @param silent whether it neither receives the exception nor returns a result
  * @param bean provides the bean that has the method, or null if the locked bean has it
  */
-record FallbackMethod(Method method, boolean takesArguments, boolean takesException, @Nullable Supplier<Object> bean) {
+record FallbackMethod(Method method, boolean takesArguments, boolean takesException, boolean silent,
+		@Nullable Supplier<Object> bean) {
 
 	FallbackMethod {
 		ReflectionUtils.makeAccessible(method);

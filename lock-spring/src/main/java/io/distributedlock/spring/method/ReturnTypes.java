@@ -77,6 +77,17 @@ public final class ReturnTypes {
 	}
 
 	/**
+	 * Returns whether a method, or its future or publisher, provides a value.
+	 */
+	static boolean hasResult(Method method, Class<?> targetClass) {
+		Class<?> type = of(method, targetClass);
+		if (!isSuspending(method) && goesOn(type)) {
+			type = ResolvableType.forMethodReturnType(method, targetClass).getGeneric().resolve(Void.class);
+		}
+		return type != void.class && type != Void.class && !type.getName().equals("kotlin.Unit");
+	}
+
+	/**
 	 * Finds out when the work of a method is over.
 	 * @throws AnnotationProblem if its work goes on after it has returned and nothing
 	 * tells when it is over: the lock would be given back too early

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReturnedStreams {
 
-	// An infinite stream would otherwise hold the lock until the heap is exhausted.
+	// A huge stream would otherwise hold the lock until the heap is exhausted.
 	private static final int MAX_ELEMENTS = 1_000_000;
 
 	private static final Set<Class<?>> TYPES = Set.of(Stream.class, IntStream.class, LongStream.class,
@@ -59,6 +59,13 @@ public final class ReturnedStreams {
 	}
 
 	private static List<@Nullable Object> elements(Spliterator<?> source, LockOperation operation) {
+		// Such a source may poll a queue, and would lose what the caller does not read.
+		if (source.estimateSize() == Long.MAX_VALUE) {
+			throw new IllegalStateException(operation.location() + " returned a stream whose source has no known"
+					+ " size, so its elements cannot be computed in advance under the lock. None was read. Limit the"
+					+ " stream to the elements that the caller needs, and append .toList().stream() to it. For a"
+					+ " primitive stream, return Arrays.stream(stream.toArray()).");
+		}
 		List<@Nullable Object> elements = new ArrayList<>();
 		source.forEachRemaining((element) -> {
 			if (elements.size() == MAX_ELEMENTS) {

@@ -1,10 +1,13 @@
 package io.distributedlock.boot.autoconfigure.audit;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -61,21 +64,39 @@ class ReturnedStreamTests {
 	@Test
 	void hugeStreamOfKnownSizeFailsTheCallAndIsClosed() {
 		List<String> events = new ArrayList<>();
-		run((streams) -> assertThatIllegalStateException()
-			.isThrownBy(() -> streams
-				.objects(() -> LongStream.range(0, Long.MAX_VALUE).boxed().onClose(() -> events.add("closed"))))
-			.withMessageContaining("Limit the stream"));
+		run((streams) -> assertThatIllegalStateException().isThrownBy(
+				() -> streams.objects(() -> LongStream.range(0, 1L << 40).boxed().onClose(() -> events.add("closed"))))
+			.withMessageContaining("more than 1000000 elements"));
 		assertThat(events).containsExactly("closed");
 	}
 
 	@Test
-	void infiniteStreamFailsTheCall() {
+	void streamThatPollsAQueueFailsTheCallAndLosesNoElement() {
+		Queue<String> queue = new ArrayDeque<>(List.of("a", "b", "c"));
+		Supplier<Stream<String>> polling = () -> Stream.generate(queue::poll).takeWhile(Objects::nonNull);
 		run((streams) -> {
-			assertThatIllegalStateException().isThrownBy(() -> streams.objects(() -> Stream.generate(() -> "a")))
-				.withMessageContaining("Limit the stream");
-			assertThat(streams.objects(() -> Stream.generate(() -> "a").limit(2))).hasSize(2);
+			assertThatIllegalStateException().isThrownBy(() -> streams.objects(polling))
+				.withMessageContaining("append .toList().stream()");
+			assertThat(streams.objects(() -> polling.get().limit(2).toList().stream())).containsExactly("a", "b");
 			assertThat(held()).isZero();
 		});
+		assertThat(queue).containsExactly("c");
+	}
+
+	@Test
+	void remedyForAPrimitiveStreamOfUnknownSizeWorks() {
+		Supplier<IntStream> numbers = () -> IntStream.generate(ReturnedStreamTests::held).limit(2);
+		run((streams) -> {
+			assertThatIllegalStateException().isThrownBy(() -> streams.anything(numbers))
+				.withMessageContaining("Arrays.stream(stream.toArray())");
+			assertThat(streams.anything(() -> Arrays.stream(numbers.get().toArray())).toArray()).containsExactly(1, 1);
+		});
+	}
+
+	@Test
+	void filteredCollectionIsAccepted() {
+		run((streams) -> assertThat(streams.objects(() -> Stream.of("a", "", "b").filter((each) -> !each.isEmpty())))
+			.containsExactly("a", "b"));
 	}
 
 	@Test
