@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -112,7 +113,12 @@ final class LockAnnotations {
 		}
 		List<Placement> all = new ArrayList<>(nearest(specific, called));
 		// The methods of a JDK proxy class have no generic signature.
-		all.addAll(inHierarchy(Proxy.isProxyClass(type) ? called : specific, type));
+		List<Placement> declared = inHierarchy(Proxy.isProxyClass(type) ? called : specific, type);
+		all.addAll(declared);
+		if (declared.size() == 1 && all.stream().allMatch(declared.get(0)::hasSourceOf)) {
+			// Both lookups have found the only annotation. Comparing attributes is slow.
+			return List.of(all.get(0));
+		}
 		if (all.isEmpty() && !called.equals(specific)) {
 			all.addAll(nearest(called, called));
 		}
@@ -221,6 +227,10 @@ final class LockAnnotations {
 
 		boolean isOnMethod() {
 			return this.annotation.getSource() instanceof Method;
+		}
+
+		private boolean hasSourceOf(Placement other) {
+			return Objects.equals(this.annotation.getSource(), other.annotation.getSource());
 		}
 
 		private boolean isReplacedBy(Placement other) {
