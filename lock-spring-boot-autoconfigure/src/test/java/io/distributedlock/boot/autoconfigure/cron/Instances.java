@@ -8,7 +8,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.endpoint.LockAdvisorAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksEndpointAutoConfiguration;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.test.FaultyLockStore;
@@ -87,8 +86,7 @@ final class Instances implements AutoCloseable {
 	@EnableScheduling
 	@ImportAutoConfiguration({ AopAutoConfiguration.class, TaskSchedulingAutoConfiguration.class,
 			DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
-			LocksEndpointAutoConfiguration.class,
-			LockAdvisorAutoConfiguration.class })
+			LocksEndpointAutoConfiguration.class })
 	static class Application {
 
 	}
