@@ -52,12 +52,13 @@ record FailedVote(RedlockNodes nodes, List<Voter> voters, Duration ttl, boolean 
 	}
 
 	/**
-	 * A simultaneous rival has a new record, whose removal takes a round trip. A rival
-	 * with a longer ttl regards the caller's record as old, and so yields after one vote.
+	 * A simultaneous rival has a new record. It keeps that record while it waits for the
+	 * slowest server, and then needs time to remove it. A rival with a longer ttl regards
+	 * the caller's record as old, and so yields after one vote.
 	 */
 	private boolean isRivalVote(Voter voter) {
 		Duration age = this.ttl.minus(voter.offer().freeIn());
-		Duration margin = Duration.ofNanos(this.nodes.nodeTimeout() / 2 + voter.roundTrip);
+		Duration margin = Duration.ofNanos(this.nodes.nodeTimeout() * 5 / 4 + voter.roundTrip);
 		boolean old = age.compareTo(margin) > 0;
 		boolean longer = age.negated().compareTo(margin) > 0;
 		return voter.offer().holder() != null && !old && !(longer && this.repeated);

@@ -48,10 +48,18 @@ class FailedVoteTests {
 	@Test
 	void recordThatARivalIsStillRemovingFromASlowServerIsNoHolder() {
 		FailedVote vote = vote("FYa");
-		vote.voters().get(2).offer = Offer.none("a", TTL.minusMillis(300));
+		vote.voters().get(2).offer = Offer.none("a", TTL.minusMillis(700));
 		assertThat(vote.cause()).isEqualTo(Cause.TAKEN);
 		vote.voters().get(2).roundTrip = Duration.ofMillis(300).toNanos();
 		assertThat(vote.cause()).isEqualTo(Cause.SPLIT);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "620,SPLIT", "630,TAKEN", "-620,SPLIT" })
+	void recordOfARivalThatWaitsForTheNodeTimeoutIsNoHolder(long age, Cause cause) {
+		FailedVote vote = vote("YaF");
+		vote.voters().get(1).offer = Offer.none("a", TTL.minusMillis(age));
+		assertThat(vote.cause()).isEqualTo(cause);
 	}
 
 	private static FailedVote vote(String replies) {
