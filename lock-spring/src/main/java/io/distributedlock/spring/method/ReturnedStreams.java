@@ -60,11 +60,12 @@ public final class ReturnedStreams {
 
 	private static List<@Nullable Object> elements(Spliterator<?> source, LockOperation operation) {
 		// Such a source may poll a queue, and would lose what the caller does not read.
-		if (source.estimateSize() == Long.MAX_VALUE) {
-			throw new IllegalStateException(operation.location() + " returned a stream whose source has no known"
-					+ " size, so its elements cannot be computed in advance under the lock. None was read. Limit the"
-					+ " stream to the elements that the caller needs, and append .toList().stream() to it. For a"
-					+ " primitive stream, return Arrays.stream(stream.toArray()).");
+		if (source.estimateSize() == Long.MAX_VALUE && !source.hasCharacteristics(Spliterator.ORDERED)) {
+			throw new IllegalStateException(operation.location() + " returned a stream whose source has neither a size"
+					+ " nor an order, such as Stream.generate. Its elements cannot be computed in advance under the"
+					+ " lock, so none was read. Read the n elements that the caller needs inside the method:"
+					+ " try (var stream = ...) { return stream.limit(n).toList().stream(); }. For a primitive stream,"
+					+ " return Arrays.stream(stream.limit(n).toArray()).");
 		}
 		List<@Nullable Object> elements = new ArrayList<>();
 		source.forEachRemaining((element) -> {

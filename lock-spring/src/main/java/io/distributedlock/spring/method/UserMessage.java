@@ -7,8 +7,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.HierarchicalMessageSource;
 import org.springframework.context.MessageSource;
 import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.context.support.AbstractMessageSource;
 
 /**
  * The {@code message} of an annotation, which is a message code, a code in braces, or the
@@ -39,18 +41,30 @@ public final class UserMessage {
 
 	/**
 	 * Returns the code in braces if it has no text in the default locale, otherwise null.
+	 * A custom source is not queried, because it may need a request or data that is
+	 * loaded later.
 	 */
 	public @Nullable String missingCode() {
-		return (this.defaultText == null && resolve(Locale.getDefault()) == null) ? this.code : null;
+		boolean missing = this.defaultText == null && isProvidedBySpring(source()) && resolve(Locale.getDefault()) == null;
+		return missing ? this.code : null;
+	}
+
+	private static boolean isProvidedBySpring(@Nullable MessageSource source) {
+		return source == null || (source.getClass().getPackage() == AbstractMessageSource.class.getPackage()
+				&& source instanceof HierarchicalMessageSource child && isProvidedBySpring(child.getParentMessageSource()));
+	}
+
+	private @Nullable MessageSource source() {
+		String name = AbstractApplicationContext.MESSAGE_SOURCE_BEAN_NAME;
+		return (this.beans != null && this.beans.containsBean(name)) ? this.beans.getBean(name, MessageSource.class) : null;
 	}
 
 	/**
 	 * Returns the text in a locale, or null if a code in braces has no text.
 	 */
 	@Nullable String resolve(Locale locale) {
-		String name = AbstractApplicationContext.MESSAGE_SOURCE_BEAN_NAME;
-		String text = (this.beans != null && this.beans.containsBean(name))
-				? this.beans.getBean(name, MessageSource.class).getMessage(this.code, null, null, locale) : null;
+		MessageSource source = source();
+		String text = (source != null) ? source.getMessage(this.code, null, null, locale) : null;
 		if (this.code.equals(text)) {
 			// The source is configured to return the code if it has no text.
 			text = null;

@@ -10,6 +10,8 @@ import org.springframework.context.MessageSource;
 import org.springframework.context.support.StaticMessageSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.verifyNoInteractions;
 
 /**
  * Tests the warning about a message code without a text.
@@ -33,6 +35,14 @@ class MessageCodeTests {
 	void definedCodeAndPlainTextCauseNoWarning() {
 		this.messages.addMessage("busy", Locale.getDefault(), "Try again");
 		this.runner.withPropertyValues(AuditedApplications.STRICT).run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	@Test
+	void customSourceIsNotQueriedAtStartup() {
+		MessageSource custom = mock(MessageSource.class);
+		this.messages.setParentMessageSource(custom);
+		this.runner.withPropertyValues(AuditedApplications.STRICT).run((context) -> assertThat(context).hasNotFailed());
+		verifyNoInteractions(custom);
 	}
 
 	static class Orders {

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
@@ -76,7 +78,7 @@ class ReturnedStreamTests {
 		Supplier<Stream<String>> polling = () -> Stream.generate(queue::poll).takeWhile(Objects::nonNull);
 		run((streams) -> {
 			assertThatIllegalStateException().isThrownBy(() -> streams.objects(polling))
-				.withMessageContaining("append .toList().stream()");
+				.withMessageContaining("return stream.limit(n).toList().stream()");
 			assertThat(streams.objects(() -> polling.get().limit(2).toList().stream())).containsExactly("a", "b");
 			assertThat(held()).isZero();
 		});
@@ -88,15 +90,18 @@ class ReturnedStreamTests {
 		Supplier<IntStream> numbers = () -> IntStream.generate(ReturnedStreamTests::held).limit(2);
 		run((streams) -> {
 			assertThatIllegalStateException().isThrownBy(() -> streams.anything(numbers))
-				.withMessageContaining("Arrays.stream(stream.toArray())");
+				.withMessageContaining("Arrays.stream(stream.limit(n).toArray())");
 			assertThat(streams.anything(() -> Arrays.stream(numbers.get().toArray())).toArray()).containsExactly(1, 1);
 		});
 	}
 
 	@Test
-	void filteredCollectionIsAccepted() {
-		run((streams) -> assertThat(streams.objects(() -> Stream.of("a", "", "b").filter((each) -> !each.isEmpty())))
-			.containsExactly("a", "b"));
+	void filteredCollectionsAndOrderedSourcesAreAccepted() {
+		run((streams) -> {
+			assertThat(streams.objects(() -> Set.of("a", "").stream().filter((each) -> !each.isEmpty()))).containsExactly("a");
+			assertThat(streams.objects(() -> new ConcurrentLinkedQueue<>(List.of("a")).stream())).containsExactly("a");
+			assertThat(streams.objects(() -> Stream.iterate(1, (each) -> each + 1).limit(2))).containsExactly(1, 2);
+		});
 	}
 
 	@Test
