@@ -47,11 +47,13 @@ class DeadlineRaceTests extends EngineFixture {
 	void holderAndRenewalAgreeOnWhetherALeaseHasExpired() {
 		AtomicReference<Grant> pending = new AtomicReference<>();
 		Future<?> renewals = this.threads.submit(() -> renewEach(pending));
-		// Without a second processor, a renewal rarely precedes the check.
-		long end = System.nanoTime() + Duration.ofSeconds(1).toNanos();
+		long start = System.nanoTime();
 		int renewedFirst = 0;
+		int expiredFirst = 0;
 		int delay = 0;
-		while (renewedFirst < 5000 && System.nanoTime() - end < 0) {
+		// The search takes longer only until both orders have occurred.
+		while (renewedFirst < 5000 && System.nanoTime()
+				- start < Duration.ofSeconds((renewedFirst > 0 && expiredFirst > 0) ? 1 : 30).toNanos()) {
 			Grant grant = new Grant(null, this.attempt, TTL, TTL, 1, 1, 0);
 			pending.set(grant);
 			for (int i = 0; i < delay; i++) {
@@ -65,7 +67,10 @@ class DeadlineRaceTests extends EngineFixture {
 			// Moves the next check towards the moment of the renewal.
 			delay = Math.max(0, delay + (held ? -1 : 1));
 			renewedFirst += held ? 1 : 0;
+			expiredFirst += held ? 0 : 1;
 		}
+		assertThat(renewedFirst).as("rounds in which the renewal came first").isPositive();
+		assertThat(expiredFirst).as("rounds in which the check came first").isPositive();
 		assertThat(renewals).isNotDone();
 	}
 
