@@ -46,7 +46,7 @@ class TransactionEndTests extends LockedProxies {
 	void lossDuringTheCommitIsLoggedAsAnError() {
 		this.transactions.addListener(this.guard);
 		this.transactions.duringCommit = () -> takeAway("stock");
-		try (CapturedLog log = new CapturedLog("io.distributedlock.spring.SpringTransaction")) {
+		try (CapturedLog log = new CapturedLog("io.distributedlock.spring.transaction.TransactionalCallScope")) {
 			new TransactionTemplate(this.transactions).executeWithoutResult((status) -> this.shop.buy());
 			assertThat(this.transactions.ends).containsExactly("commit");
 			assertThat(log.containing("was lost between the last check and the commit")).singleElement()

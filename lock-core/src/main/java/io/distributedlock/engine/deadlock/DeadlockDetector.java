@@ -106,7 +106,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DeadlockDetector {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.engine.DeadlockDetector");
+	private static final Logger logger = LoggerFactory.getLogger(DeadlockDetector.class);
 
 	public static final int RATE = 1000;
 

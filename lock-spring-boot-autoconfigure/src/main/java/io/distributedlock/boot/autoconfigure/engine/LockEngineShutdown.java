@@ -41,8 +41,7 @@ import org.springframework.core.Ordered;
 public final class LockEngineShutdown
 		implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, BeanNameAware, DisposableBean {
 
-	private static final Logger logger = LoggerFactory
-		.getLogger("io.distributedlock.boot.autoconfigure.LockEngineLifecycle");
+	private static final Logger logger = LoggerFactory.getLogger(LockEngineShutdown.class);
 
 	/** Time for the last releases if earlier work has used up the timeout. */
 	private static final Duration LAST_RELEASES = Duration.ofSeconds(1);

@@ -40,8 +40,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  */
 final class LockEnvironmentCheck {
 
-	private static final Logger logger = LoggerFactory
-		.getLogger("io.distributedlock.boot.autoconfigure.LockEnvironmentCheck");
+	private static final Logger logger = LoggerFactory.getLogger(LockEnvironmentCheck.class);
 
 	private static final Pattern PREFIX = Pattern.compile("DISTRIBUTED_?LOCK_", Pattern.CASE_INSENSITIVE);
 

@@ -45,8 +45,7 @@ import org.springframework.util.ObjectUtils;
  */
 public final class LockPropertiesCheck implements BeanFactoryPostProcessor, EnvironmentAware {
 
-	private static final Logger logger = LoggerFactory
-		.getLogger("io.distributedlock.boot.autoconfigure.LockPropertiesCheck");
+	private static final Logger logger = LoggerFactory.getLogger(LockPropertiesCheck.class);
 
 	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("distributed-lock");
 

@@ -20,8 +20,6 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
-import io.distributedlock.store.etcd.records.KeyLayout;
-import io.distributedlock.store.etcd.records.LockRecord;
 import io.distributedlock.store.etcd.server.EtcdServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -85,27 +83,6 @@ class SharesInEtcdTests {
 			try (StoreFixture writer = StoreFixture.of(etcd)) {
 				assertThat(writer.acquire(key, AttemptId.random())).isInstanceOf(Refused.class);
 			}
-		}
-	}
-
-	@Test
-	void aReservationByAFormerVersionIsAShareForWhoAskedForOne() {
-		LockKey key = LockKey.of("former", 1);
-		try (StoreFixture holder = StoreFixture.of(etcd); StoreFixture waiting = StoreFixture.of(etcd)) {
-			AttemptId writer = holder.hold(key, Duration.ofSeconds(30));
-			AttemptId reader = AttemptId.random();
-			assertThat(share(waiting, key, reader, true)).isInstanceOf(Refused.class);
-			String place = "/distributed-lock/q/" + key.id() + "/" + waiting.store.instanceId() + "/readers";
-			assertThat(etcd.etcdctl("get", place, "--print-value-only")).contains(" READERS ");
-			// What a former version writes when it passes the lock on.
-			String reserved = KeyLayout.text(new LockRecord(LockRecord.State.RESERVED, reader,
-					waiting.store.instanceId(), Duration.ofSeconds(1), false, 0, 0, 0, 0)
-				.encode());
-			etcd.etcdctl("put", "/distributed-lock/l/" + key.id(), reserved);
-			etcd.etcdctl("del", place);
-			assertThat(share(waiting, key, reader, true)).isInstanceOf(Granted.class);
-			assertThat(share(holder, key, AttemptId.random(), false)).isInstanceOf(Granted.class);
-			assertThat(holder.acquire(key, writer)).isInstanceOf(Refused.class);
 		}
 	}
 

@@ -49,12 +49,7 @@ public final class ShareScripts {
 			return new Refusal(draft.refusal(false));
 		}
 		boolean granted = existing != null;
-		if (draft.isReservedFor(attempt)) {
-			// By a JVM from before there were shares.
-			draft.free();
-			granted = true;
-		}
-		else if (!granted && queues) {
+		if (!granted && queues) {
 			draft.enqueue(attempt, (share instanceof Share.Permits) ? QueueEntry.Kind.PERMIT : QueueEntry.Kind.READERS,
 					share);
 			draft.serve((place) -> place.attempt().equals(attempt));

@@ -98,8 +98,7 @@ public enum JdbcErrors {
 
 	/** A failure after the period is a timeout of the pool or driver, and is final. */
 	public static final StartupRetry STARTUP_RETRY = new StartupRetry(3, Duration.ofMillis(200), Duration.ofSeconds(10),
-			false, JdbcErrors::mayBeConnectionFailure,
-			LoggerFactory.getLogger("io.distributedlock.store.jdbc.database.StartupRetry")::debug);
+			false, JdbcErrors::mayBeConnectionFailure, LoggerFactory.getLogger(JdbcErrors.class)::debug);
 
 	/** The first one applies if the state and the code of an error disagree. */
 	private static final List<JdbcErrors> PRECEDENCE = List.of(BUSY, CONFLICT, NO_TABLE, READ_ONLY, BINARY_LOG,

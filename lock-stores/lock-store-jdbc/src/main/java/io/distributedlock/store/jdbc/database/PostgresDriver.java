@@ -28,7 +28,7 @@ public final class PostgresDriver {
 			+ " set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),"
 			+ " set_config('plan_cache_mode', 'force_generic_plan', true)";
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.jdbc.PostgresDriver");
+	private static final Logger logger = LoggerFactory.getLogger(PostgresDriver.class);
 
 	private static final String TRIAL = "SELECT set_config('distributed_lock.joined', (?::BIGINT)::TEXT, true), "
 			+ PLANNER_SETTINGS + "; SELECT current_setting('distributed_lock.joined', true)";

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Messages implements AutoCloseable {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.jdbc.Messages");
+	private static final Logger logger = LoggerFactory.getLogger(Messages.class);
 
 	private static final int SHORTEST_MILLIS = 10;
 

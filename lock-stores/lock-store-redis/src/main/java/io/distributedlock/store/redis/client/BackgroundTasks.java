@@ -16,12 +16,16 @@ import java.util.function.Supplier;
 import io.distributedlock.call.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Resolves the host name and closes former transports, because neither may delay the
  * worker of the {@link TransportSupervisor}. Only that worker calls this class.
  */
 final class BackgroundTasks {
+
+	private static final Logger logger = LoggerFactory.getLogger(BackgroundTasks.class);
 
 	/** A holder must reach a new primary before its pause ends. */
 	private static final long LOOKUP_NANOS = Duration.ofMillis(500).toNanos();
@@ -108,8 +112,7 @@ final class BackgroundTasks {
 			});
 		}
 		catch (RuntimeException ex) {
-			TransportSupervisor.failoverLogger.debug("Could not resolve the host name of Redis at {}",
-					transport.address(), ex);
+			logger.debug("Could not resolve the host name of Redis at {}", transport.address(), ex);
 		}
 	}
 

@@ -27,7 +27,7 @@ import org.springframework.data.redis.connection.ReturnType;
  */
 public final class BlockingTransport implements RedisTransport {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.BlockingTransport");
+	private static final Logger logger = LoggerFactory.getLogger(BlockingTransport.class);
 
 	private final BlockingClient client;
 

@@ -14,7 +14,7 @@ import io.distributedlock.store.redis.protocol.RedisErrors;
  */
 public final class ForeignClient implements BlockingClient {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.ForeignClient");
+	private static final Logger logger = LoggerFactory.getLogger(ForeignClient.class);
 
 	private static final int PARALLELISM = 4;
 

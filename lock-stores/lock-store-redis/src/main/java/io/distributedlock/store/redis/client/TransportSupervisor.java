@@ -42,11 +42,7 @@ import org.springframework.data.redis.connection.RedisNode;
  */
 public final class TransportSupervisor extends RoutingTransport {
 
-	private static final Logger resumeLogger = LoggerFactory
-		.getLogger("io.distributedlock.store.redis.client.SuspendableTransport");
-
-	static final Logger failoverLogger = LoggerFactory
-		.getLogger("io.distributedlock.store.redis.client.FailoverTransport");
+	private static final Logger logger = LoggerFactory.getLogger(TransportSupervisor.class);
 
 	/** Long enough for a command that follows directly on a reply. */
 	private static final Duration IDLE_CHECK = Duration.ofMillis(50);
@@ -202,7 +198,7 @@ public final class TransportSupervisor extends RoutingTransport {
 			}
 		}
 		catch (RuntimeException ex) {
-			resumeLogger.atLevel(failureLevel)
+			logger.atLevel(failureLevel)
 				.log("Could not reconnect to Redis at {} when the application started again. Locks are"
 						+ " unavailable there until a later attempt succeeds. {}", address(), ex.getMessage());
 		}
@@ -285,7 +281,7 @@ public final class TransportSupervisor extends RoutingTransport {
 			replace(from, term, Duration.ZERO);
 		}
 		catch (RuntimeException ex) {
-			failoverLogger.debug("Could not connect to the new Redis primary {}", term.primary(), ex);
+			logger.debug("Could not connect to the new Redis primary {}", term.primary(), ex);
 			this.unreachable = term;
 			schedule(() -> {
 				this.unreachable = null;
@@ -304,10 +300,10 @@ public final class TransportSupervisor extends RoutingTransport {
 		if (from != null && from.transport() == outdated && from.isUsable()) {
 			try {
 				replace(from, from.term(), this.timeout);
-				failoverLogger.info("Replaced the connections to Redis at {}, because {}", outdated.address(), reason);
+				logger.info("Replaced the connections to Redis at {}, because {}", outdated.address(), reason);
 			}
 			catch (RuntimeException ex) {
-				failoverLogger.atLevel(this.warned ? Level.DEBUG : Level.WARN)
+				logger.atLevel(this.warned ? Level.DEBUG : Level.WARN)
 					.log("Could not replace the connections to Redis at {}, although {}. Locks continue to use the"
 							+ " existing connections. If they lead to a former primary, stop that server. {}",
 							outdated.address(), reason, ex.getMessage());
@@ -384,7 +380,7 @@ public final class TransportSupervisor extends RoutingTransport {
 			Futures.join(CompletableFuture.runAsync(task, this.worker));
 		}
 		catch (RejectedExecutionException ex) {
-			resumeLogger.debug("The lock store is already closed", ex);
+			logger.debug("The lock store is already closed", ex);
 		}
 		finally {
 			this.waitingCallers.decrementAndGet();

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RedlockConnections {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.RedlockConnections");
+	private static final Logger logger = LoggerFactory.getLogger(RedlockConnections.class);
 
 	private static final Duration RETRY = Duration.ofSeconds(1);
 

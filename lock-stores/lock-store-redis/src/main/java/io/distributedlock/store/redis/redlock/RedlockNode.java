@@ -62,7 +62,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  */
 final class RedlockNode implements AutoCloseable {
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.RedlockNode");
+	private static final Logger logger = LoggerFactory.getLogger(RedlockNode.class);
 
 	/** So that a server that comes and goes does not fill the log. */
 	private static final long TELLING_PAUSE = 10_000_000_000L;

@@ -29,7 +29,7 @@ final class RedlockSweeper {
 
 	static final int MOST = 10_000;
 
-	private static final Logger logger = LoggerFactory.getLogger("io.distributedlock.store.redis.RedlockSweeper");
+	private static final Logger logger = LoggerFactory.getLogger(RedlockSweeper.class);
 
 	private static final long FIRST_PAUSE = 50;
 

@@ -41,7 +41,7 @@ class DispatcherCloseTests {
 				});
 		Heartbeat heartbeat = new Heartbeat(transport, Duration.ofSeconds(1));
 		new DirectFieldAccessor(heartbeat).setPropertyValue("next", System.nanoTime());
-		Logger logger = (Logger) LoggerFactory.getLogger("io.distributedlock.store.redis.Dispatcher");
+		Logger logger = (Logger) LoggerFactory.getLogger(Dispatcher.class);
 		ListAppender<ILoggingEvent> log = new ListAppender<>();
 		log.start();
 		logger.addAppender(log);

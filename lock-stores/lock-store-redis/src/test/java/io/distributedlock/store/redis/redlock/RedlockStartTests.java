@@ -167,7 +167,7 @@ class RedlockStartTests {
 		RedlockFixture redlock = servers(5);
 		redlock.servers().subList(0, 2).forEach(RedisServerProcess::kill);
 		ListAppender<ILoggingEvent> log = new ListAppender<>();
-		Logger logger = (Logger) LoggerFactory.getLogger("io.distributedlock.store.redis.RedlockConnections");
+		Logger logger = (Logger) LoggerFactory.getLogger(RedlockConnections.class);
 		log.start();
 		logger.addAppender(log);
 		try {
