@@ -24,12 +24,12 @@ part_handoff() {
 }
 
 part_spring() {
-  local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction TransactionManagerAdvice
+  local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
     'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
     ReactiveWork.requireHeld 'DistributedLockAdvisor.(getOrder|transactionRule)'
     'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'
-    'SpringTransactionRule.(enter|check|rejectRepetition|rejectIfConfigured)')
-  local tests=({CommitOrder,CallbackCommit,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
+    'SpringTransactionRule.(enter|acquiring|check|checkReactive|rejectSnapshot|rejectRepetition|rejectIfConfigured)')
+  local tests=({CommitOrder,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
   timeout=8000 mutate_java lock-spring lock-spring
 }
 

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * A lost lease has to be closed like any other. As long as it is not, its owner does not
  * get the lock again (see {@link LockTemplate}).
  * <p>
+ * If the auto-configured template has returned a lease from a blocking method, and the
+ * lease is closed or released inside a read-write transaction, the lock remains held
+ * until that transaction completes. This does not apply to the permit of a semaphore.
+ * <p>
  * Here {@code sell} is a transaction that {@linkplain #fencingToken() shows the token}
  * before it reads:
  *

@@ -32,8 +32,10 @@ public final class LockRequest {
 
 	private final boolean duplicateCheck;
 
+	private final boolean managed;
+
 	private LockRequest(LockKey key, LockSettings settings, LockMode mode, @Nullable LockOwner owner, boolean declared,
-			boolean work, boolean global, boolean duplicateCheck) {
+			boolean work, boolean global, boolean duplicateCheck, boolean managed) {
 		this.key = Objects.requireNonNull(key, "key");
 		this.settings = Objects.requireNonNull(settings, "settings");
 		this.mode = Objects.requireNonNull(mode, "mode");
@@ -42,6 +44,7 @@ public final class LockRequest {
 		this.work = work;
 		this.global = global;
 		this.duplicateCheck = duplicateCheck;
+		this.managed = managed;
 	}
 
 	/**
@@ -53,7 +56,7 @@ public final class LockRequest {
 	 */
 	public static LockRequest of(String name, @Nullable Object... keyParts) {
 		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false, false,
-				false);
+				false, false);
 	}
 
 	/**
@@ -64,7 +67,7 @@ public final class LockRequest {
 	 * @return the request
 	 */
 	public static LockRequest of(LockKey key, LockSettings settings) {
-		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false, false);
+		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false, false, false);
 	}
 
 	/**
@@ -186,7 +189,7 @@ public final class LockRequest {
 	 */
 	public LockRequest withMode(LockMode mode) {
 		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work, this.global,
-				this.duplicateCheck);
+				this.duplicateCheck, this.managed);
 	}
 
 	/**
@@ -206,7 +209,7 @@ public final class LockRequest {
 	 */
 	public LockRequest withOwner(@Nullable LockOwner owner) {
 		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work, this.global,
-				this.duplicateCheck);
+				this.duplicateCheck, this.managed);
 	}
 
 	/**
@@ -218,7 +221,7 @@ public final class LockRequest {
 	 */
 	public LockRequest asDeclared() {
 		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work, this.global,
-				this.duplicateCheck);
+				this.duplicateCheck, this.managed);
 	}
 
 	/**
@@ -230,7 +233,17 @@ public final class LockRequest {
 	 */
 	public LockRequest asWork() {
 		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true, this.global,
-				this.duplicateCheck);
+				this.duplicateCheck, this.managed);
+	}
+
+	/**
+	 * Returns a request whose lease is released as soon as it is closed, even inside a
+	 * transaction. For the library and its adapters, not for applications.
+	 * @return the new request
+	 */
+	public LockRequest asManaged() {
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, this.work, this.global,
+				this.duplicateCheck, true);
 	}
 
 	/**
@@ -240,7 +253,7 @@ public final class LockRequest {
 	 */
 	public LockRequest asGlobal() {
 		return new LockRequest(this.key.withoutTenant(), this.settings, this.mode, this.owner, this.declared, this.work,
-				true, this.duplicateCheck);
+				true, this.duplicateCheck, this.managed);
 	}
 
 	/**
@@ -251,7 +264,7 @@ public final class LockRequest {
 	 */
 	public LockRequest asDuplicateCheck() {
 		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, this.work, this.global,
-				true);
+				true, this.managed);
 	}
 
 	/**
@@ -264,17 +277,17 @@ public final class LockRequest {
 	 */
 	public LockRequest forTenant(String tenant) {
 		return new LockRequest(this.key.forTenant(tenant), this.settings, this.mode, this.owner, this.declared,
-				this.work, false, this.duplicateCheck);
+				this.work, false, this.duplicateCheck, this.managed);
 	}
 
 	LockRequest withKey(LockKey changed) {
 		return (changed == this.key) ? this : new LockRequest(changed, this.settings, this.mode, this.owner,
-				this.declared, this.work, this.global, this.duplicateCheck);
+				this.declared, this.work, this.global, this.duplicateCheck, this.managed);
 	}
 
 	private LockRequest with(LockSettings changed) {
 		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work, this.global,
-				this.duplicateCheck);
+				this.duplicateCheck, this.managed);
 	}
 
 	/**
@@ -323,6 +336,14 @@ public final class LockRequest {
 	 */
 	public boolean isWork() {
 		return this.work;
+	}
+
+	/**
+	 * Returns whether the library or an adapter decides when the lock is released.
+	 * @return true after {@link #asManaged()} or {@link #asDeclared()}
+	 */
+	public boolean isManaged() {
+		return this.managed || this.declared;
 	}
 
 	/**

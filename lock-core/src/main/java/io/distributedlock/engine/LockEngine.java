@@ -42,6 +42,8 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
 import io.distributedlock.TenantKeys;
 import io.distributedlock.call.BatchLimit;
+import io.distributedlock.call.BlockingWait;
+import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.acquire.AsyncAcquire;
 import io.distributedlock.engine.acquire.AsyncMultiAcquire;
@@ -83,6 +85,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	private final Runnable beforeAcquire;
 
+	private final @Nullable BlockingWait wait;
+
 	private final @Nullable Consumer<? super Lease> preparation;
 
 	private final Predicate<String> preparedNames;
@@ -99,6 +103,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		this.callers = this.parts.callers();
 		this.lifecycle = new EngineLifecycle(this.parts);
 		this.beforeAcquire = builder.beforeAcquire;
+		this.wait = builder.wait;
 		this.preparation = builder.preparation;
 		this.preparedNames = builder.preparedNames;
 		this.executions = builder.executions;
@@ -229,8 +234,11 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
 		InterleavingThreads.check(request, this);
+		Deferral deferral = request.isManaged() ? null : enter(List.of(request));
 		this.beforeAcquire.run();
-		Lease lease = new BlockingAcquire(this.callers, gates, request, profile, null).run();
+		Lease lease = (this.wait != null)
+				? this.wait.run(request.key().name(), () -> await(gates, request, profile), List::of)
+				: await(gates, request, profile);
 		if (this.preparation != null && needsPreparation(lease)) {
 			try {
 				this.preparation.accept(lease);
@@ -241,7 +249,27 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 				throw ex;
 			}
 		}
+		defer(deferral, lease);
 		return lease;
+	}
+
+	private Lease await(StoreGates gates, LockRequest request, Profile profile) {
+		return new BlockingAcquire(this.callers, gates, request, profile, null).run();
+	}
+
+	private MultiLease await(List<Target> targets) {
+		return new MultiAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()), targets).run();
+	}
+
+	private @Nullable Deferral enter(List<LockRequest> requests) {
+		return (this.executions == null || requests.stream().allMatch(LockRequest::isManaged)) ? null
+				: this.executions.acquiring(this, requests);
+	}
+
+	private static void defer(@Nullable Deferral deferral, Lease lease) {
+		if (deferral != null) {
+			((LeaseHandle) lease).setDeferral(deferral);
+		}
 	}
 
 	/** Lets the thread do what it has to between a grant and its work. */
@@ -306,7 +334,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	public <T, E extends Exception> T execute(LockRequest given, LockCallback<T, E> work) throws E {
 		LockRequest request = scope(given);
 		if (this.executions != null) {
-			return this.executions.execute(this, request.asWork(), keeps(request), work);
+			return this.executions.execute(this, request.asWork().asManaged(), keeps(request), work);
 		}
 		try (Lease lease = acquire(request.asWork())) {
 			T result = work.call(lease);
@@ -335,12 +363,15 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	public MultiLease acquireAll(Collection<LockRequest> requests) {
 		List<Target> targets = this.targets.sorted(scope(requests));
 		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
+		Deferral deferral = enter(targets.stream().map(Target::request).toList());
 		this.beforeAcquire.run();
-		LeaseGroup leases = new MultiAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()), targets)
-			.run();
+		MultiLease leases = (this.wait != null && !targets.isEmpty())
+				? this.wait.run(targets.get(0).request().key().name(), () -> await(targets), MultiLease::leases)
+				: await(targets);
 		if (this.preparation != null) {
 			prepare(this.preparation, leases.leases());
 		}
+		leases.leases().forEach((lease) -> defer(deferral, lease));
 		return leases;
 	}
 
@@ -356,7 +387,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
-		List<LockRequest> asked = scope(requests).stream().map(LockRequest::asWork).toList();
+		List<LockRequest> asked = scope(requests).stream().map((request) -> request.asWork().asManaged()).toList();
 		if (this.executions != null && !asked.isEmpty()) {
 			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
 		}
@@ -382,6 +413,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 			return List.of();
 		}
 		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
+		Deferral deferral = enter(targets.stream().map(Target::request).toList());
 		this.beforeAcquire.run();
 		List<LockOutcome> outcomes = new EachAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()),
 				targets)
@@ -389,6 +421,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		if (this.preparation != null) {
 			prepare(this.preparation, outcomes.stream().flatMap((outcome) -> outcome.lease().stream()).toList());
 		}
+		outcomes.forEach((outcome) -> outcome.lease().ifPresent((lease) -> defer(deferral, lease)));
 		return outcomes;
 	}
 
@@ -563,6 +596,14 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		<T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
 				MultiLockCallback<T, E> work) throws E;
 
+		/**
+		 * Checks a blocking acquisition of leases that the application closes itself.
+		 * @param locks the engine
+		 * @param requests the locks, at least one
+		 * @return the rule for their release, or null to release them immediately
+		 */
+		@Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests);
+
 	}
 
 	/**
@@ -610,6 +651,8 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		private Predicate<String> preparedNames = (name) -> true;
 
 		private @Nullable Executions executions;
+
+		private @Nullable BlockingWait wait;
 
 		private @Nullable LockTenantResolver tenantResolver;
 
@@ -716,6 +759,16 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		 */
 		public Builder beforeAcquire(Runnable preparation) {
 			this.beforeAcquire = preparation;
+			return this;
+		}
+
+		/**
+		 * Sets the code that surrounds the wait of a blocking caller.
+		 * @param wait called on the caller's thread
+		 * @return this builder
+		 */
+		public Builder aroundWait(BlockingWait wait) {
+			this.wait = wait;
 			return this;
 		}
 

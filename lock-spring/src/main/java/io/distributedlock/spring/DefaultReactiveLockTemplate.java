@@ -17,6 +17,7 @@ import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.reactive.ReactiveSection;
 import io.distributedlock.spring.reactive.SubscriberTenant;
 import io.distributedlock.spring.transaction.TransactionRule;
+import io.distributedlock.spring.transaction.TransactionRule.ReactiveCall;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -137,11 +138,9 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 				requests.get(0).key().name());
 	}
 
-	// The subscriber of acquire decides itself when to release.
 	private void checkTransaction(List<LockRequest> requests, ContextView context) {
-		if (requests.get(0).isWork()) {
-			ReactiveSection.checkTransaction(this.transactions, "ReactiveLockTemplate", requests, context);
-		}
+		ReactiveSection.checkTransaction(this.transactions,
+				new ReactiveCall("ReactiveLockTemplate", null, null, requests), context);
 	}
 
 	private static void keep(HeldLocks held, List<LockRequest> kept, boolean failed) {

@@ -35,7 +35,8 @@ final class RecordingDataSource extends AbstractDataSource {
 			case "commit", "rollback" -> end(method);
 			case "getTransactionIsolation" -> this.isolation;
 			case "getTransactionState" -> TransactionState.OPEN;
-			case "isWrapperFor" -> true;
+			case "isWrapperFor", "isValid" -> true;
+			case "getNetworkTimeout" -> 0;
 			case "unwrap" -> getConnection();
 			case "getAutoCommit", "isClosed", "isReadOnly" -> false;
 			case "getMetaData" -> stub(DatabaseMetaData.class, (supportsSavepoints) -> true);

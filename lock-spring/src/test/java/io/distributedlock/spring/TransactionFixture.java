@@ -6,11 +6,18 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.distributedlock.Lease;
+import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
+import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockTemplate;
+import io.distributedlock.MultiLockCallback;
+import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.transaction.BlockingCall;
+import io.distributedlock.spring.transaction.TransactionRule;
 import io.distributedlock.test.InMemoryLockServer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -50,6 +57,7 @@ abstract class TransactionFixture {
 
 	final LockEngine engine = LockEngine.builder()
 		.store(InMemoryLockServer.create().connect("shop"))
+		.executions(new Leases())
 		.listener(new LockListener() {
 
 			@Override
@@ -144,13 +152,45 @@ abstract class TransactionFixture {
 	}
 
 	Shop shop(OnActiveTransaction mode) {
-		List<Advisor> advisors = new ArrayList<>(
-				List.of(new DefaultPointcutAdvisor(new TransactionInterceptor((TransactionManager) this.manager,
-						new AnnotationTransactionAttributeSource())), advisor(mode)));
+		return shop(mode, this.manager);
+	}
+
+	Shop shop(OnActiveTransaction mode, TransactionManager transactions) {
+		List<Advisor> advisors = new ArrayList<>(List.of(
+				new DefaultPointcutAdvisor(
+						new TransactionInterceptor(transactions, new AnnotationTransactionAttributeSource())),
+				advisor(mode)));
 		OrderComparator.sort(advisors);
 		ProxyFactory factory = new ProxyFactory(new Shop());
 		factory.addAdvisors(advisors);
 		return (Shop) factory.getProxy();
+	}
+
+	/** Applies the transaction rule to leases, as the auto-configuration does. */
+	private static final class Leases implements LockEngine.Executions {
+
+		private final TransactionRule rule = TransactionRule.create(false, true, null);
+
+		@Override
+		public <T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
+				LockCallback<T, E> work) throws E {
+			try (Lease lease = locks.acquire(request)) {
+				return work.call(lease);
+			}
+		}
+
+		@Override
+		public <T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests,
+				List<LockRequest> kept, MultiLockCallback<T, E> work) {
+			throw new UnsupportedOperationException();
+		}
+
+		@Override
+		public Deferral acquiring(LockTemplate locks, List<LockRequest> requests) {
+			return this.rule.acquiring(new BlockingCall("LockTemplate", null, null, locks, requests, List.of(),
+					(name) -> LockSettings.NONE));
+		}
+
 	}
 
 	static class Shop {

@@ -1,12 +1,14 @@
 package io.distributedlock.boot.autoconfigure;
 
 import io.distributedlock.boot.autoconfigure.transaction.InheritedTransactionManagers;
+import io.distributedlock.boot.autoconfigure.transaction.RoutedViewCheck;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionGuardPostProcessor;
 import io.distributedlock.spring.LockTransactionGuard;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.HierarchicalBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -14,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
 
 /**
@@ -34,6 +37,13 @@ public final class DistributedLockTransactionAutoConfiguration {
 	static TransactionGuardPostProcessor transactionGuardPostProcessor(ObjectProvider<LockTransactionGuard> guard,
 			ConfigurableListableBeanFactory beans) {
 		return new TransactionGuardPostProcessor(guard, beans);
+	}
+
+	@Bean
+	@ConditionalOnClass(name = { "org.springframework.orm.jpa.EntityManagerFactoryInfo",
+			"org.springframework.jdbc.datasource.DelegatingDataSource" })
+	static BeanPostProcessor lockRoutedViewCheck(ConfigurableListableBeanFactory beans, Environment environment) {
+		return new RoutedViewCheck(beans, environment);
 	}
 
 	@Bean

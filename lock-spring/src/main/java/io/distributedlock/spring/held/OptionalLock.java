@@ -26,7 +26,7 @@ public final class OptionalLock implements AutoCloseable {
 		OptionalLock lock = new OptionalLock();
 		INNERMOST.set(lock);
 		try {
-			lock.lease = locks.acquire(request);
+			lock.lease = locks.acquire(request.asManaged());
 			return lock;
 		}
 		catch (Throwable ex) {

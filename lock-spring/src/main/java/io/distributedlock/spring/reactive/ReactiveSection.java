@@ -20,6 +20,7 @@ import io.distributedlock.spring.held.CallerScope;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.Losses;
 import io.distributedlock.spring.transaction.TransactionRule;
+import io.distributedlock.spring.transaction.TransactionRule.ReactiveCall;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.CorePublisher;
@@ -110,16 +111,16 @@ public final class ReactiveSection {
 	 * Applies the transaction rule to a subscription inside a reactive transaction,
 	 * unless an enclosing call holds the locks.
 	 */
-	public static void checkTransaction(TransactionRule rule, String location, List<LockRequest> requests,
-			ContextView context) {
+	public static void checkTransaction(TransactionRule rule, ReactiveCall call, ContextView context) {
 		if (OwnTransactions.nameOfTransaction(context) == null) {
 			return;
 		}
 		LockOwner enclosing = context.getOrDefault(OWNER, null);
-		if (enclosing == null || !requests.stream()
+		if (enclosing == null || !call.requests()
+			.stream()
 			.allMatch((request) -> !enclosing.leases(request.key()).isEmpty()
 					|| !enclosing.enclosingLeases(request.key()).isEmpty())) {
-			rule.checkReactive(location, requests.get(0).key().name());
+			rule.checkReactive(call, ReactiveTransactionGuard.writes(context));
 		}
 	}
 

@@ -61,6 +61,14 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 	}
 
 	/**
+	 * Returns whether a context has a read-write transaction that is not suspended.
+	 */
+	static boolean writes(ContextView context) {
+		TransactionContext transaction = context.get(TransactionContext.class);
+		return transaction.isActualTransactionActive() && !transaction.isCurrentTransactionReadOnly();
+	}
+
+	/**
 	 * Joins the running transaction of a context.
 	 */
 	static ReactiveTransactionGuard join(ReactiveWork work, ContextView context) {

@@ -74,7 +74,7 @@ public final class RegistryLocks {
 	}
 
 	LockRequest request(Object lockKey) {
-		return this.requests.apply(lockKey);
+		return this.requests.apply(lockKey).asManaged();
 	}
 
 	/**

@@ -136,6 +136,7 @@ public final class DistributedLockProvider implements ExtensibleLockProvider, Be
 		// min-hold.
 		return LockRequest.of(this.name, configuration.getName())
 			.asGlobal()
+			.asManaged()
 			.withOwner(owner)
 			.withWaitTime(Duration.ZERO)
 			.withRenew(false)

@@ -2,6 +2,7 @@ package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -39,21 +40,51 @@ final class DeclaredTransactions {
 		}
 	}
 
-	Kind of(BlockingCall call) {
-		Method method = call.method();
-		TransactionAttribute attribute = (method != null)
-				? this.attributes.getTransactionAttribute(method, call.targetClass()) : null;
+	Kind of(@Nullable Method method, @Nullable Class<?> targetClass) {
+		TransactionAttribute attribute = attribute(method, targetClass);
 		if (attribute == null) {
 			return Kind.NONE;
 		}
 		int propagation = attribute.getPropagationBehavior();
-		boolean suspends = propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
-				|| propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
-		if (suspends || namesInactiveManager(attribute.getQualifier())) {
+		if (propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
+				|| namesInactiveManager(attribute.getQualifier())) {
 			return Kind.SEPARATE;
+		}
+		if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
+			return Kind.NEW;
 		}
 		Kind joins = attribute.isReadOnly() ? Kind.READS : Kind.JOINS;
 		return (propagation == TransactionDefinition.PROPAGATION_SUPPORTS) ? Kind.NONE : joins;
+	}
+
+	/** Returns whether the method suspends the transaction of its caller. */
+	boolean suspends(@Nullable Method method, @Nullable Class<?> targetClass) {
+		return hasPropagation(attribute(method, targetClass), TransactionDefinition.PROPAGATION_REQUIRES_NEW,
+				TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+	}
+
+	/**
+	 * Returns whether the method has a transaction on a resource that is already bound to
+	 * the thread, such as the entity manager of open-in-view.
+	 */
+	boolean beginsOnBoundResource(BlockingCall call) {
+		TransactionAttribute attribute = attribute(call.method(), call.targetClass());
+		return attribute != null
+				&& hasPropagation(attribute, TransactionDefinition.PROPAGATION_REQUIRED,
+						TransactionDefinition.PROPAGATION_REQUIRES_NEW)
+				&& this.resourcesByQualifier
+					.computeIfAbsent(Objects.requireNonNullElse(attribute.getQualifier(), ""), this::resourceOf)
+					.filter(TransactionSynchronizationManager::hasResource)
+					.isPresent();
+	}
+
+	private @Nullable TransactionAttribute attribute(@Nullable Method method, @Nullable Class<?> targetClass) {
+		return (method != null) ? this.attributes.getTransactionAttribute(method, targetClass) : null;
+	}
+
+	private static boolean hasPropagation(@Nullable TransactionAttribute attribute, int first, int second) {
+		return attribute != null
+				&& (attribute.getPropagationBehavior() == first || attribute.getPropagationBehavior() == second);
 	}
 
 	private boolean namesInactiveManager(@Nullable String qualifier) {
@@ -64,10 +95,15 @@ final class DeclaredTransactions {
 
 	// Empty if the manager is unknown. It is then assumed to be the caller's.
 	private Optional<Object> resourceOf(String qualifier) {
+		if (this.beans == null) {
+			return Optional.empty();
+		}
 		try {
-			return (this.beans != null && BeanFactoryAnnotationUtils.qualifiedBeanOfType(this.beans,
-					TransactionManager.class, qualifier) instanceof ResourceTransactionManager manager)
-							? Optional.of(manager.getResourceFactory()) : Optional.empty();
+			TransactionManager found = qualifier.isEmpty()
+					? this.beans.getBeanProvider(TransactionManager.class).getIfUnique()
+					: BeanFactoryAnnotationUtils.qualifiedBeanOfType(this.beans, TransactionManager.class, qualifier);
+			return (found instanceof ResourceTransactionManager manager) ? Optional.of(manager.getResourceFactory())
+					: Optional.empty();
 		}
 		catch (BeansException ex) {
 			return Optional.empty();
@@ -88,8 +124,15 @@ final class DeclaredTransactions {
 		/** Like {@link #JOINS}, but the method declares that it only reads. */
 		READS,
 
-		/** The method runs in a new transaction, or explicitly without one. */
-		SEPARATE
+		/** The method suspends the caller's transaction, and begins a new one. */
+		NEW,
+
+		/** The method runs without a transaction, or with another manager. */
+		SEPARATE;
+
+		boolean isSeparate() {
+			return this == NEW || this == SEPARATE;
+		}
 
 	}
 

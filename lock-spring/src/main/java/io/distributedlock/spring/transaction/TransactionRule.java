@@ -1,9 +1,12 @@
 package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.function.Consumer;
 
 import io.distributedlock.LockListener;
+import io.distributedlock.LockRequest;
+import io.distributedlock.call.DeferrableLease.Deferral;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -12,8 +15,8 @@ import org.springframework.util.ClassUtils;
 /**
  * Decides, before a lock is acquired, how a call relates to the transactions of its
  * thread. The default methods apply if Spring's transaction support is not on the
- * classpath. As a listener, the rule reports locks that the application itself releases
- * inside a transaction.
+ * classpath. As a listener, the rule reports locks that an adapter releases inside a
+ * transaction.
  */
 public interface TransactionRule extends LockListener {
 
@@ -29,6 +32,15 @@ public interface TransactionRule extends LockListener {
 	}
 
 	/**
+	 * Checks the acquisition of leases that the application closes itself, like
+	 * {@link #enter}.
+	 * @return the rule for their release, or {@code null} to release them immediately
+	 */
+	default @Nullable Deferral acquiring(BlockingCall call) {
+		return null;
+	}
+
+	/**
 	 * Checks a call whose critical section runs on other threads, and so outside the
 	 * transactions of the calling thread.
 	 */
@@ -37,9 +49,10 @@ public interface TransactionRule extends LockListener {
 
 	/**
 	 * Checks a reactive call that is subscribed to inside a reactive transaction. Its
-	 * lock is released before that transaction commits.
+	 * lock would be released before that transaction commits.
+	 * @param writes whether that transaction is a read-write transaction
 	 */
-	default void checkReactive(String location, String lockName) {
+	default void checkReactive(ReactiveCall call, boolean writes) {
 	}
 
 	/**
@@ -73,6 +86,17 @@ public interface TransactionRule extends LockListener {
 	 */
 	default boolean isBoundToThread() {
 		return false;
+	}
+
+	/**
+	 * A reactive call that is about to acquire locks.
+	 *
+	 * @param location the method or API that makes the call, for messages
+	 * @param method the annotated method, or {@code null} for a template
+	 * @param target the bean of that method
+	 * @param requests the locks, at least one
+	 */
+	record ReactiveCall(String location, @Nullable Method method, @Nullable Object target, List<LockRequest> requests) {
 	}
 
 }

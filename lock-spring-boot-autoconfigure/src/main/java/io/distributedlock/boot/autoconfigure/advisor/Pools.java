@@ -58,8 +58,8 @@ final class Pools {
 		this.names.forEach((name) -> this.pools.computeIfAbsent(name, (absent) -> find(this.beans, name)));
 		this.pools.forEach((name, pool) -> {
 			int size = Objects.requireNonNullElse(pool.getMax(), 0);
-			// The holder may have one of the connections.
-			if (size > 0 && waiters >= Math.max(1, size - 1)
+			// The holder may have one of the connections, and the lock store another.
+			if (size > 0 && waiters >= Math.max(1, size - 2)
 					&& Objects.requireNonNullElse(pool.getActive(), 0) >= size) {
 				this.shortages.put(name, new Shortage(System.nanoTime(), size, waiters));
 			}
@@ -73,6 +73,9 @@ final class Pools {
 						+ " callers waited for locks.",
 				"Acquire the lock before the transaction begins, by placing"
 						+ " @DistributedLock on the outermost @Transactional method."
+						+ " With open-in-view, a request that has read before the lock waits with its connection. Set"
+						+ " spring.jpa.open-in-view=false, or distributed-lock.transaction.release-idle-connection=true"
+						+ " if requests set no tenant or other state on their connection."
 						+ " Alternatively, set spring.datasource.hikari.maximum-pool-size="
 						+ (shortage.waiters + shortage.size) + "."));
 	}

@@ -8,14 +8,16 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
+import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.CallScope;
 import io.distributedlock.spring.transaction.TransactionRule;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the {@link TransactionRule} of annotated methods to the callbacks of
+ * Applies the {@link TransactionRule} of annotated methods to the callbacks and leases of
  * {@link LockTemplate}.
  */
 public final class TransactionalExecutions implements LockEngine.Executions {
@@ -43,6 +45,12 @@ public final class TransactionalExecutions implements LockEngine.Executions {
 				((LockEngine) locks)::settings));
 		MultiLease leases = locks.acquireAll(requests);
 		return scope.run(new HeldLocks.Several(leases, kept), () -> work.call(leases));
+	}
+
+	@Override
+	public @Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests) {
+		return this.rule.acquiring(new BlockingCall("LockTemplate", null, null, locks, requests, List.of(),
+				((LockEngine) locks)::settings));
 	}
 
 }

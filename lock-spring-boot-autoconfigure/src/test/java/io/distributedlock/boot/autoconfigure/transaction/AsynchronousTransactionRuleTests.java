@@ -14,13 +14,10 @@ import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfigura
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.ReactiveLockTemplate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import reactor.core.publisher.Mono;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -37,7 +34,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * The transaction rule for methods that return a future or a publisher.
  */
-@ExtendWith(OutputCaptureExtension.class)
 class AsynchronousTransactionRuleTests {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -83,16 +79,16 @@ class AsynchronousTransactionRuleTests {
 	}
 
 	@Test
-	void lockInsideAReactiveTransactionIsReportedUnlessItIsReentered(CapturedOutput output) {
+	void lockInsideAReactiveTransactionIsRejectedUnlessItIsReentered() {
 		this.reactive.run((context) -> {
 			ReactiveLockTemplate locks = context.getBean(ReactiveLockTemplate.class);
 			Payments payments = context.getBean(Payments.class);
 			payments.mono(locks.execute(LockRequest.of("payment"), (lease) -> Mono.empty())).block(TIMEOUT);
-			assertThat(output).doesNotContain("inside a reactive transaction");
-			TransactionalOperator.create(context.getBean(ReactiveTransactionManager.class))
-				.transactional(locks.execute(LockRequest.of("stock"), (lease) -> Mono.empty()))
-				.block(TIMEOUT);
-			assertThat(output).contains("ReactiveLockTemplate acquires the lock 'stock' inside a reactive transaction");
+			assertThatExceptionOfType(IllegalTransactionStateException.class)
+				.isThrownBy(() -> TransactionalOperator.create(context.getBean(ReactiveTransactionManager.class))
+					.transactional(locks.execute(LockRequest.of("stock"), (lease) -> Mono.empty()))
+					.block(TIMEOUT))
+				.withMessageContaining("ReactiveLockTemplate acquires the lock 'stock' inside a transaction");
 		});
 	}
 

@@ -56,6 +56,7 @@ class ConnectionsInUseTests {
 			applications.put(autoCommit,
 					new SpringApplicationBuilder(Application.class)
 						.run(Servers.arguments("--spring.main.web-application-type=none",
+								"--distributed-lock.transaction.release-idle-connection=true",
 								"--spring.datasource.hikari.auto-commit=" + autoCommit)));
 		}
 	}

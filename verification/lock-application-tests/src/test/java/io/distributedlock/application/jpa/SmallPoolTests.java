@@ -27,8 +27,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * More web requests than connections, with Spring Boot's defaults, and locks in the same
- * database.
+ * More web requests than connections, with {@code release-idle-connection}, and locks in
+ * the same database.
  */
 @Tag("long")
 class SmallPoolTests {
@@ -49,6 +49,7 @@ class SmallPoolTests {
 			.run(Servers.argumentsOn(Servers.POSTGRES.url().replace("/postgres?", "/small_pool?"),
 					"--spring.jpa.hibernate.ddl-auto=create", "--distributed-lock.locks.stock.store=jdbc",
 					"--spring.datasource.hikari.maximum-pool-size=" + CONNECTIONS,
+					"--distributed-lock.transaction.release-idle-connection=true",
 					"--spring.datasource.hikari.connection-timeout=3000"));
 		pool = application.getBean(HikariDataSource.class);
 	}

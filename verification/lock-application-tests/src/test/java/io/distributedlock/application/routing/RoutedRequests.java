@@ -40,6 +40,7 @@ abstract class RoutedRequests {
 
 	void start(Source source, String argument) {
 		this.context = new SpringApplicationBuilder(RoutedApplication.class)
+			.properties("distributed-lock.transaction.release-idle-connection=true")
 			.run(Servers.arguments("--spring.main.web-application-type=none", "--distributed-lock.jdbc.enabled=false",
 					"--source=" + source, "--spring.jpa.properties.hibernate.generate_statistics=true", argument));
 		this.application = this.context.getBean(RoutedApplication.class);

@@ -5,27 +5,27 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.application.ReturnedConnections;
 import io.distributedlock.application.Servers;
 import io.distributedlock.application.transactions.TransactionDatabase;
 import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spi.LockStore;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
-import org.aopalliance.intercept.MethodInterceptor;
 
-import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -39,7 +39,6 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Profile;
-import org.springframework.core.env.Environment;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -69,8 +68,6 @@ final class PoolApplication implements AutoCloseable {
 	static final int CONNECTIONS = 9;
 
 	static final ThreadLocal<String> ROUTING_KEY = new ThreadLocal<>();
-
-	static final AtomicInteger REJECTED = new AtomicInteger();
 
 	final ConfigurableApplicationContext context;
 
@@ -155,6 +152,10 @@ final class PoolApplication implements AutoCloseable {
 			.filter((activity) -> activity.store().equals("jdbc"))
 			.findFirst()
 			.orElseThrow();
+	}
+
+	HikariPoolMXBean pool() {
+		return this.context.getBean("dataSource", HikariDataSource.class).getHikariPoolMXBean();
 	}
 
 	int sold() {
@@ -247,32 +248,6 @@ final class PoolApplication implements AutoCloseable {
 			return wrapping((pool) -> ProxyDataSourceBuilder.create(pool).countQuery().build());
 		}
 
-		@Bean
-		@Profile("logged-lazy")
-		static BeanPostProcessor queryLogBehindALazyProxy() {
-			return wrapping((pool) -> new LazyConnectionDataSourceProxy(
-					ProxyDataSourceBuilder.create(pool).countQuery().build()));
-		}
-
-		/** The firewall is part of the pool, as Druid's is. */
-		@Bean
-		@Profile("firewall")
-		static BeanPostProcessor firewall() {
-			return wrapping((pool) -> {
-				DataSource firewall = ProxyDataSourceBuilder.create(pool).beforeQuery((execution, queries) -> {
-					if (queries.get(0).getQuery().matches("(?s).*(pg_policy|CONNECTION_ID).*")) {
-						REJECTED.incrementAndGet();
-						throw new IllegalStateException("The firewall rejects this query");
-					}
-				}).build();
-				ProxyFactory guarded = new ProxyFactory(pool);
-				guarded.setProxyTargetClass(true);
-				guarded.addAdvice((MethodInterceptor) (call) -> call.getMethod().getName().equals("getConnection")
-						? firewall.getConnection() : call.proceed());
-				return (DataSource) guarded.getProxy();
-			});
-		}
-
 		private static BeanPostProcessor wrapping(UnaryOperator<DataSource> wrapper) {
 			return new BeanPostProcessor() {
 				@Override
@@ -282,14 +257,13 @@ final class PoolApplication implements AutoCloseable {
 			};
 		}
 
-		/**
-		 * Changes one connection before the library reads the defaults, as Liquibase
-		 * does.
-		 */
+		/** An engine without the library's support for JPA. */
 		@Bean
-		@Profile("migrated")
-		InitializingBean migration(JdbcTemplate jdbc, Environment environment) {
-			return () -> jdbc.execute(environment.getRequiredProperty("migration"));
+		@Profile("plain")
+		LockEngine plainLocks(List<LockStore> stores, @Value("${distributed-lock.store}") String store) {
+			LockEngine.Builder engine = LockEngine.builder().defaultStore(store);
+			stores.forEach(engine::store);
+			return engine.build();
 		}
 
 		@Bean

@@ -48,7 +48,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 class PoolMatrixTests {
 
 	/** The other calls would release their lock before the caller's commit. */
-	private static final Set<Call> RELEASED_AFTER_COMPLETION = EnumSet.range(Call.ANNOTATION, Call.THROWING);
+	private static final Set<Call> RELEASED_AFTER_COMPLETION = EnumSet.range(Call.ANNOTATION, Call.INSPECT);
 
 	private static PoolApplication application;
 

@@ -10,6 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.Lock;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
@@ -307,17 +308,49 @@ class TransactionRuleTests {
 	}
 
 	@Test
-	void explicitReleaseInsideATransactionReleasesAndWarnsOnce(CapturedOutput output) {
-		jdbc.locks.acquire(LockRequest.of("outside")).close();
-		for (int i = 0; i < 2; i++) {
-			jdbc.transaction().executeWithoutResult((status) -> {
-				jdbc.locks.acquire(LockRequest.of("explicit")).close();
-				assertThat(jdbc.context.getBean(LockInspector.class).held()).isEmpty();
-				jdbc.locks.execute(LockRequest.of("deferred"), Lease::key);
-				afterCompletion((outcome) -> jdbc.locks.execute(LockRequest.of("callback"), Lease::key));
-			});
-		}
-		assertThat(output).containsOnlyOnce("released the lock '").contains("released the lock 'explicit' inside");
+	void leasesThatAreClosedInsideTransactionsLoseNoUpdate(CapturedOutput output) throws Exception {
+		String id = jdbc.openAccount();
+		Lock lock = jdbc.locks.asLock(LockRequest.of("account", id));
+		inParallel(() -> jdbc.transaction().executeWithoutResult((status) -> {
+			lock.lock();
+			jdbc.deposit(id);
+			lock.unlock();
+			assertThat(jdbc.locks.current(LockRequest.of("account", id))).isPresent();
+		}));
+		assertThat(jdbc.committedBalance(id)).isEqualTo(96);
+		assertThat(jdbc.context.getBean(LockInspector.class).held()).isEmpty();
+		assertThat(output).doesNotContain("released the lock 'account'");
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "LAZY_JDBC", "JPA" })
+	void afterCommitCallsWithNewTransactionsNeedNoSecondConnection(Manager manager) throws Exception {
+		Bank bank = (manager == Manager.JPA) ? jpa : jdbc;
+		String id = bank.openAccount();
+		Callable<?> deposit = (manager == Manager.JPA) ? () -> entities().find(Account.class, id).balance++
+				: () -> bank.deposit(id);
+		Callable<?> read = (manager == Manager.JPA) ? () -> entities().find(Account.class, id)
+				: () -> Bank.balance(bank.sql, id);
+		List<Throwable> failures = new CopyOnWriteArrayList<>();
+		inParallel(() -> bank.transaction().executeWithoutResult((status) -> {
+			call(read);
+			afterCompletion((outcome) -> failures.add(catchThrowable(() -> bank.teller.requiresNew(id, deposit))));
+		}));
+		assertThat(failures).hasSize(96).containsOnlyNulls();
+		assertThat(bank.committedBalance(id)).isEqualTo(96);
+	}
+
+	@Test
+	void newTransactionAfterARollbackDoesNotFlushTheEntitiesThatWereRolledBack() {
+		String rolledBack = jpa.openAccount();
+		String id = jpa.openAccount();
+		jpa.transaction().executeWithoutResult((status) -> {
+			entities().find(Account.class, rolledBack).balance = 100;
+			afterCompletion((outcome) -> call(
+					() -> jpa.teller.requiresNew(id, () -> entities().find(Account.class, id).balance++)));
+			status.setRollbackOnly();
+		});
+		assertThat(List.of(jpa.committedBalance(rolledBack), jpa.committedBalance(id))).containsExactly(0, 1);
 	}
 
 	@Test

@@ -1,0 +1,150 @@
+package io.distributedlock.boot.autoconfigure.transaction;
+
+import java.sql.SQLException;
+import java.util.Map;
+
+import javax.sql.DataSource;
+
+import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Fails the startup of an application that uses open-in-view with a routing data source,
+ * unless it has chosen whether a request keeps its connection at a lock. That choice
+ * decides which database a locked method writes to.
+ */
+public final class RoutedViewCheck implements BeanPostProcessor {
+
+	private static final String PROPERTY = "distributed-lock.transaction.release-idle-connection";
+
+	private static final String FACTORY = "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean";
+
+	private static final String VIEW = "org.springframework.orm.jpa.support.OpenEntityManagerInView";
+
+	private static final int MAX_WRAPPERS = 10;
+
+	private final ConfigurableListableBeanFactory beans;
+
+	private final Environment environment;
+
+	private final @Nullable Class<?> factoryType;
+
+	public RoutedViewCheck(ConfigurableListableBeanFactory beans, Environment environment) {
+		this.beans = beans;
+		this.environment = environment;
+		this.factoryType = find(FACTORY);
+	}
+
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String name) {
+		if (this.factoryType != null && this.factoryType.isInstance(bean) && isUndecided()) {
+			BeanWrapper factory = new BeanWrapperImpl(bean);
+			if (factory.getPropertyValue("dataSource") instanceof DataSource source && routes(source, MAX_WRAPPERS)
+					&& keepsConnections(factory) && hasOpenInView()) {
+				throw new RoutedViewException();
+			}
+		}
+		return bean;
+	}
+
+	private boolean isUndecided() {
+		Binder binder = Binder.get(this.environment);
+		return binder.bind("distributed-lock.enabled", Boolean.class).orElse(true)
+				&& binder.bind(PROPERTY, String.class).orElse("").isBlank();
+	}
+
+	private static boolean keepsConnections(BeanWrapper factory) {
+		return !(factory.getPropertyValue("jpaPropertyMap") instanceof Map<?, ?> properties
+				&& String.valueOf(properties.get("hibernate.connection.handling_mode")).matches("(?i).*RELEASE.*"));
+	}
+
+	private boolean hasOpenInView() {
+		Class<?> interceptor = find(VIEW + "Interceptor");
+		Class<?> filter = find(VIEW + "Filter");
+		Class<?> registration = find("org.springframework.boot.web.servlet.FilterRegistrationBean");
+		return interceptor != null && hasBean(ResolvableType.forClass(interceptor))
+				|| filter != null && (hasBean(ResolvableType.forClass(filter))
+						|| registration != null && hasBean(ResolvableType.forClassWithGenerics(registration, filter)));
+	}
+
+	private boolean hasBean(ResolvableType type) {
+		return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(this.beans, type, true, false).length > 0;
+	}
+
+	private @Nullable Class<?> find(String type) {
+		ClassLoader loader = this.beans.getBeanClassLoader();
+		return ClassUtils.isPresent(type, loader) ? ClassUtils.resolveClassName(type, loader) : null;
+	}
+
+	private static boolean routes(@Nullable DataSource source, int wrappers) {
+		if (source == null || wrappers == 0) {
+			return false;
+		}
+		// The names cover Spring's router, dynamic-datasource and most custom routers.
+		for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
+			if (type.getSimpleName().contains("Routing")) {
+				return true;
+			}
+		}
+		if (source instanceof DelegatingDataSource wrapper) {
+			return hasReplica(wrapper) || routes(wrapper.getTargetDataSource(), wrappers - 1);
+		}
+		try {
+			return source.isWrapperFor(AbstractRoutingDataSource.class);
+		}
+		catch (SQLException | RuntimeException ex) {
+			return false;
+		}
+	}
+
+	// The field has no getter, and exists since Spring 6.1.2.
+	private static boolean hasReplica(DelegatingDataSource wrapper) {
+		DirectFieldAccessor fields = new DirectFieldAccessor(wrapper);
+		return wrapper instanceof LazyConnectionDataSourceProxy && fields.isReadableProperty("readOnlyDataSource")
+				&& fields.getPropertyValue("readOnlyDataSource") != null;
+	}
+
+	@SuppressWarnings("serial")
+	private static final class RoutedViewException extends AbstractLockStoreSetupException {
+
+		private static final String DESCRIPTION = "The application uses open-in-view with a routing data source. A request"
+				+ " keeps the connection of its first statement, so a locked method can write to that database instead"
+				+ " of the one that its routing key selects.";
+
+		private static final String ACTION = "Set spring.jpa.open-in-view=false, and remove any"
+				+ " OpenEntityManagerInViewFilter. Alternatively, set " + PROPERTY
+				+ " to false if each request uses one"
+				+ " database, or to true if the routing key must select a new connection at each lock and requests set"
+				+ " no tenant or other state on their connection.";
+
+		RoutedViewException() {
+			super(DESCRIPTION + " " + ACTION, null);
+		}
+
+		@Override
+		protected String description() {
+			return DESCRIPTION;
+		}
+
+		@Override
+		protected String action() {
+			return ACTION;
+		}
+
+	}
+
+}

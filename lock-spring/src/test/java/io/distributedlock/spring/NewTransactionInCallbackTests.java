@@ -1,0 +1,108 @@
+package io.distributedlock.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import javax.sql.DataSource;
+
+import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+/**
+ * Tests which connection a locked method with {@code REQUIRES_NEW} uses in a callback of
+ * a finished transaction.
+ */
+class NewTransactionInCallbackTests extends TransactionFixture {
+
+	private final HikariDataSource pool = new HikariDataSource();
+
+	private final List<Integer> connectionsInUse = new ArrayList<>();
+
+	@AfterEach
+	void closePool() {
+		this.pool.close();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "commit", "rollback" })
+	void methodUsesTheIdleConnection(String end) {
+		transactions(this.pool).executeWithoutResult((status) -> {
+			afterCompletion(() -> pay("a"));
+			afterCompletion(() -> pay("b"));
+			if (end.equals("rollback")) {
+				status.setRollbackOnly();
+			}
+		});
+		assertThat(this.connectionsInUse).containsExactly(1, 1);
+		assertThat(this.events).startsWith(end, "commit", "work", "commit", "release");
+		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+		assertThat(this.log.containing("WARN")).isEmpty();
+	}
+
+	@Test
+	void methodKeepsItsOwnRollback() {
+		transactions(this.pool).executeWithoutResult((status) -> afterCommit(() -> {
+			catchThrowable(() -> this.shop.paySeparately("a", () -> {
+				throw new IllegalStateException();
+			}));
+			pay("a");
+		}));
+		assertThat(this.connectionsInUse).containsExactly(1);
+		assertThat(this.events).containsExactly("commit", "commit", "rollback", "release", "commit", "work", "commit",
+				"release");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void readOnlyOrPossiblyRoutedConnectionIsNotUsed(boolean readOnly) {
+		TransactionTemplate transactions = transactions(readOnly ? this.pool : new DelegatingDataSource(this.pool));
+		transactions.setReadOnly(readOnly);
+		transactions.executeWithoutResult((status) -> afterCommit(() -> pay("a")));
+		assertThat(this.connectionsInUse).containsExactly(2);
+		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
+	}
+
+	@Test
+	void connectionOfAFailedCommitIsNotUsed() {
+		TransactionTemplate transactions = transactions(this.pool);
+		this.database.duringCommit = () -> {
+			this.database.duringCommit = () -> {
+			};
+			throw new TransactionSystemException("The connection is broken");
+		};
+		assertThatExceptionOfType(TransactionSystemException.class)
+			.isThrownBy(() -> transactions.executeWithoutResult((status) -> afterCompletion(() -> pay("a"))));
+		assertThat(this.connectionsInUse).containsExactly(2);
+	}
+
+	private TransactionTemplate transactions(DataSource source) {
+		this.pool.setDataSource(this.database);
+		this.pool.setAutoCommit(false);
+		DataSourceTransactionManager pooled = new DataSourceTransactionManager(source);
+		pooled.addListener(this.guard);
+		this.shop = shop(OnActiveTransaction.DEFER, pooled);
+		return new TransactionTemplate(pooled);
+	}
+
+	private void pay(String key) throws Throwable {
+		this.shop.paySeparately(key, () -> {
+			this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections());
+			work();
+		});
+	}
+
+}
