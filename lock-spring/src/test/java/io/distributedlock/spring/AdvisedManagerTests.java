@@ -56,7 +56,7 @@ class AdvisedManagerTests extends TransactionFixture {
 		TransactionTemplate nested = new TransactionTemplate(this.plain);
 		nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
 		TransactionStatus outer = this.plain.getTransaction(null);
-		Lease lease = this.engine.acquire(LockRequest.of("stock"));
+		Lease lease = this.engine.acquire(LockRequest.of("stock").asManaged());
 		Throwable failure = catchThrowable(() -> nested.executeWithoutResult((status) -> loseLock()));
 		lease.release();
 		this.plain.commit(outer);

@@ -92,7 +92,7 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 		Shop shop = shopWith(this::timeLimit);
 		CompletableFuture<Throwable> failure = new CompletableFuture<>();
 		Mono<String> goingOn = shop.buy().doOnError(failure::complete).onErrorResume((late) -> Mono.never());
-		Disposable caller = operator("caller").transactional(goingOn).subscribe();
+		Disposable caller = readOnlyCaller().transactional(goingOn).subscribe();
 		eventually().until(() -> this.transactions.ending.contains("commit"));
 		this.patience.complete("over");
 		assertThat(failure).succeedsWithin(SOON).isInstanceOf(TimeoutException.class);
@@ -104,7 +104,7 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 
 	@Test
 	void theLockDoesNotWaitForTheTransactionOfTheCaller() {
-		CompletableFuture<String> result = operator("caller").transactional(proxy(this.target).buy()).toFuture();
+		CompletableFuture<String> result = readOnlyCaller().transactional(proxy(this.target).buy()).toFuture();
 		eventually().until(() -> this.transactions.ending.contains("commit"));
 		assertThat(held()).isZero();
 		this.transactions.firstEnd.complete(null);
@@ -196,6 +196,14 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 				TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		own.setName(name);
 		return TransactionalOperator.create(this.transactions, own);
+	}
+
+	// A lock inside a read-write transaction of the caller is rejected.
+	private TransactionalOperator readOnlyCaller() {
+		DefaultTransactionDefinition caller = new DefaultTransactionDefinition();
+		caller.setName("caller");
+		caller.setReadOnly(true);
+		return TransactionalOperator.create(this.transactions, caller);
 	}
 
 	private Flux<Object> timeLimit(Flux<Object> transaction) {

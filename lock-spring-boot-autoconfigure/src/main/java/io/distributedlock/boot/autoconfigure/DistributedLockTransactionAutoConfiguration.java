@@ -8,13 +8,13 @@ import io.distributedlock.spring.LockTransactionGuard;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.HierarchicalBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -40,17 +40,23 @@ public final class DistributedLockTransactionAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnClass(name = { "org.springframework.orm.jpa.EntityManagerFactoryInfo",
-			"org.springframework.jdbc.datasource.DelegatingDataSource" })
-	static BeanPostProcessor lockRoutedViewCheck(ConfigurableListableBeanFactory beans, Environment environment) {
-		return new RoutedViewCheck(beans, environment);
-	}
-
-	@Bean
 	@Lazy(false)
 	static InheritedTransactionManagers inheritedTransactionManagers(LockTransactionGuard guard,
 			BeanFactory beanFactory) {
 		return new InheritedTransactionManagers(guard, (HierarchicalBeanFactory) beanFactory);
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(name = { "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean",
+			"org.springframework.jdbc.datasource.DelegatingDataSource" })
+	static class JpaConfiguration {
+
+		@Bean
+		static RoutedViewCheck lockRoutedViewCheck(ConfigurableListableBeanFactory beans,
+				ObjectProvider<Environment> environment) {
+			return new RoutedViewCheck(beans, environment.getObject());
+		}
+
 	}
 
 }

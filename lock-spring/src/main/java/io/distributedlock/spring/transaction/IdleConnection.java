@@ -38,8 +38,8 @@ record IdleConnection(Object key, Object holder, Set<Object> keys) {
 		Object key = resources.keySet().iterator().next();
 		Object holder = resources.values().iterator().next();
 		Set<Object> keys = DatabaseResources.keysOf(resources);
-		boolean single = (holder.getClass() == ConnectionHolder.class) ? IdleConnections.isSinglePool(key)
-				: DatabaseResources.JPA && holder.getClass() == EntityManagerHolder.class
+		boolean single = holder.getClass() == ConnectionHolder.class && IdleConnections.isSinglePool(key)
+				|| DatabaseResources.JPA && holder.getClass() == EntityManagerHolder.class
 						&& key instanceof EntityManagerFactoryInfo factory
 						&& IdleConnections.isSinglePool(factory.getDataSource());
 		return (single && keys.stream().allMatch(TransactionSynchronizationManager::hasResource))

@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.transaction;
 
+import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.Map;
 
@@ -8,8 +9,6 @@ import javax.sql.DataSource;
 import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -21,6 +20,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Fails the startup of an application that uses open-in-view with a routing data source,
@@ -51,14 +51,18 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String name) {
-		if (this.factoryType != null && this.factoryType.isInstance(bean) && isUndecided()) {
-			BeanWrapper factory = new BeanWrapperImpl(bean);
-			if (factory.getPropertyValue("dataSource") instanceof DataSource source && routes(source, MAX_WRAPPERS)
-					&& keepsConnections(factory) && hasOpenInView()) {
-				throw new RoutedViewException();
-			}
+		if (this.factoryType != null && this.factoryType.isInstance(bean)
+				&& read(bean, "getDataSource") instanceof DataSource source && isUndecided()
+				&& routes(source, MAX_WRAPPERS) && keepsConnections(bean) && hasOpenInView()) {
+			throw new RoutedViewException();
 		}
 		return bean;
+	}
+
+	// This module does not depend on Spring's JPA support.
+	private static @Nullable Object read(Object factory, String getter) {
+		Method method = ClassUtils.getMethodIfAvailable(factory.getClass(), getter);
+		return (method != null) ? ReflectionUtils.invokeMethod(method, factory) : null;
 	}
 
 	private boolean isUndecided() {
@@ -67,8 +71,8 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 				&& binder.bind(PROPERTY, String.class).orElse("").isBlank();
 	}
 
-	private static boolean keepsConnections(BeanWrapper factory) {
-		return !(factory.getPropertyValue("jpaPropertyMap") instanceof Map<?, ?> properties
+	private static boolean keepsConnections(Object factory) {
+		return !(read(factory, "getJpaPropertyMap") instanceof Map<?, ?> properties
 				&& String.valueOf(properties.get("hibernate.connection.handling_mode")).matches("(?i).*RELEASE.*"));
 	}
 

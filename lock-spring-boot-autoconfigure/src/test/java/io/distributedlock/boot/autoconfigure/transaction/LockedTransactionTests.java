@@ -441,7 +441,7 @@ class LockedTransactionTests {
 		}));
 		assertThat(output).containsOnlyOnce("Shop.buy(String) acquires the lock 'stock' inside a transaction")
 			.containsOnlyOnce("Shop.plain(String) acquires the lock 'plain' inside a transaction")
-			.contains("REPEATABLE READ")
+			.contains("held until that transaction completes")
 			.containsSubsequence("same lock on the method that begins it", "may commit separately")
 			.doesNotContain("put @Transactional on");
 	}

@@ -206,7 +206,8 @@ class AdvisorTests {
 		CompletableFuture<Void> waiters = CompletableFuture
 			.runAsync(() -> callers(3, 1, () -> shop.bean(TransactionTemplate.class)
 				.executeWithoutResult((status) -> shop.work(row, Duration.ZERO))));
-		await().untilAsserted(() -> assertThat(shop.findings("POOL_EXHAUSTED")).contains("All 3 connections"));
+		await().untilAsserted(() -> assertThat(shop.findings("POOL_EXHAUSTED")).contains("All 3 connections",
+				"release-idle-connection=true"));
 		held.close();
 		waiters.join();
 	}
