@@ -65,22 +65,36 @@ class CoordinationRecipesTests {
 			}
 			""".formatted(RATE);
 
+	private static final Pattern TRIGGER = Pattern.compile("for the trigger of \\S+");
+
 	private static final Pattern CREATED_REPORT = Pattern.compile("Created the report of .+");
 
 	@Test
 	@ExtendWith(OutputCaptureExtension.class)
-	@Example(page = Page.RECIPES, section = "Nightly job", classes = { "DailyReports", "NightlyJob" })
-	void jobRunsOnceForEachDayAndTenant(ExampleProject project, CapturedOutput output) {
-		ExampleInstance first = project.start(WebApplicationType.NONE, TIMEOUT, LOG_EXAMPLE);
-		first.call("NightlyJob", "run");
-		first.shutDown();
-		ExampleInstance late = project.start(WebApplicationType.NONE, TIMEOUT, LOG_EXAMPLE,
-				"--nightly-job.cron=* * * * * *");
-		await(() -> output.getOut().contains("Skipped the report of initech"));
-		late.call("DailyReports", "create", "acme", LocalDate.of(2020, 1, 1));
-		assertThat(output.getOut()).contains("Created the report of globex", "Created the report of initech");
-		assertThat(CREATED_REPORT.matcher(output.getOut()).results().map(MatchResult::group)).doesNotHaveDuplicates()
-			.contains("Created the report of acme for 2020-01-01");
+	@Example(page = Page.RECIPES, section = "Nightly job", classes = "NightlyJob")
+	void jobRunsOnceForEachTrigger(ExampleProject project, CapturedOutput output) {
+		for (int i = 0; i < 2; i++) {
+			project.start(WebApplicationType.NONE, TIMEOUT, LOG_EXAMPLE, "--nightly-job.cron=* * * * * *",
+					"--logging.level.io.distributedlock.spring.cron=debug");
+		}
+		await(() -> output.getOut().contains("Sent the invoices") && output.getOut().contains("another instance runs"));
+		assertThat(TRIGGER.matcher(output.getOut()).results().map(MatchResult::group)).isNotEmpty()
+			.doesNotHaveDuplicates();
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	@Example(page = Page.RECIPES, section = "Nightly job", classes = "DailyReports")
+	void reportIsCreatedOnceForEachDayAndTenant(ExampleProject project, CapturedOutput output) {
+		LocalDate day = LocalDate.of(2020, 1, 1);
+		for (int i = 0; i < 2; i++) {
+			ExampleInstance instance = project.start(WebApplicationType.NONE, TIMEOUT, LOG_EXAMPLE);
+			instance.call("DailyReports", "create", "acme", day);
+			instance.call("DailyReports", "create", "globex", day);
+			instance.shutDown();
+		}
+		assertThat(CREATED_REPORT.matcher(output.getOut()).results().map(MatchResult::group)).containsExactly(
+				"Created the report of acme for 2020-01-01", "Created the report of globex for 2020-01-01");
 	}
 
 	@Test
