@@ -45,18 +45,21 @@ public final class UserMessage {
 	 * loaded later.
 	 */
 	public @Nullable String missingCode() {
-		boolean missing = this.defaultText == null && isProvidedBySpring(source()) && resolve(Locale.getDefault()) == null;
+		boolean missing = this.defaultText == null && isProvidedBySpring(source())
+				&& resolve(Locale.getDefault()) == null;
 		return missing ? this.code : null;
 	}
 
 	private static boolean isProvidedBySpring(@Nullable MessageSource source) {
 		return source == null || (source.getClass().getPackage() == AbstractMessageSource.class.getPackage()
-				&& source instanceof HierarchicalMessageSource child && isProvidedBySpring(child.getParentMessageSource()));
+				&& source instanceof HierarchicalMessageSource child
+				&& isProvidedBySpring(child.getParentMessageSource()));
 	}
 
 	private @Nullable MessageSource source() {
 		String name = AbstractApplicationContext.MESSAGE_SOURCE_BEAN_NAME;
-		return (this.beans != null && this.beans.containsBean(name)) ? this.beans.getBean(name, MessageSource.class) : null;
+		return (this.beans != null && this.beans.containsBean(name)) ? this.beans.getBean(name, MessageSource.class)
+				: null;
 	}
 
 	/**

@@ -98,7 +98,8 @@ class ReturnedStreamTests {
 	@Test
 	void filteredCollectionsAndOrderedSourcesAreAccepted() {
 		run((streams) -> {
-			assertThat(streams.objects(() -> Set.of("a", "").stream().filter((each) -> !each.isEmpty()))).containsExactly("a");
+			assertThat(streams.objects(() -> Set.of("a", "").stream().filter((each) -> !each.isEmpty())))
+				.containsExactly("a");
 			assertThat(streams.objects(() -> new ConcurrentLinkedQueue<>(List.of("a")).stream())).containsExactly("a");
 			assertThat(streams.objects(() -> Stream.iterate(1, (each) -> each + 1).limit(2))).containsExactly(1, 2);
 		});
