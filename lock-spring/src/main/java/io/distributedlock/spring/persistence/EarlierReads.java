@@ -39,6 +39,7 @@ public final class EarlierReads implements Consumer<Lease> {
 		List<RememberedReads> kinds = new ArrayList<>();
 		if (isPresent("org.springframework.transaction.support.TransactionSynchronizationManager")) {
 			if (HIBERNATE) {
+				HibernateObserver.startRecording();
 				kinds.add(new HibernateReads());
 			}
 			if (isPresent("org.mybatis.spring.SqlSessionHolder")) {
@@ -49,12 +50,12 @@ public final class EarlierReads implements Consumer<Lease> {
 	}
 
 	/**
-	 * Repeats the reload if the application has selected another database for the
+	 * Repeats the comparison if the application has selected another database for the
 	 * transaction that is about to begin.
 	 */
-	public static void beforeTransaction(boolean readOnly) {
+	public static void beforeTransaction() {
 		if (HIBERNATE) {
-			RoutedSession.beforeTransaction(readOnly);
+			RoutedSession.beforeTransaction();
 		}
 	}
 

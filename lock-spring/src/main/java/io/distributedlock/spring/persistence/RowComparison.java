@@ -43,14 +43,15 @@ final class RowComparison {
 		this.accepted.put(collection, difference);
 	}
 
-	List<Loaded> differing(SessionImplementor session, List<Loaded> all) {
+	/** The reader is the session that runs the queries. */
+	List<Loaded> differing(SessionImplementor session, SessionImplementor reader, List<Loaded> all) {
 		List<Loaded> differing = new ArrayList<>();
 		all.stream()
 			.collect(Collectors.groupingBy(Loaded::persister, LinkedHashMap::new, Collectors.toList()))
 			.forEach((persister,
 					group) -> differing.addAll(this.queries.computeIfAbsent(persister, RowComparison::query)
 						.filter((query) -> query.isApplicable(session))
-						.map((query) -> differing(session, query, group))
+						.map((query) -> differing(session, reader, query, group))
 						.orElse(group)));
 		return differing;
 	}
@@ -66,10 +67,11 @@ final class RowComparison {
 		}
 	}
 
-	private List<Loaded> differing(SessionImplementor session, StateQuery query, List<Loaded> group) {
+	private List<Loaded> differing(SessionImplementor session, SessionImplementor reader, StateQuery query,
+			List<Loaded> group) {
 		try {
 			Iterator<List<List<?>>> rows = query
-				.read(session, group.stream().map((each) -> each.entry().getId()).toList())
+				.read(reader, group.stream().map((each) -> each.entry().getId()).toList())
 				.iterator();
 			List<Loaded> differing = new ArrayList<>();
 			for (Loaded each : group) {

@@ -379,6 +379,7 @@ class RowComparisonTests {
 		saved(tour).total = 5;
 		lock();
 		assertThat(tour.total).isEqualTo(5);
+		tour.total = 0;
 		elsewhere(artist, (same) -> same.amount = 7);
 		lock();
 		assertThat(tour.total).isEqualTo(7);

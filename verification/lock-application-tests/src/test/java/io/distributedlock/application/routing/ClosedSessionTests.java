@@ -17,15 +17,16 @@ class ClosedSessionTests extends RoutingFixture {
 
 	@BeforeAll
 	void start() {
-		start(Source.LAZY_KEY, true);
+		start(Source.LAZY_KEY, false);
 	}
 
 	@Test
 	void closedSessionIsCollected() {
+		copyWalletToSelected();
 		WeakReference<?> session = new WeakReference<>(
 				this.entities.unwrap(SessionImplementor.class).getJdbcCoordinator());
 		this.service.routedOutsideTheLock(this::deposit);
-		assertBalances(0, 110);
+		assertBalances(0, 10);
 		closeSession();
 		openSession();
 		Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {

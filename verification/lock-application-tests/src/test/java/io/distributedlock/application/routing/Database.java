@@ -46,7 +46,7 @@ enum Database {
 	void reset(int balance) {
 		execute("DROP SCHEMA IF EXISTS " + schema() + " CASCADE; CREATE SCHEMA " + schema());
 		if (this != WITHOUT_TABLES) {
-			execute("CREATE TABLE wallet (id bigint PRIMARY KEY, balance int);"
+			execute("CREATE TABLE wallet (id bigint PRIMARY KEY, balance int, fee numeric(9, 2));"
 					+ "CREATE TABLE wallet_labels (wallet_id bigint, labels text);" + "INSERT INTO wallet VALUES (1, "
 					+ balance + ")");
 		}

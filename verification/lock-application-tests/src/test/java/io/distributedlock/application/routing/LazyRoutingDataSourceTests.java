@@ -1,5 +1,7 @@
 package io.distributedlock.application.routing;
 
+import java.util.List;
+
 import org.hibernate.Session;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -23,36 +25,34 @@ class LazyRoutingDataSourceTests extends RoutingRules {
 	}
 
 	@Test
-	void queryReturnsFreshEntitiesIfTheKeyIsSetInsideTheTransaction() {
-		this.service.routedInsideTheTransaction(() -> this.wallets.findAll().get(0).balance += 10);
-		assertBalances(0, 110);
+	void keyInsideTheTransactionSelectsTheDatabaseOfTheComparison() {
+		assertConflict(() -> this.service.routedInsideTheTransaction(this.wallets::findAll));
+		read(1);
+		assertConflict(() -> this.service.routedInsideTheTransaction(this::currentSchema));
+		read(1);
+		assertConflict(
+				() -> this.service.locked(() -> transaction(true, () -> Database.SELECTED.select(() -> read(1)))));
 	}
 
 	@Test
-	void nativeQueryReturnsFreshEntitiesIfTheKeyIsSetInsideTheTransaction() {
-		this.service.routedInsideTheTransaction(
-				() -> ((Wallet) this.entities.createNativeQuery("SELECT * FROM wallet", Wallet.class)
-					.getSingleResult()).balance += 10);
-		assertBalances(0, 110);
-	}
-
-	@Test
-	void keyMayBeSetInsideAReadOnlyTransaction() {
-		assertThat(this.service.locked(() -> transaction(true, () -> Database.SELECTED.select(() -> read(1).balance))))
-			.isEqualTo(100);
+	void missingTableDoesNotAbortATransactionThatSelectsItsDatabaseLate() {
+		assertThat(this.service.lockedTransaction(() -> Database.WITHOUT_TABLES.select(this::currentSchema)))
+			.isEqualTo(Database.WITHOUT_TABLES.schema());
 	}
 
 	@Test
 	void keyMayBeSetInsideTheCallersTransaction() {
-		transaction(false, () -> this.service.routedInsideTheLock(this::deposit));
-		assertBalances(0, 110);
+		copyWalletToSelected();
+		transaction(false, () -> this.service.routedInsideTheLock(this::depositAndFlush));
+		assertBalances(0, 10);
 	}
 
 	@Test
 	void missingTableInTheDefaultDatabaseDoesNotRollBackTheCallersTransaction() {
+		copyWalletToSelected();
 		this.application.fallback = () -> Database.WITHOUT_TABLES;
-		transaction(false, () -> this.service.routedInsideTheLock(this::deposit));
-		assertBalances(0, 110);
+		transaction(false, () -> this.service.routedInsideTheLock(this::depositAndFlush));
+		assertBalances(0, 10);
 	}
 
 	@Test
@@ -68,11 +68,12 @@ class LazyRoutingDataSourceTests extends RoutingRules {
 
 	@Test
 	void callersTransactionKeepsTheSchemaThatItHasSet() {
+		copyWalletToSelected();
 		transaction(false, () -> {
 			this.entities.unwrap(Session.class).doWork((lazy) -> lazy.setSchema(Database.SELECTED.schema()));
 			return this.service.lockedTransaction(this::deposit);
 		});
-		assertBalances(0, 110);
+		assertBalances(0, 10);
 	}
 
 	@Test
@@ -88,6 +89,7 @@ class LazyRoutingDataSourceTests extends RoutingRules {
 
 	@Test
 	void readOnlyTransactionUsesTheReplicaAndTheNextOneUsesThePrimary() {
+		copyWalletToSelected();
 		this.application.routeReadOnlyTransactionsToTheReplica();
 		this.service.locked(() -> {
 			assertThat(transaction(true,
@@ -95,13 +97,22 @@ class LazyRoutingDataSourceTests extends RoutingRules {
 				.isEqualTo(Database.DEFAULT.schema());
 			return transaction(false, this::deposit);
 		});
-		assertBalances(0, 110);
+		assertBalances(0, 10);
 	}
 
 	@Test
-	void replicaDoesNotReplaceWhatWasReloadedFromThePrimary() {
+	void entityOfALaggingReplicaIsAConflict() {
 		this.application.routeReadOnlyTransactionsToTheReplica();
-		this.service.locked(this::depositWithRepository);
+		assertConflict(() -> this.service.locked(this::depositWithRepository));
+		assertBalances(0, 100);
+	}
+
+	@Test
+	void laggingReplicaIsNoConflictForAnEntityOfThePrimary() {
+		this.application.routeReadOnlyTransactionsToTheReplica();
+		this.entities.clear();
+		transaction(false, () -> read(1));
+		this.service.locked(() -> List.of(transaction(true, this.wallets::findAll), depositWithRepository()));
 		assertBalances(0, 110);
 	}
 

@@ -12,100 +12,30 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * A session that would keep its first connection, which is the default of Spring.
+ * A session whose connection the library returns before the lock.
  */
 @Tag("gate")
 class ReturnedConnectionTests extends RoutingFixture {
 
 	@BeforeAll
 	void start() {
-		start(Source.LAZY_KEY, true);
-	}
-
-	@Test
-	void requestThatBeganOnTheReplicaContinuesOnThePrimary() {
-		Database.SELECTED.execute("INSERT INTO wallet VALUES (2, 0)");
-		this.application.routeReadOnlyTransactionsToTheReplica();
-		this.service.locked(() -> {
-			assertThat(this.wallets.count()).isEqualTo(2);
-			return depositWithRepository();
-		});
-		assertBalances(0, 110);
-		assertThat(transaction(true, this::currentSchema)).isEqualTo(Database.SELECTED.schema());
-	}
-
-	@Test
-	void requestWithoutEntitiesRemainsOnThePrimary() {
-		beginOnThePrimary();
-		this.service.locked(this::depositWithRepository);
-		assertBalances(0, 110);
-	}
-
-	@Test
-	void requestWithoutEntitiesRemainsOnTheReplica() {
-		this.application.routeReadOnlyTransactionsToTheReplica();
-		this.entities.clear();
-		assertThat(this.service.locked(() -> transaction(true, this::currentSchema)))
-			.isEqualTo(Database.DEFAULT.schema());
-	}
-
-	@Test
-	void reentrantCallRemainsOnThePrimary() {
-		beginOnThePrimary();
-		this.service.locked(() -> {
-			currentSchema();
-			return this.service.locked(this::depositWithRepository);
-		});
-		assertBalances(0, 110);
+		start(Source.LAZY_KEY, "--distributed-lock.transaction.release-idle-connection=true");
 	}
 
 	@Test
 	void keyThatIsSetBeforeTheLockSelectsTheDatabase() {
+		copyWalletToSelected();
 		this.service.routedOutsideTheLock(this::deposit);
-		assertBalances(0, 110);
-	}
-
-	@Test
-	void keyInsideTheLockSelectsTheDatabaseOfEachWrite() {
-		this.service.locked(() -> List.of(write(Database.SELECTED, this::deposit), transaction(false, this::deposit),
-				write(Database.SELECTED, this::deposit)));
-		assertBalances(10, 120);
-		assertThat(currentSchema()).isEqualTo(Database.DEFAULT.schema());
-	}
-
-	@Test
-	void readUnderTheLockDoesNotOverrideALaterKey() {
-		this.service
-			.locked(() -> List.of(this.wallets.count(), currentSchema(), write(Database.SELECTED, this::deposit)));
-		assertBalances(0, 110);
+		assertBalances(0, 10);
 	}
 
 	@Test
 	void keyInsideTheTransactionSelectsTheDatabase() {
-		this.service.routedInsideTheTransaction(this::deposit);
-		assertBalances(0, 110);
-	}
-
-	@Test
-	void transactionThatHasLeftAReplicaCanRollBack() {
-		Database.REPLICA.reset(50);
-		assertThatIllegalStateException().isThrownBy(() -> this.service.lockedTransaction(() -> {
-			assertThat(Database.REPLICA.select(this::currentSchema)).isEqualTo(Database.REPLICA.schema());
-			assertThat(deposit()).isEqualTo(10);
-			this.entities.flush();
-			throw new IllegalStateException("rollback");
-		})).withMessage("rollback");
-		assertBalances(0, 100);
-	}
-
-	@Test
-	void viewRemainsOnItsDatabaseAfterALockWithoutStatements() {
-		this.service.locked(() -> 0);
-		this.application.fallback = () -> Database.WITHOUT_TABLES;
-		assertThat(this.earlier.labels).isEmpty();
+		copyWalletToSelected();
+		this.service.routedInsideTheTransaction(this::depositAndFlush);
+		assertBalances(0, 10);
 	}
 
 	@Test
@@ -118,11 +48,26 @@ class ReturnedConnectionTests extends RoutingFixture {
 		assertThat(isolation).isEqualTo("serializable");
 	}
 
-	private void beginOnThePrimary() {
-		closeSession();
+	@Test
+	void requestThatBeganOnTheReplicaWritesToThePrimary() {
+		copyWalletToSelected();
 		this.application.routeReadOnlyTransactionsToTheReplica();
-		openSession();
-		assertThat(currentSchema()).isEqualTo(Database.SELECTED.schema());
+		this.service.lockedTransaction(this::depositWithRepository);
+		assertBalances(0, 10);
+	}
+
+	@Test
+	void rowOfTheNextDatabaseReplacesNoEntity() {
+		assertConflict(() -> this.service.routedOutsideTheLock(this::deposit));
+		assertThat(this.earlier.balance).isZero();
+		assertBalances(0, 100);
+	}
+
+	@Test
+	void laterLockInATransactionStillReloadsNothing() {
+		this.service.locked(() -> 0);
+		assertConflict(() -> write(Database.SELECTED,
+				() -> List.of(currentSchema(), this.service.locked(() -> this.earlier.balance))));
 	}
 
 }

@@ -33,7 +33,7 @@ abstract class RoutedRequests {
 
 	void start(Source source, boolean keepsConnection) {
 		start(source,
-				keepsConnection ? "--spring.jpa.open-in-view=true"
+				keepsConnection ? "--distributed-lock.transaction.release-idle-connection=false"
 						: "--spring.jpa.properties.hibernate.connection.handling_mode="
 								+ "DELAYED_ACQUISITION_AND_RELEASE_AFTER_TRANSACTION");
 	}
@@ -68,6 +68,13 @@ abstract class RoutedRequests {
 		Wallet wallet = this.entities.find(Wallet.class, 1L);
 		wallet.balance += 10;
 		return wallet.balance;
+	}
+
+	/** A lazy connection selects its database only for a statement. */
+	int depositAndFlush() {
+		int balance = deposit();
+		this.entities.flush();
+		return balance;
 	}
 
 	Wallet depositWithRepository() {

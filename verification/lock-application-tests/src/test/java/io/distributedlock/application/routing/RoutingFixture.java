@@ -2,13 +2,18 @@ package io.distributedlock.application.routing;
 
 import java.util.List;
 
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * For the cases outside {@link RoutingMatrixTests}. Each test is a request that has read
@@ -37,6 +42,16 @@ abstract class RoutingFixture extends RoutedRequests {
 	@AfterEach
 	void endRequest() {
 		closeSession();
+	}
+
+	static void copyWalletToSelected() {
+		Database.SELECTED.execute("UPDATE wallet SET balance = 0");
+	}
+
+	void assertConflict(ThrowingCallable request) {
+		assertThatExceptionOfType(OptimisticLockingFailureException.class).isThrownBy(request)
+			.withMessageContaining("spring.jpa.open-in-view=false");
+		assertThat(TransactionSynchronizationManager.isSynchronizationActive()).isFalse();
 	}
 
 	static void assertBalances(int inDefault, int inSelected) {

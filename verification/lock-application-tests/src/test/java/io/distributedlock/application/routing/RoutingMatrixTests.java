@@ -21,7 +21,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Compares generated requests with and without the annotation. The response, which names
  * the databases of the statements, and the stored data must be equal. If the previous
  * holder has changed the row, they must equal those of a request that begins after the
- * change, although the replica lags. The test prints the verdict for each cell.
+ * change, although the replica lags. Only a session that can change its database may be
+ * rejected instead. The test prints the verdict for each cell.
  */
 @Tag("all")
 class RoutingMatrixTests extends RoutedRequests {
@@ -82,7 +83,7 @@ class RoutingMatrixTests extends RoutedRequests {
 					System.out.println(cell + " " + actual.verdict(expected));
 					softly.assertThat(actual.verdict(expected))
 						.as("%s: %s instead of %s", cell, actual, expected)
-						.isEqualTo(cell.verdict());
+						.isIn(Verdict.RIGHT, cell.mayConflict() ? Verdict.REJECTED : Verdict.RIGHT);
 					compared++;
 				}
 			}
@@ -205,29 +206,12 @@ class RoutingMatrixTests extends RoutedRequests {
 			return (this.key == position) ? Database.SELECTED.select(code) : code.get();
 		}
 
-		/**
-		 * Returns the expected verdict. If the library learns of the key only at the
-		 * first use of the session, an argument has the state of the default database
-		 * until then.
-		 */
-		Verdict verdict() {
-			boolean lazy = this.source == Source.LAZY_KEY;
-			boolean lateKey = switch (this.transaction) {
-				case METHOD -> lazy && this.key == Key.INSIDE_TRANSACTION;
-				case CALLER -> lazy && !this.keepsConnection
-						&& (this.key == Key.INSIDE_LOCK || this.key == Key.INSIDE_TRANSACTION);
-				case REPOSITORIES -> this.key == Key.INSIDE_LOCK;
-			};
-			// Without the lock, the kept connection would override the replica's key.
-			boolean reachesReplica = this.source.hasKey() && this.keepsConnection && this.work == Work.REPLICA_READ
-					&& (this.transaction == Transaction.REPOSITORIES || lazy && this.transaction == Transaction.METHOD);
-			if (reachesReplica && lateKey && this.transaction == Transaction.METHOD) {
-				return Verdict.FAILED;
-			}
-			if (lateKey && this.usesArgument) {
-				return Verdict.REJECTED;
-			}
-			return reachesReplica ? Verdict.OTHER_DATABASE_FOR_REPLICA_READ : Verdict.RIGHT;
+		/** Another database has an unrelated row with the entity's id. */
+		boolean mayConflict() {
+			boolean meetsOtherRow = this.key == Key.INSIDE_LOCK || this.key == Key.INSIDE_TRANSACTION
+					|| this.key == Key.BEFORE_LOCK && this.work == Work.REPLICA_READ;
+			return !this.keepsConnection && (this.changed || meetsOtherRow)
+					&& !List.of(Source.PLAIN, Source.LAZY, Source.READ_ONLY_DATA_SOURCE).contains(this.source);
 		}
 
 	}

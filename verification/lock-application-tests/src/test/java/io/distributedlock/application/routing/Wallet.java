@@ -1,5 +1,6 @@
 package io.distributedlock.application.routing;
 
+import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -14,6 +15,8 @@ class Wallet {
 	long id;
 
 	int balance;
+
+	BigDecimal fee;
 
 	@ElementCollection
 	Set<String> labels = new HashSet<>();

@@ -1,0 +1,4 @@
+/**
+ * Requests whose entities a reload could damage.
+ */
+package io.distributedlock.application.conflicts;
