@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure;
 
 import io.distributedlock.boot.autoconfigure.transaction.InheritedTransactionManagers;
+import io.distributedlock.boot.autoconfigure.transaction.RoutedViewCheck;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionGuardPostProcessor;
 import io.distributedlock.spring.LockTransactionGuard;
 
@@ -13,7 +14,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
 
 /**
@@ -41,6 +44,19 @@ public final class DistributedLockTransactionAutoConfiguration {
 	static InheritedTransactionManagers inheritedTransactionManagers(LockTransactionGuard guard,
 			BeanFactory beanFactory) {
 		return new InheritedTransactionManagers(guard, (HierarchicalBeanFactory) beanFactory);
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(name = { "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean",
+			"org.springframework.jdbc.datasource.DelegatingDataSource" })
+	static class JpaConfiguration {
+
+		@Bean
+		static RoutedViewCheck lockRoutedViewCheck(ConfigurableListableBeanFactory beans,
+				ObjectProvider<Environment> environment) {
+			return new RoutedViewCheck(beans, environment.getObject());
+		}
+
 	}
 
 }
