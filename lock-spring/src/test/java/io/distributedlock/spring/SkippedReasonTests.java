@@ -6,10 +6,12 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.objenesis.SpringObjenesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -39,6 +41,12 @@ class SkippedReasonTests {
 		assertThat(catchThrowable(jobs::withFallback)).isSameAs(hidden ? null : rejection);
 		assertThatNoException().isThrownBy(jobs::withInformedFallback);
 		assertThat(jobs.withResult()).isEqualTo("busy");
+	}
+
+	@Test
+	void exceptionThatMockitoCreatesFromItsClassIsSkipped() {
+		Jobs jobs = rejectedWith(new SpringObjenesis().newInstance(LockNotAcquiredException.class), false);
+		assertThatNoException().isThrownBy(jobs::oneLock);
 	}
 
 	private static Jobs rejectedWith(LockNotAcquiredException rejection, boolean shed) {

@@ -1,6 +1,8 @@
 package io.distributedlock.boot.autoconfigure.cron;
 
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 
 import io.distributedlock.boot.autoconfigure.cron.Instances.Job;
@@ -119,9 +121,20 @@ class RejectedJobTests {
 
 	@Test
 	void wrappedTaskMustKeepItsDescription() {
-		assertThat(rejection(() -> start(WrappingConfigurer.class))).contains("has replaced its task", "toString()");
+		assertThat(rejection(() -> start(WrappingConfigurer.class))).contains("has replaced or removed its task",
+				"toString()");
 		for (int i = 0; i < 2; i++) {
 			start(WrappingConfigurer.class, "described=true").getBean(ManualScheduler.class)
+				.runAt(Instant.parse("2030-06-03T12:00:00Z"));
+		}
+		assertThat(this.instances.runs.names()).hasSize(1);
+	}
+
+	@Test
+	void replacedTriggerMustBeACronTrigger() {
+		assertThat(rejection(() -> start(ReschedulingConfigurer.class))).contains("Use a CronTrigger");
+		for (int i = 0; i < 2; i++) {
+			start(ReschedulingConfigurer.class, "plain=true").getBean(ManualScheduler.class)
 				.runAt(Instant.parse("2030-06-03T12:00:00Z"));
 		}
 		assertThat(this.instances.runs.names()).hasSize(1);
@@ -135,6 +148,30 @@ class RejectedJobTests {
 		Throwable failure = NestedExceptionUtils.getMostSpecificCause(catchThrowable(action));
 		assertThat(failure).isInstanceOf(InvalidDistributedLockException.class);
 		return String.valueOf(failure.getMessage());
+	}
+
+	static class ReschedulingConfigurer extends Job implements SchedulingConfigurer {
+
+		private final boolean plain;
+
+		ReschedulingConfigurer(Environment environment) {
+			this.plain = environment.containsProperty("plain");
+		}
+
+		@Scheduled(cron = "0 0 3 * * *")
+		@DistributedLock(name = "job")
+		public void run() {
+			ran("job");
+		}
+
+		@Override
+		public void configureTasks(ScheduledTaskRegistrar registrar) {
+			CronTrigger noon = new CronTrigger(Instances.AT_NOON, ZoneOffset.UTC);
+			registrar.addTriggerTask(registrar.getCronTaskList().get(0).getRunnable(),
+					this.plain ? noon : noon::nextExecution);
+			registrar.setCronTasksList(new ArrayList<>());
+		}
+
 	}
 
 	static class Reactive {
