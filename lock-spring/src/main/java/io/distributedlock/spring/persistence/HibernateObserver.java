@@ -40,6 +40,8 @@ public final class HibernateObserver implements Integrator, ServiceContributor {
 			events.getEventListenerGroup(EventType.LOAD).prependListener(RoutedSession::beforeLoad);
 			events.getEventListenerGroup(EventType.POST_LOAD).appendListener(HibernateObserver::afterLoad);
 			events.getEventListenerGroup(EventType.POST_INSERT).appendListener(new EntitySchemas.Inserts());
+			events.getEventListenerGroup(EventType.POST_INSERT).appendListener(new TransientFields.Writes());
+			events.getEventListenerGroup(EventType.POST_UPDATE).appendListener(new TransientFields.Writes());
 			events.getEventListenerGroup(EventType.MERGE).prependListener(new RetiredObjects.Merges());
 			events.getEventListenerGroup(EventType.FLUSH).appendListener(RetiredObjects::afterFlush);
 		}

@@ -36,8 +36,10 @@ final class PartialCollections implements SessionEventListener {
 
 	static void beforeRestrictedFetch(SessionImplementor session) {
 		PartialCollections own = Objects.requireNonNull(sessions.obtain(session));
-		own.mark();
-		own.earlier = own.loaded();
+		// Consecutive queries share one snapshot, which visits every collection.
+		if (own.earlier == null) {
+			own.earlier = own.loaded();
+		}
 		own.statements = 0;
 	}
 

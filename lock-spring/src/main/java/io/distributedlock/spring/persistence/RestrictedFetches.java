@@ -132,7 +132,8 @@ final class RestrictedFetches extends JdbcValuesMappingProducerProviderStandard 
 		public JdbcValuesMapping resolve(JdbcValuesMetadata metadata, LoadQueryInfluencers influencers,
 				SessionFactoryImplementor factory) {
 			SessionLocal.boundSessions()
-				.filter((session) -> session.getLoadQueryInfluencers() == influencers)
+				.filter((session) -> HibernateObserver.isRecording()
+						&& session.getLoadQueryInfluencers() == influencers)
 				.forEach(PartialCollections::beforeRestrictedFetch);
 			return this.target.resolve(metadata, influencers, factory);
 		}

@@ -1,7 +1,9 @@
 package io.distributedlock.spring.persistence;
 
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,10 +14,18 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 
 import jakarta.persistence.Entity;
+import jakarta.persistence.PostLoad;
+import jakarta.persistence.PostPersist;
+import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Transient;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.event.spi.PostInsertEvent;
+import org.hibernate.event.spi.PostInsertEventListener;
+import org.hibernate.event.spi.PostUpdateEvent;
+import org.hibernate.event.spi.PostUpdateEventListener;
 import org.hibernate.jpa.event.spi.CallbackType;
+import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.BeanUtils;
@@ -29,10 +39,15 @@ import org.springframework.util.ReflectionUtils;
  */
 final class TransientFields {
 
+	/** Of a larger value, only a hash code is retained. */
+	private static final int MAX_PARTS = 64;
+
 	private static final SessionLocal<Map<EntityEntry, List<?>>> loaded = new SessionLocal<>(
 			(session) -> new WeakHashMap<>());
 
 	private static final Map<Class<?>, List<Field>> fields = new ConcurrentReferenceHashMap<>();
+
+	private static final Map<Class<?>, List<Method>> callbacks = new ConcurrentReferenceHashMap<>();
 
 	private TransientFields() {
 	}
@@ -51,6 +66,22 @@ final class TransientFields {
 			states.put(entry,
 					unmapped(entity, entry).map((field) -> state(ReflectionUtils.getField(field, entity))).toList());
 		}
+	}
+
+	/** A callback that also runs after a write has not edited the fields that it sets. */
+	static void afterWrite(Object entity, Class<? extends Annotation> event) {
+		if (HibernateObserver.isRecording() && callbacks.computeIfAbsent(entity.getClass(), TransientFields::callbacks)
+			.stream()
+			.anyMatch((method) -> method.isAnnotationPresent(event))) {
+			SessionLocal.boundSessions().forEach((session) -> record(session, entity));
+		}
+	}
+
+	/** Returns none if there are several, because another could overwrite an edit. */
+	private static List<Method> callbacks(Class<?> type) {
+		List<Method> found = new ArrayList<>();
+		ReflectionUtils.doWithMethods(type, found::add, (method) -> method.isAnnotationPresent(PostLoad.class));
+		return (found.size() == 1) ? found : List.of();
 	}
 
 	static List<Edit> edits(SessionImplementor session, Object entity, EntityEntry entry) {
@@ -102,16 +133,40 @@ final class TransientFields {
 		else if (container && value instanceof Collection<?> all) {
 			parts = Arrays.stream(all.toArray());
 		}
+		else if (value instanceof Object[] all) {
+			parts = Arrays.stream(all);
+		}
 		else if (ObjectUtils.isArray(value)) {
-			parts = Arrays.stream(ObjectUtils.toObjectArray(value));
+			parts = Stream.of(Array.getLength(value), ObjectUtils.nullSafeHashCode(value));
 		}
 		else if (value != null && !(value instanceof Enum) && !value.getClass().isAnnotationPresent(Entity.class)
 				&& Stream.of("java.", "org.hibernate.").noneMatch(value.getClass().getName()::startsWith)) {
 			parts = fields(value).stream().map((field) -> ReflectionUtils.getField(field, value));
 		}
-		return parts.map((part) -> (part == null || BeanUtils.isSimpleValueType(part.getClass())) ? String.valueOf(part)
-				: System.identityHashCode(part))
+		List<?> state = parts.map((part) -> (part == null || BeanUtils.isSimpleValueType(part.getClass()))
+				? String.valueOf(part) : System.identityHashCode(part))
 			.toList();
+		return (state.size() > MAX_PARTS) ? List.of(state.size(), state.hashCode()) : state;
+	}
+
+	/** Runs after the application's callbacks. */
+	static final class Writes implements PostInsertEventListener, PostUpdateEventListener {
+
+		@Override
+		public void onPostInsert(PostInsertEvent event) {
+			afterWrite(event.getEntity(), PostPersist.class);
+		}
+
+		@Override
+		public void onPostUpdate(PostUpdateEvent event) {
+			afterWrite(event.getEntity(), PostUpdate.class);
+		}
+
+		@Override
+		public boolean requiresPostCommitHandling(EntityPersister type) {
+			return false;
+		}
+
 	}
 
 	/**

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -46,8 +47,12 @@ record IdleConnection(Object key, Object holder, Set<Object> keys) {
 				? new IdleConnection(key, holder, keys) : null;
 	}
 
-	<T extends @Nullable Object, E extends Throwable> T lendTo(boolean committed, CallScope.Body<T, E> body) throws E {
-		Object idle = withoutTransaction(committed);
+	<T extends @Nullable Object, E extends Throwable> T lendTo(CallScope.Body<T, E> body) throws E {
+		Object idle = (this.holder instanceof ConnectionHolder jdbc) ? new ConnectionHolder(jdbc.getConnection())
+				: IdleConnections.lend(this.holder);
+		if (idle == null) {
+			return body.run();
+		}
 		Map<Object, Object> finished = new HashMap<>();
 		this.keys.forEach((each) -> finished.put(each, TransactionSynchronizationManager.unbindResource(each)));
 		TransactionSynchronizationManager.bindResource(this.key, idle);
@@ -57,19 +62,10 @@ record IdleConnection(Object key, Object holder, Set<Object> keys) {
 		finally {
 			this.keys.forEach(TransactionSynchronizationManager::unbindResourceIfPossible);
 			finished.forEach(TransactionSynchronizationManager::bindResource);
+			if (!(idle instanceof ConnectionHolder)) {
+				EntityManagerFactoryUtils.closeEntityManager(((EntityManagerHolder) idle).getEntityManager());
+			}
 		}
-	}
-
-	private Object withoutTransaction(boolean committed) {
-		if (this.holder instanceof ConnectionHolder jdbc) {
-			return new ConnectionHolder(jdbc.getConnection());
-		}
-		EntityManagerHolder jpa = (EntityManagerHolder) this.holder;
-		if (!committed) {
-			// The changes that were rolled back must not be flushed.
-			jpa.getEntityManager().clear();
-		}
-		return new EntityManagerHolder(jpa.getEntityManager());
 	}
 
 }

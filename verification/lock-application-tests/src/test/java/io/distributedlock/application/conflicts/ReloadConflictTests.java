@@ -13,6 +13,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.application.Servers;
 import io.distributedlock.application.conflicts.Model.Account;
 import io.distributedlock.application.conflicts.Model.Cart;
+import io.distributedlock.application.conflicts.Model.Document;
 import io.distributedlock.application.conflicts.Model.Item;
 import io.distributedlock.application.conflicts.Model.Product;
 import io.distributedlock.application.conflicts.Model.User;
@@ -196,6 +197,15 @@ class ReloadConflictTests {
 		this.other.execute("UPDATE c_product SET stock = 99");
 		assertConflict("@PostLoad", this.entities::flush);
 		assertThat(product.ordered + " " + product.messages + " " + product.choice.color).isNotEqualTo("1 [] red");
+	}
+
+	@Test
+	void largeFieldThatACallbackSetsAfterAWriteIsNoEdit() {
+		this.other.execute("DELETE FROM c_document; INSERT INTO c_document (id, revision) VALUES (1, 1)");
+		Document document = find(Document.class);
+		transaction(() -> document.revision++);
+		this.other.execute("UPDATE c_document SET revision = 7");
+		locked(() -> assertThat(document.content[0]).isEqualTo((byte) 7));
 	}
 
 	@Test

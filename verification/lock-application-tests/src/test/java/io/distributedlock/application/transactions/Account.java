@@ -4,9 +4,11 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
 import jakarta.validation.constraints.Max;
+import org.hibernate.annotations.FilterDef;
 
 @Entity
 @Table(name = "rule_account")
+@FilterDef(name = "tenant")
 public class Account {
 
 	@Id

@@ -26,6 +26,7 @@ import io.distributedlock.spring.cache.LockingCaches;
 import io.distributedlock.spring.cache.OnLockFailure;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import org.hibernate.Session;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +41,7 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.core.SpringVersion;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
@@ -351,6 +353,41 @@ class TransactionRuleTests {
 			status.setRollbackOnly();
 		});
 		assertThat(List.of(jpa.committedBalance(rolledBack), jpa.committedBalance(id))).containsExactly(0, 1);
+	}
+
+	@Test
+	void failedNewTransactionOfACallbackLeavesTheCallersEntitiesManaged() {
+		String id = jpa.openAccount();
+		List<Object> seen = new CopyOnWriteArrayList<>();
+		jpa.transaction().executeWithoutResult((status) -> {
+			Account mine = entities().find(Account.class, id);
+			afterCompletion((outcome) -> {
+				seen.add(catchThrowable(() -> jpa.teller.requiresNew(id, () -> {
+					seen.add(entities().contains(mine));
+					throw new IllegalStateException("The listener fails");
+				})).getMessage());
+				seen.add(entities().contains(mine));
+			});
+		});
+		assertThat(seen).containsExactly(false, "The listener fails", true);
+	}
+
+	@Test
+	void newTransactionOfACallbackHasTheFilterThatTheManagerEnables() {
+		String id = jpa.openAccount();
+		List<Boolean> filtered = new CopyOnWriteArrayList<>();
+		JpaTransactionManager manager = jpa.context.getBean(JpaTransactionManager.class);
+		manager.setEntityManagerInitializer((created) -> created.unwrap(Session.class).enableFilter("tenant"));
+		try {
+			jpa.transaction()
+				.executeWithoutResult((status) -> afterCompletion((outcome) -> call(() -> jpa.teller.requiresNew(id,
+						() -> filtered.add(entities().unwrap(Session.class).getEnabledFilter("tenant") != null)))));
+		}
+		finally {
+			manager.setEntityManagerInitializer((created) -> {
+			});
+		}
+		assertThat(filtered).containsExactly(true);
 	}
 
 	@Test
