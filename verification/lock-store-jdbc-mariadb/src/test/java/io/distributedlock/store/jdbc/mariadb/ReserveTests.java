@@ -311,6 +311,8 @@ class ReserveTests {
 		this.source = pool;
 		pool.setRemoveAbandoned(true);
 		pool.setRemoveAbandonedTimeout(3);
+		// The requests could otherwise overtake the reserve's successor for any time.
+		pool.setUseUnfairLock(false);
 		start(pool, listen);
 		List<Future<Object>> requests = submit(2 * SIZE, () -> {
 			while (!this.threads.isShutdown()) {
