@@ -3,8 +3,10 @@ package io.distributedlock.application.examples;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -254,19 +256,23 @@ class GuideTests {
 
 	@Test
 	@Example(page = JOBS, classes = {})
-	void frequentJobRunsOnOnlyOneInstance(ExampleProject project) throws IOException {
+	void eachTriggerRunsOnOnlyOneInstance(ExampleProject project) throws IOException {
 		project.database().execute("CREATE TABLE run (id int)");
-		// Both schedulers fire every second, like instances whose clocks differ.
 		project.add("Guide",
-				SERVICE.formatted(
-						block(JOBS, "void cleanUp(").replace("...", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
-							.replace("0 */5 * * * *", "* * * * * *")));
+				SERVICE
+					.formatted(block(JOBS, "void send(").replace("...", "jdbc.update(\"INSERT INTO run VALUES (1)\");")
+						.replace("0 0 2 * * *", "* * * * * *")));
 		List<ExampleInstance> instances = List.of(project.start(WebApplicationType.NONE),
 				project.start(WebApplicationType.NONE));
 		Awaitility.await()
 			.atMost(Duration.ofSeconds(20))
 			.until(() -> instances.stream().allMatch(GuideTests::jobHasReturnedNormally));
-		assertThat(project.database().queryForObject("SELECT count(*) FROM run", Integer.class)).isOne();
+		IntSupplier runs = () -> project.database().queryForObject("SELECT count(*) FROM run", Integer.class);
+		long from = Instant.now().getEpochSecond();
+		int before = runs.getAsInt();
+		Awaitility.await().until(() -> runs.getAsInt() >= before + 5);
+		// One run can belong to an earlier trigger.
+		assertThat(runs.getAsInt() - before).isLessThanOrEqualTo((int) (Instant.now().getEpochSecond() - from) + 1);
 	}
 
 	@Test

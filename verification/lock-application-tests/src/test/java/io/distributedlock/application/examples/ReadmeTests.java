@@ -1,9 +1,10 @@
 package io.distributedlock.application.examples;
 
 import java.io.IOException;
-import java.time.LocalDate;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
 
 import io.distributedlock.DetachedLocks;
@@ -48,7 +49,6 @@ class ReadmeTests {
 	 * Has one placeholder for each row of the table that contains code.
 	 */
 	private static final String TASKS = """
-			import java.time.LocalDate;
 			import io.distributedlock.*;
 			import io.distributedlock.spring.DistributedLock;
 			import io.distributedlock.spring.leader.LeaderElection;
@@ -56,19 +56,22 @@ class ReadmeTests {
 			import org.springframework.context.annotation.Bean;
 			import org.springframework.data.redis.cache.RedisCacheManager;
 			import org.springframework.data.redis.connection.RedisConnectionFactory;
-			import static io.distributedlock.spring.OnFailure.SKIP;
+			import org.springframework.scheduling.annotation.*;
 
 			@org.springframework.stereotype.Service
 			@EnableCaching
+			@EnableScheduling
 			@CacheConfig(cacheNames = "books")
 			public class Tasks {
 				private final LockTemplate lockTemplate;
 				private final DetachedLocks detachedLocks;
 				private volatile int loads;
+				private volatile int invoiceRuns;
 				Tasks(LockTemplate locks, DetachedLocks detached) { lockTemplate = locks; detachedLocks = detached; }
 
-				@DistributedLock(name = "report", %s)
-				public String report(LocalDate day) { return "done"; }
+				%s
+				public void invoices() { invoiceRuns++; }
+				public int invoiceRuns() { return invoiceRuns; }
 				@DistributedLock(name = "submit", %s)
 				public String submit(String id) { return "done"; }
 				@DistributedLock(name = "webhook", %s)
@@ -124,13 +127,15 @@ class ReadmeTests {
 	void everyTaskWorksAcrossTwoInstances(ExampleProject project) throws IOException {
 		List<List<String>> tasks = tasks(README, "Task");
 		assertThat(tasks).as("Each task of the README needs a method in TASKS").hasSize(10);
-		project.add("Tasks", TASKS.formatted(tasks.stream().map((code) -> code.get(0)).toArray()));
+		Object[] code = tasks.stream().map((row) -> row.get(0)).toArray();
+		code[0] = String.join(" ", tasks.get(0)).replace("0 0 2 * * *", "* * * * * *");
+		project.add("Tasks", TASKS.formatted(code));
 		String[] arguments = { "--" + tasks.get(8).get(1), "--" + tasks.get(9).get(0),
 				"--distributed-lock.locks.pdf.wait-time=0s", "--distributed-lock.locks.account.wait-time=0s",
 				"--distributed-lock.locks.stock.wait-time=0s" };
 		ExampleInstance first = project.start(WebApplicationType.NONE, arguments);
 		ExampleInstance second = project.start(WebApplicationType.NONE, arguments);
-		jobRunsOncePerDay(first, second);
+		jobRunsOncePerTrigger(first, second);
 		duplicateIsRejected(first, second);
 		fourthCallerIsRejected(first, second);
 		transferLocksBothAccounts(first, second);
@@ -141,11 +146,13 @@ class ReadmeTests {
 		followerTakesOver(first, second);
 	}
 
-	private static void jobRunsOncePerDay(ExampleInstance first, ExampleInstance second) {
-		LocalDate day = LocalDate.of(2026, 1, 1);
-		assertThat(first.call("Tasks", "report", day)).isEqualTo("done");
-		assertThat(second.call("Tasks", "report", day)).isNull();
-		assertThat(second.call("Tasks", "report", day.plusDays(1))).isEqualTo("done");
+	private static void jobRunsOncePerTrigger(ExampleInstance first, ExampleInstance second) {
+		IntSupplier runs = () -> (int) first.call("Tasks", "invoiceRuns") + (int) second.call("Tasks", "invoiceRuns");
+		long from = Instant.now().getEpochSecond();
+		int before = runs.getAsInt();
+		Awaitility.await().until(() -> runs.getAsInt() >= before + 5);
+		// One run can belong to an earlier trigger.
+		assertThat(runs.getAsInt() - before).isLessThanOrEqualTo((int) (Instant.now().getEpochSecond() - from) + 1);
 	}
 
 	private static void duplicateIsRejected(ExampleInstance first, ExampleInstance second) {
