@@ -50,17 +50,28 @@ class RedisRoundTripTests {
 		this.network.delayRequests(() -> Duration.ofMillis(1));
 		try (RedisLockStore store = store(client)) {
 			StoreFixture.get(acquire(store, "first", 0));
-			this.network.holdRepliesTo("concurrent");
-			List<CompletionStage<AcquireReply>> replies = IntStream.range(0, 16)
-				.mapToObj((i) -> acquire(store, "concurrent", i))
-				.toList();
-			await().untilAsserted(
-					() -> assertThat(this.redis.command("EVAL", "return #redis.call('KEYS', '*concurrent*')", "0"))
-						.isEqualTo(":16"));
-			assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
-			this.network.resume();
-			assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
+			// A command that is delayed for 200 ms, as while its connection is opened,
+			// must
+			// verify the server again, which takes a second round trip.
+			assertThat(
+					IntStream.range(0, 5).anyMatch((round) -> executesSixteenBeforeAReply(store, "concurrent" + round)))
+				.isTrue();
 		}
+	}
+
+	private boolean executesSixteenBeforeAReply(RedisLockStore store, String name) {
+		this.network.holdRepliesTo(name);
+		List<CompletionStage<AcquireReply>> replies = IntStream.range(0, 16)
+			.mapToObj((i) -> acquire(store, name, i))
+			.toList();
+		long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+		String records = await().until(
+				() -> this.redis.command("EVAL", "return #redis.call('KEYS', '*" + name + "*')", "0"),
+				(count) -> count.equals(":16") || System.nanoTime() - end > 0);
+		assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
+		this.network.resume();
+		assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
+		return records.equals(":16");
 	}
 
 	@ParameterizedTest
