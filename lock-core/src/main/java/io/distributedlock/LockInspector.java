@@ -120,9 +120,9 @@ public interface LockInspector {
 	boolean forceRelease(LockKey key, @Nullable String store, long fencingToken);
 
 	/**
-	 * Ends the period for which {@code minHold}, {@code keep} or {@code keepFor} blocks a
-	 * key. Never changes a held lock or a later period. Blocks until the store has
-	 * replied. The instance that kept the key can reject callers for another second.
+	 * Ends the period for which {@code minHold} or {@code keepFor} blocks a key. Never
+	 * changes a held lock or a later period. Blocks until the store has replied. The
+	 * instance that kept the key can reject callers for another second.
 	 * @param key which lock
 	 * @param store name of the store, or null for the default store
 	 * @param period the {@link StoredLock#period()} that {@link #find} has returned
@@ -327,24 +327,6 @@ public interface LockInspector {
 	 */
 	record StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage,
 			@Nullable String startupFailure, @Nullable String lastError) {
-
-		/** Creates an activity whose last error is its startup failure. */
-		public StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage,
-				@Nullable String startupFailure) {
-			this(store, answered, totalTime, failed, outage, startupFailure, startupFailure);
-		}
-
-		/**
-		 * Creates the activity of a store that has completed its startup.
-		 * @param store see {@link #store()}
-		 * @param answered see {@link #answered()}
-		 * @param totalTime see {@link #totalTime()}
-		 * @param failed see {@link #failed()}
-		 * @param outage see {@link #outage()}
-		 */
-		public StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage) {
-			this(store, answered, totalTime, failed, outage, null);
-		}
 
 	}
 

@@ -103,8 +103,8 @@ public class LockNotAcquiredException extends LockException {
 
 	/**
 	 * Returns whether the key is unavailable only because an earlier call, by any caller,
-	 * has completed and left it locked. With {@code keepFor} or {@code keep}, that call
-	 * succeeded or committed. With {@code minHold}, it may also have failed.
+	 * has completed and left it locked. With {@code keepFor}, that call succeeded or
+	 * committed. With {@code minHold}, it may also have failed.
 	 * @return true if that is known; false if another call may still be running, or if
 	 * all permits of a semaphore are in use
 	 */

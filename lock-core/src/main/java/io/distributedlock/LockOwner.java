@@ -386,15 +386,6 @@ public final class LockOwner {
 	}
 
 	/**
-	 * Puts a lease among those that this owner holds. For implementations of
-	 * {@link LockTemplate}, not for applications.
-	 * @param lease the lease that was just granted
-	 */
-	public void opened(Lease lease) {
-		opened(lease, false);
-	}
-
-	/**
 	 * Adds a lease to those that this owner holds. For implementations of
 	 * {@link LockTemplate}, not for applications.
 	 * @param lease the lease that was just granted

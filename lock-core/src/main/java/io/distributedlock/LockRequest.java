@@ -122,20 +122,9 @@ public final class LockRequest {
 	}
 
 	/**
-	 * Returns a request that differs in whether the key stays taken after the work.
-	 * {@link LockTemplate#execute} obeys it; whoever acquires a lease calls
-	 * {@link Lease#keep()} when the work is done.
-	 * @param keep true to keep the key taken, by nobody, if the work ends normally: for
-	 * {@link #withKeepFor} from acquisition, or else for its ttl
-	 * @return the new request
-	 */
-	public LockRequest withKeep(boolean keep) {
-		return with(this.settings.withKeep(keep));
-	}
-
-	/**
 	 * Returns a request that differs in how long the key stays taken after work that
-	 * ended normally, and is {@linkplain #withKeep kept} then.
+	 * ended normally. {@link LockTemplate#execute} applies it. After
+	 * {@link LockTemplate#acquire}, call {@link Lease#keep()}.
 	 * @param keepFor counted from acquisition
 	 * @return the new request
 	 * @throws IllegalArgumentException if the time is not positive

@@ -18,11 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param minHold how long the key stays taken at least, counted from acquisition
  * @param maxHold after this time from acquisition the watchdog stops renewing, so that a
  * hung holder loses the lock
- * @param keep whether the key stays taken, by nobody, if the work under the lock ended
- * normally; what failed may be tried again at once. With {@code keepFor} it is true
- * unless somebody says otherwise
- * @param keepFor how long it then stays taken, counted from acquisition; if nobody says,
- * for its ttl, which is also how long a dead holder keeps others from trying again
+ * @param keepFor how long the key stays locked after successful work, counted from
+ * acquisition; if it is not set, the key is not kept
  * @param fair whether callers of all instances acquire the lock in order of arrival,
  * except under overload
  * @param permits how many callers in the cluster may hold the key at once; one is an
@@ -35,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * not thrown
  */
 public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
-		@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
-		@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store,
+		@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Duration keepFor, @Nullable Boolean fair,
+		@Nullable Integer permits, @Nullable Boolean shed, @Nullable String store,
 		@Nullable Boolean backgroundRelease) {
 
 	/**
@@ -61,7 +58,7 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * release. The store is open.
 	 */
 	public static final LockSettings DEFAULTS = new LockSettings(Duration.ofSeconds(30), Duration.ofSeconds(3), true,
-			Duration.ZERO, Duration.ofHours(1), false, null, false, 1, false, null, false);
+			Duration.ZERO, Duration.ofHours(1), null, false, 1, false, null, false);
 
 	/**
 	 * Checks the settings that are given.
@@ -93,12 +90,9 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 		if (keepFor != null && (keepFor.isNegative() || keepFor.isZero())) {
 			throw new IllegalArgumentException(
 					"keepFor is " + keepFor + ", but it must be greater than 0. If the key should not be kept"
-							+ " after the release, remove keepFor and do not set keep = true.");
+							+ " after the release, remove keepFor.");
 		}
 		notAboveMax("keepFor", keepFor);
-		if (keepFor != null && keep == null) {
-			keep = true;
-		}
 		if (minHold != null && maxHold != null && minHold.compareTo(maxHold) > 0) {
 			throw new IllegalArgumentException("minHold (" + minHold + ") is longer than maxHold (" + maxHold
 					+ "). Increase maxHold or decrease minHold.");
@@ -122,48 +116,6 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 		}
 	}
 
-	/**
-	 * Creates settings that do not specify {@code backgroundRelease}.
-	 * @param ttl how long the store keeps a lock without renewal
-	 * @param waitTime how long a caller is willing to wait
-	 * @param renew whether the watchdog renews the lease
-	 * @param minHold how long the key stays taken at least
-	 * @param maxHold after this time the watchdog stops renewing
-	 * @param keep whether the key stays taken after work that ended normally
-	 * @param keepFor how long the key then stays taken
-	 * @param fair whether callers are served in order of arrival, except under overload
-	 * @param permits how many callers may hold the key at once
-	 * @param shed whether callers that cannot be served in time are rejected
-	 * @param store name of the store to use
-	 * @throws IllegalArgumentException if a setting is out of range
-	 */
-	public LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
-			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Duration keepFor,
-			@Nullable Boolean fair, @Nullable Integer permits, @Nullable Boolean shed, @Nullable String store) {
-		this(ttl, waitTime, renew, minHold, maxHold, keep, keepFor, fair, permits, shed, store, null);
-	}
-
-	/**
-	 * Makes settings that leave {@code keepFor} open.
-	 * @param ttl how long the store keeps a grant without renewal
-	 * @param waitTime how long a caller is willing to wait
-	 * @param renew whether the watchdog renews the lease
-	 * @param minHold how long the key stays taken at least
-	 * @param maxHold after this time the watchdog stops renewing
-	 * @param keep whether the key stays taken after work that ended normally
-	 * @param fair whether callers are served in order of arrival, except under overload
-	 * @param permits how many callers may hold the key at once
-	 * @param shed whether callers are refused who cannot be served in time
-	 * @param store name of the store to use
-	 * @throws IllegalArgumentException if one is out of range; the message says what to
-	 * type
-	 */
-	public LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, @Nullable Boolean renew,
-			@Nullable Duration minHold, @Nullable Duration maxHold, @Nullable Boolean keep, @Nullable Boolean fair,
-			@Nullable Integer permits, @Nullable Boolean shed, @Nullable String store) {
-		this(ttl, waitTime, renew, minHold, maxHold, keep, null, fair, permits, shed, store);
-	}
-
 	private static void notAboveMax(String name, @Nullable Duration value) {
 		if (value != null && value.compareTo(MAX_DURATION) > 0) {
 			throw new IllegalArgumentException(
@@ -185,7 +137,7 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 		return new LockSettings((this.ttl != null) ? this.ttl : lower.ttl,
 				(this.waitTime != null) ? this.waitTime : lower.waitTime,
 				(this.renew != null) ? this.renew : lower.renew, (this.minHold != null) ? this.minHold : lower.minHold,
-				(this.maxHold != null) ? this.maxHold : lower.maxHold, (this.keep != null) ? this.keep : lower.keep,
+				(this.maxHold != null) ? this.maxHold : lower.maxHold,
 				(this.keepFor != null) ? this.keepFor : lower.keepFor, (this.fair != null) ? this.fair : lower.fair,
 				(this.permits != null) ? this.permits : lower.permits, (this.shed != null) ? this.shed : lower.shed,
 				(this.store != null) ? this.store : lower.store,
@@ -195,9 +147,9 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	/** True for the settings of an annotation, which were merged at startup. */
 	private boolean takesNothingFrom(LockSettings lower) {
 		return this.ttl != null && this.waitTime != null && this.renew != null && this.minHold != null
-				&& this.maxHold != null && this.keep != null && this.fair != null && this.permits != null
-				&& this.shed != null && this.backgroundRelease != null
-				&& (this.keepFor != null || lower.keepFor == null) && (this.store != null || lower.store == null);
+				&& this.maxHold != null && this.fair != null && this.permits != null && this.shed != null
+				&& this.backgroundRelease != null && (this.keepFor != null || lower.keepFor == null)
+				&& (this.store != null || lower.store == null);
 	}
 
 	/**
@@ -251,27 +203,13 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	}
 
 	/**
-	 * Returns settings that differ in {@code keep}.
-	 * @param keep the value, or null to leave it open
-	 * @return the new settings
-	 * @throws IllegalArgumentException if it is out of range or contradicts the others
-	 */
-	public LockSettings withKeep(@Nullable Boolean keep) {
-		return with((settings) -> settings.keep = keep);
-	}
-
-	/**
 	 * Returns settings that differ in {@code keepFor}.
-	 * @param keepFor the value, with which {@code keep} becomes true, or null to leave it
-	 * open
+	 * @param keepFor the value, or null to leave it open
 	 * @return the new settings
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withKeepFor(@Nullable Duration keepFor) {
-		return with((settings) -> {
-			settings.keepFor = keepFor;
-			settings.keep = (keepFor != null) ? Boolean.TRUE : this.keep;
-		});
+		return with((settings) -> settings.keepFor = keepFor);
 	}
 
 	/**
@@ -344,8 +282,6 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 
 		private @Nullable Duration maxHold;
 
-		private @Nullable Boolean keep;
-
 		private @Nullable Duration keepFor;
 
 		private @Nullable Boolean fair;
@@ -364,7 +300,6 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 			this.renew = from.renew;
 			this.minHold = from.minHold;
 			this.maxHold = from.maxHold;
-			this.keep = from.keep;
 			this.keepFor = from.keepFor;
 			this.fair = from.fair;
 			this.permits = from.permits;
@@ -374,8 +309,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 		}
 
 		LockSettings check() {
-			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keep,
-					this.keepFor, this.fair, this.permits, this.shed, this.store, this.backgroundRelease);
+			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
+					this.fair, this.permits, this.shed, this.store, this.backgroundRelease);
 		}
 
 	}

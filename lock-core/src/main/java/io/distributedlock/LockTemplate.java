@@ -84,7 +84,7 @@ public interface LockTemplate {
 	CompletableFuture<Lease> acquireAsync(LockRequest request);
 
 	/**
-	 * Runs work under a lock. If the request says {@code keep} and the work ends
+	 * Runs work under a lock. If the request has {@code keepFor} and the work ends
 	 * normally, the key {@linkplain Lease#keep() stays taken}.
 	 * <p>
 	 * The auto-configured template follows the transactions of the calling thread: it

@@ -24,7 +24,7 @@ class LockSettingsTests {
 			.withStore("jdbc");
 		LockSettings merged = code.orElse(name).orElse(LockSettings.DEFAULTS);
 		assertThat(merged).isEqualTo(new LockSettings(Duration.ofSeconds(1), Duration.ofSeconds(4), false,
-				Duration.ZERO, Duration.ofHours(1), false, null, false, 3, false, "jdbc", false));
+				Duration.ZERO, Duration.ofHours(1), null, false, 3, false, "jdbc", false));
 	}
 
 	@Test
@@ -48,12 +48,8 @@ class LockSettingsTests {
 	}
 
 	@Test
-	void whoSaysHowLongToKeepWantsToKeepUnlessSomebodyNearerSaysNo() {
+	void keepForOfTheHigherLayerApplies() {
 		LockSettings annotation = LockSettings.NONE.withKeepFor(Duration.ofMinutes(10));
-		assertThat(annotation.orElse(LockSettings.DEFAULTS).keep()).isTrue();
-		assertThat(LockSettings.DEFAULTS.withKeepFor(Duration.ofMinutes(10)).keep()).isTrue();
-		LockSettings switchedOff = LockSettings.NONE.withKeep(false).orElse(annotation).orElse(LockSettings.DEFAULTS);
-		assertThat(switchedOff.keep()).isFalse();
 		LockSettings longer = LockSettings.NONE.withKeepFor(Duration.ofHours(1)).orElse(annotation);
 		assertThat(longer.keepFor()).isEqualTo(Duration.ofHours(1));
 		assertThatIllegalArgumentException().isThrownBy(() -> LockSettings.NONE.withKeepFor(Duration.ZERO))
@@ -80,7 +76,7 @@ class LockSettingsTests {
 			.withRenew(false)
 			.withMinHold(Duration.ofSeconds(1))
 			.withMaxHold(Duration.ofSeconds(20))
-			.withKeep(true)
+			.withKeepFor(Duration.ofMinutes(1))
 			.withFair(true)
 			.withPermits(1)
 			.withShed(false)
@@ -88,7 +84,7 @@ class LockSettingsTests {
 			.withStore("jdbc")
 			.withOwner(owner);
 		assertThat(request.settings()).isEqualTo(new LockSettings(Duration.ofSeconds(10), Duration.ZERO, false,
-				Duration.ofSeconds(1), Duration.ofSeconds(20), true, true, 1, false, "jdbc"));
+				Duration.ofSeconds(1), Duration.ofSeconds(20), Duration.ofMinutes(1), true, 1, false, "jdbc", null));
 		assertThat(request.mode()).isEqualTo(LockMode.READ);
 		assertThat(request.owner()).isSameAs(owner);
 		assertThat(request.key()).isEqualTo(LockKey.of("stock", 42));

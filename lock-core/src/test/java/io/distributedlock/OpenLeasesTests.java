@@ -118,7 +118,7 @@ class OpenLeasesTests {
 					case "toString" -> key + "@" + System.identityHashCode(proxy);
 					default -> throw new AssertionError(method);
 				});
-		this.owner.opened(lease);
+		this.owner.opened(lease, false);
 		return lease;
 	}
 

@@ -346,7 +346,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private boolean keeps(LockRequest request) {
-		return Boolean.TRUE.equals(this.targets.settings(request).keep());
+		return this.targets.settings(request).keepFor() != null;
 	}
 
 	/**

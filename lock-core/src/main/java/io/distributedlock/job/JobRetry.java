@@ -50,9 +50,7 @@ public final class JobRetry {
 	// Once the key is no longer kept, a retry could repeat the run of another instance.
 	// The other half of the period remains for the difference between the schedulers.
 	private static long limit(LockSettings settings) {
-		Duration kept = (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) ? settings.ttl()
-				: settings.keepFor();
-		long nanos = Math.max(Objects.requireNonNullElse(kept, Duration.ZERO).toNanos(),
+		long nanos = Math.max(Objects.requireNonNullElse(settings.keepFor(), Duration.ZERO).toNanos(),
 				Objects.requireNonNullElse(settings.minHold(), Duration.ZERO).toNanos());
 		return (nanos > 0) ? nanos / 2 : Long.MAX_VALUE;
 	}

@@ -39,8 +39,7 @@ class JobRetryTests {
 	@Test
 	void noRetryStartsAfterTheKeyOfAnotherRunCouldHaveExpired() {
 		Duration kept = Duration.ofMillis(500);
-		for (LockRequest job : List.of(JOB.withMinHold(kept), JOB.withKeepFor(kept),
-				JOB.withKeep(true).withTtl(kept))) {
+		for (LockRequest job : List.of(JOB.withMinHold(kept), JOB.withKeepFor(kept))) {
 			AtomicInteger attempts = new AtomicInteger();
 			assertThatExceptionOfType(LockStoreException.class)
 				.isThrownBy(() -> JobRetry.acquire(List.of(job), () -> false, () -> {

@@ -23,32 +23,4 @@ import org.jspecify.annotations.Nullable;
 public record AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
 		OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads, @Nullable String defaultName) {
 
-	/**
-	 * Creates settings without a default name.
-	 * @param enabled false to run all methods without a lock
-	 * @param defaults the settings that apply unless others are specified
-	 * @param byName returns the configured settings of a lock name
-	 * @param onActiveTransaction what happens when a transaction was begun outside of the
-	 * method
-	 * @param forgetEarlierReads whether a call is rejected that would read stale data in
-	 * such a transaction
-	 */
-	public AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
-			OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads) {
-		this(enabled, defaults, byName, onActiveTransaction, forgetEarlierReads, null);
-	}
-
-	/**
-	 * Makes settings that forget earlier reads.
-	 * @param enabled false to run all methods without a lock
-	 * @param defaults what holds where nothing else is said
-	 * @param byName gives the settings that the configuration has for a lock name
-	 * @param onActiveTransaction what happens when a transaction was begun outside of the
-	 * method
-	 */
-	public AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
-			OnActiveTransaction onActiveTransaction) {
-		this(enabled, defaults, byName, onActiveTransaction, true);
-	}
-
 }

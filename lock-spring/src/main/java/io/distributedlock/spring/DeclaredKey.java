@@ -84,7 +84,7 @@ record DeclaredKey(String name, List<LockExpression> parts, List<LockExpression>
 	 * @throws AnnotationProblem if different requests would be duplicates of each other
 	 */
 	LockSettings check(LockSettings settings) {
-		if (Boolean.TRUE.equals(settings.keep()) && this.parts.isEmpty() && this.lockAll.isEmpty()) {
+		if (settings.keepFor() != null && this.parts.isEmpty() && this.lockAll.isEmpty()) {
 			new SharedLocks(this.site).checkKept(this.name);
 		}
 		return settings;

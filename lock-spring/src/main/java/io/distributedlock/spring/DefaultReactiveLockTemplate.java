@@ -153,7 +153,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 		LockSettings settings = request.settings()
 			.orElse(this.settings.byName().apply(request.key().name()))
 			.orElse(this.settings.defaults());
-		return Boolean.TRUE.equals(settings.keep());
+		return settings.keepFor() != null;
 	}
 
 }

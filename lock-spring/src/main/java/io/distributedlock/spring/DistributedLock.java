@@ -215,17 +215,8 @@ public @interface DistributedLock {
 	String maxHold() default "";
 
 	/**
-	 * Whether the lock stays taken after the method, so that the same request is not
-	 * served twice: for {@link #keepFor}, or if that is not given for the ttl, from the
-	 * start. The key is kept if the method's changes were committed or, without a
-	 * transaction, if it returns normally. Otherwise the call can be retried immediately.
-	 * @return {@code true}, {@code false}, or empty to let the configuration decide; with
-	 * {@link #keepFor} the default is {@code true}
-	 */
-	String keep() default "";
-
-	/**
-	 * How long the lock stays taken after {@linkplain #keep successful work}. Leave the
+	 * How long the lock stays taken after successful work, so that the same request is
+	 * not served twice. A call that fails can be retried immediately. Leave the
 	 * {@link #ttl} short then: it is how long nobody can try again if this instance dies
 	 * before the work is done.
 	 * <p>

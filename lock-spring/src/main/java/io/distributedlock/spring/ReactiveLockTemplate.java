@@ -44,7 +44,7 @@ public interface ReactiveLockTemplate {
 	 * Runs work that gives at most one value under a lock. The lock is released when the
 	 * work completes or fails, before the signal goes on. A subscriber that cancels while
 	 * the work runs ends its own wait only: the work goes on to its end, and is then
-	 * followed by the release. If the request says {@code keep} and the work completes,
+	 * followed by the release. If the request has {@code keepFor} and the work completes,
 	 * the key {@linkplain Lease#keep() stays taken}.
 	 * @param <T> what the work gives
 	 * @param request what to lock

@@ -183,7 +183,7 @@ class AbandonedWorkTests extends LockedProxies {
 
 	private Shop decoratedProxy(TaskDecorator decorator, MethodInterceptor inner) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(this.target);
 		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false,
 				() -> List.of(decorator)));

@@ -113,7 +113,7 @@ class CallerTransactionTests extends TransactionFixture {
 
 	private ReactiveLockTemplate template(OnActiveTransaction mode) {
 		return new DefaultReactiveLockTemplate(this.engine,
-				new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode));
+				new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode, true, null));
 	}
 
 	private Orders orders() {

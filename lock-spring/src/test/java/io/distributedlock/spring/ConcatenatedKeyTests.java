@@ -25,9 +25,10 @@ class ConcatenatedKeyTests {
 
 	private Shelf proxy() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Shelf());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
 		return (Shelf) factory.getProxy();
 	}
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
@@ -52,7 +53,7 @@ class DistributedLockInterceptorTests {
 
 	private <T> T proxy(T object) {
 		AspectSettings settings = new AspectSettings(this.enabled, LockSettings.DEFAULTS, this.byName,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		return proxy(object, settings);
 	}
 
@@ -60,7 +61,8 @@ class DistributedLockInterceptorTests {
 	private <T> T proxy(T object, AspectSettings settings) {
 		ProxyFactory factory = new ProxyFactory(object);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
 		return (T) factory.getProxy();
 	}
 
@@ -122,12 +124,10 @@ class DistributedLockInterceptorTests {
 	}
 
 	@Test
-	void entryOfTheNameSwitchesKeepOnAndOff() {
-		this.byName = (name) -> LockSettings.NONE.withKeep(name.equals("stock"));
-		proxy(new Payment()).pay("1");
+	void entryOfTheNameSetsKeepFor() {
+		this.byName = (name) -> LockSettings.NONE.withKeepFor(Duration.ofMinutes(1));
 		shop().buy("42", "me");
-		assertThat(this.locks.journal).containsExactly("acquired pay:1", "released pay:1", "acquired stock:42",
-				"kept stock:42", "released stock:42");
+		assertThat(this.locks.journal).containsExactly("acquired stock:42", "kept stock:42", "released stock:42");
 	}
 
 	@Test
@@ -562,7 +562,7 @@ class DistributedLockInterceptorTests {
 		public void transfer() {
 		}
 
-		@DistributedLock(name = "pay", key = "#id", keep = "true")
+		@DistributedLock(name = "pay", key = "#id", keepFor = "30s")
 		public void pay(String id) {
 			this.task.run();
 			if (this.fails) {

@@ -16,10 +16,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 class ExpressionInSettingTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { "Ttl", "WaitTime", "Renew", "MinHold", "MaxHold", "Keep", "KeepFor", "Fair", "Permits" })
+	@ValueSource(strings = { "Ttl", "WaitTime", "Renew", "MinHold", "MaxHold", "KeepFor", "Fair", "Permits" })
 	void failureNamesTheMethodThatSetsTheValueForEachCall(String setting) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		LockOperationSource source = new LockOperationSource(new LockOperationParser(() -> settings,
 				(text) -> text.replace("${" + setting + "}", "#value").replaceAll("\\$\\{.*", ""), () -> null));
 		assertThatExceptionOfType(InvalidDistributedLockException.class).isThrownBy(() -> source.findAll(Shop.class))
@@ -30,8 +30,8 @@ class ExpressionInSettingTests {
 	static class Shop {
 
 		@DistributedLock(name = "stock", ttl = "${Ttl}", waitTime = "${WaitTime}", renew = "${Renew}",
-				minHold = "${MinHold}", maxHold = "${MaxHold}", keep = "${Keep}", keepFor = "${KeepFor}",
-				fair = "${Fair}", permits = "${Permits}")
+				minHold = "${MinHold}", maxHold = "${MaxHold}", keepFor = "${KeepFor}", fair = "${Fair}",
+				permits = "${Permits}")
 		public void buy(String value) {
 		}
 

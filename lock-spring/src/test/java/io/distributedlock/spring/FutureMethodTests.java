@@ -341,7 +341,7 @@ class FutureMethodTests extends LockedProxies {
 			return begin();
 		}
 
-		@DistributedLock(name = "once", keep = "true", ttl = "5s")
+		@DistributedLock(name = "once", keepFor = "5s", ttl = "5s")
 		public CompletableFuture<String> once() {
 			return begin();
 		}

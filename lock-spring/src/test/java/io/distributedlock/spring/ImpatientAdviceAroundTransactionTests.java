@@ -241,7 +241,7 @@ class ImpatientAdviceAroundTransactionTests extends LockedProxies {
 			return Flux.just("a", "b");
 		}
 
-		@DistributedLock(name = "order", keep = "true", ttl = "1m", waitTime = "0s")
+		@DistributedLock(name = "order", keepFor = "1m", ttl = "1m", waitTime = "0s")
 		public Flux<String> buyOnce() {
 			return Flux.just("order " + this.steps.incrementAndGet());
 		}

@@ -260,12 +260,12 @@ class ImpatientAdviceTests extends LockedProxies {
 			});
 		}
 
-		@DistributedLock(name = "order", keep = "true", ttl = "1m", waitTime = "0s")
+		@DistributedLock(name = "order", keepFor = "1m", ttl = "1m", waitTime = "0s")
 		public Mono<String> onceAndSlowAtFirst() {
 			return Mono.just((this.work.begun.get() == 0) ? this.work.run() : "quick");
 		}
 
-		@DistributedLock(name = "order", keep = "true", ttl = "1m", waitTime = "0s")
+		@DistributedLock(name = "order", keepFor = "1m", ttl = "1m", waitTime = "0s")
 		public Mono<String> once() {
 			return Mono.fromCallable(this.work::run);
 		}

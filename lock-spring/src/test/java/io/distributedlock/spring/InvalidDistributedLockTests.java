@@ -38,7 +38,7 @@ class InvalidDistributedLockTests {
 
 	private static LockOperationSource source(LockSettings defaults) {
 		Function<String, LockSettings> byName = (name) -> LockSettings.NONE;
-		AspectSettings settings = new AspectSettings(true, defaults, byName, OnActiveTransaction.DEFER);
+		AspectSettings settings = new AspectSettings(true, defaults, byName, OnActiveTransaction.DEFER, true, null);
 		return new LockOperationSource(new LockOperationParser(() -> settings, (text) -> text, () -> null));
 	}
 

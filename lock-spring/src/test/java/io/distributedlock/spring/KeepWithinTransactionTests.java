@@ -1,5 +1,7 @@
 package io.distributedlock.spring;
 
+import java.util.List;
+
 import io.distributedlock.LockSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,10 +34,11 @@ class KeepWithinTransactionTests {
 
 	private void complete(int status) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Payments());
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
 		((Payments) factory.getProxy()).pay();
 		assertThat(this.locks.journal).containsExactly("acquired payment");
 		TransactionSynchronizationUtils.invokeAfterCompletion(TransactionSynchronizationManager.getSynchronizations(),
@@ -62,7 +65,7 @@ class KeepWithinTransactionTests {
 
 	static class Payments {
 
-		@DistributedLock(name = "payment", keep = "true")
+		@DistributedLock(name = "payment", keepFor = "30s")
 		public void pay() {
 		}
 

@@ -41,7 +41,7 @@ public final class KeyShapes {
 			.withProperty("app.enabled", "false");
 		this.beans.registerSingleton("keys", new Keys());
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		this.placeholders = environment::resolveRequiredPlaceholders;
 		this.parser = new LockOperationParser(() -> settings, this.placeholders, () -> this.beans);
 	}

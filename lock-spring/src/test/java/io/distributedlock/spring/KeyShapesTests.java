@@ -201,15 +201,13 @@ class KeyShapesTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "name", "key" })
 	void keptLockWithoutAKeyIsRejectedAndBothRemediesWork(String attribute) {
-		for (Map.Entry<String, String> keep : Map.of("keepFor", "10m", "keep", "true").entrySet()) {
-			String[] quoted = rejection("ids", Map.ofEntries(Map.entry(attribute, "payment"), keep)).split("\"");
-			assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[1]), Map.entry("key", quoted[3]), keep)))
-				.containsExactly(LockKey.of("payment", 42));
-			assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[5]), keep)))
-				.containsExactly(LockKey.of("payment"));
-			assertThat(this.shapes.parse("getRegion", Map.ofEntries(Map.entry(attribute, "job"), keep)).keeps())
-				.isTrue();
-		}
+		Map.Entry<String, String> keep = Map.entry("keepFor", "10m");
+		String[] quoted = rejection("ids", Map.ofEntries(Map.entry(attribute, "payment"), keep)).split("\"");
+		assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[1]), Map.entry("key", quoted[3]), keep)))
+			.containsExactly(LockKey.of("payment", 42));
+		assertThat(keys("ids", Map.ofEntries(Map.entry("name", quoted[5]), keep)))
+			.containsExactly(LockKey.of("payment"));
+		assertThat(this.shapes.parse("getRegion", Map.ofEntries(Map.entry(attribute, "job"), keep)).keeps()).isTrue();
 		assertThat(rejection("ids", Map.of("keepFor", "10m"))).contains("name = \"${:Shop.ids}\".");
 		assertThat(keys("ids", Map.of("name", "payment", "key", "'all'", "keepFor", "10m"))).hasSize(1);
 	}

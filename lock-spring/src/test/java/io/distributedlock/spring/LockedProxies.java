@@ -1,6 +1,7 @@
 package io.distributedlock.spring;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.Lease;
@@ -27,7 +28,7 @@ abstract class LockedProxies {
 	final LockEngine engine = LockEngine.builder().store(InMemoryLockServer.create().connect("jvm-1")).build();
 
 	private final AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-			OnActiveTransaction.DEFER);
+			OnActiveTransaction.DEFER, true, null);
 
 	@AfterEach
 	void nothingIsLeftBehind() {
@@ -46,7 +47,8 @@ abstract class LockedProxies {
 	<T> T proxy(T target) {
 		ProxyFactory factory = new ProxyFactory(target);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text));
+		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
+				() -> false, List::of));
 		return (T) factory.getProxy();
 	}
 
@@ -60,7 +62,8 @@ abstract class LockedProxies {
 		factory.setProxyTargetClass(true);
 		factory.setExposeProxy(true);
 		factory.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text));
+		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
+				() -> false, List::of));
 		factory.addAdvice(behind);
 		return (T) factory.getProxy();
 	}

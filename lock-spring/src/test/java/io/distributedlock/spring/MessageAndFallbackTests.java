@@ -2,6 +2,7 @@ package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -178,8 +179,9 @@ class MessageAndFallbackTests extends LockedProxies {
 	@SuppressWarnings("unchecked")
 	private <T> T locked(T target, LockTemplate locks) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS,
-				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER);
-		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text);
+				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER, true, null);
+		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text,
+				() -> false, List::of);
 		advisor.setBeanFactory(this.beans);
 		ProxyFactory factory = new ProxyFactory(target);
 		factory.addAdvisor(advisor);

@@ -87,7 +87,7 @@ class NestedCallTests extends LockedProxies {
 	@Test
 	void parallelCallsInsideACallOfAnExplicitOwnerExcludeEachOther() {
 		ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine, new AspectSettings(true,
-				LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER));
+				LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null));
 		LockOwner explicit = LockOwner.create("import");
 		Mono<Lease> twice = Mono.usingWhen(locks.acquire(STOCK), (first) -> locks.acquire(STOCK),
 				(first) -> Mono.fromCompletionStage(first.releaseAsync()));

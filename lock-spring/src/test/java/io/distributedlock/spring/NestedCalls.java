@@ -59,9 +59,10 @@ final class NestedCalls {
 
 	private static Beans beans(LockTemplate locks, String wait, String permits, String keepFor) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings,
-				(text) -> text.replace("${wait}", wait).replace("${permits}", permits).replace("${keepFor}", keepFor));
+				(text) -> text.replace("${wait}", wait).replace("${permits}", permits).replace("${keepFor}", keepFor),
+				() -> false, List::of);
 		return new Beans(proxy(new Locked(), advisor), proxy(new SuspendingCalls(), advisor));
 	}
 

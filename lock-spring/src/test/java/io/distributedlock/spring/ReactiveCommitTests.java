@@ -1,6 +1,7 @@
 package io.distributedlock.spring;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
@@ -76,9 +77,10 @@ class ReactiveCommitTests {
 
 	private ProxyFactory withLock() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Payments());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false, List::of));
 		return factory;
 	}
 

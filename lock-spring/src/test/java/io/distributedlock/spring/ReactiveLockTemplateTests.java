@@ -29,8 +29,8 @@ class ReactiveLockTemplateTests extends LockedProxies {
 	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine,
 			new AspectSettings(
 					true, LockSettings.DEFAULTS, (name) -> name.equals("once")
-							? LockSettings.NONE.withKeep(true).withTtl(Duration.ofSeconds(5)) : LockSettings.NONE,
-					OnActiveTransaction.DEFER));
+							? LockSettings.NONE.withKeepFor(Duration.ofSeconds(5)) : LockSettings.NONE,
+					OnActiveTransaction.DEFER, true, null));
 
 	@Test
 	void acquiredLeaseIsHeldUntilItIsReleased() {

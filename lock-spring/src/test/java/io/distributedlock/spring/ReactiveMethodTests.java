@@ -454,7 +454,7 @@ class ReactiveMethodTests extends LockedProxies {
 			return begin();
 		}
 
-		@DistributedLock(name = "once", keep = "true", ttl = "5s", waitTime = "0s")
+		@DistributedLock(name = "once", keepFor = "5s", ttl = "5s", waitTime = "0s")
 		public Mono<String> once() {
 			return this.inner.get();
 		}

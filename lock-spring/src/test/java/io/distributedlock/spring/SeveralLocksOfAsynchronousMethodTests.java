@@ -46,8 +46,8 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 
 	private final Bank bank = proxy(this.target);
 
-	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine,
-			new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER));
+	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine, new AspectSettings(true,
+			LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null));
 
 	enum Kind {
 
@@ -270,7 +270,7 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 
 	@Test
 	void templateKeepsThoseThatAskForIt() {
-		LockRequest kept = LockRequest.of("account", "a").withKeep(true).withTtl(Duration.ofSeconds(5));
+		LockRequest kept = LockRequest.of("account", "a").withKeepFor(Duration.ofSeconds(5));
 		LockRequest other = LockRequest.of("account", "b");
 		this.locks.executeAll(List.of(kept, other), (leases) -> Mono.just("done")).block(PATIENCE);
 		assertThat(this.engine.tryAcquire(kept.withWaitTime(Duration.ZERO))).isEmpty();
@@ -362,13 +362,13 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 			return Mono.fromFuture(this::run).flux();
 		}
 
-		@DistributedLock(name = "once", lockAll = "#ids", keep = "true", waitTime = "0s", ttl = "10s")
+		@DistributedLock(name = "once", lockAll = "#ids", keepFor = "10s", waitTime = "0s", ttl = "10s")
 		public CompletableFuture<String> futureOnce(List<String> ids) {
 			look();
 			return run();
 		}
 
-		@DistributedLock(name = "once", lockAll = "#ids", keep = "true", waitTime = "0s", ttl = "10s")
+		@DistributedLock(name = "once", lockAll = "#ids", keepFor = "10s", waitTime = "0s", ttl = "10s")
 		public Mono<String> monoOnce(List<String> ids) {
 			look();
 			return Mono.fromFuture(this::run);

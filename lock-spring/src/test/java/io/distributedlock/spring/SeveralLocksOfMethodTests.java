@@ -40,10 +40,11 @@ class SeveralLocksOfMethodTests {
 	@SuppressWarnings("unchecked")
 	private <T> T proxy(T object) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(object);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
 		return (T) factory.getProxy();
 	}
 
@@ -158,7 +159,7 @@ class SeveralLocksOfMethodTests {
 			return held();
 		}
 
-		@DistributedLock(name = "account", lockAll = { "#from", "#to" }, keep = "true")
+		@DistributedLock(name = "account", lockAll = { "#from", "#to" }, keepFor = "30s")
 		public String once(String from, String to) {
 			return held();
 		}

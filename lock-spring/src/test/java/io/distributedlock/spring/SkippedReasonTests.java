@@ -1,6 +1,7 @@
 package io.distributedlock.spring;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
@@ -55,7 +56,8 @@ class SkippedReasonTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS.withShed(shed),
 				(name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Jobs());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text));
+		factory
+			.addAdvisor(new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text, () -> false, List::of));
 		return (Jobs) factory.getProxy();
 	}
 

@@ -102,13 +102,14 @@ class TransactionEndTests extends LockedProxies {
 		SlowTransactions reactive = new SlowTransactions();
 		reactive.firstEnd.complete(null);
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		try (LockEngine paused = LockEngine.builder()
 			.store(InMemoryLockServer.create().connect("paused"))
 			.ticker(() -> System.nanoTime() + pause.get().toNanos())
 			.build()) {
 			ProxyFactory factory = new ProxyFactory(new Shop());
-			factory.addAdvisor(new DistributedLockAdvisor(() -> paused, () -> settings, (text) -> text));
+			factory.addAdvisor(
+					new DistributedLockAdvisor(() -> paused, () -> settings, (text) -> text, () -> false, List::of));
 			factory.addAdvice((MethodInterceptor) (call) -> TransactionalOperator.create(reactive)
 				.transactional((Mono<?>) call.proceed()));
 			Mono<Void> result = ((Shop) factory.getProxy()).run(() -> pause.set(Duration.ofHours(1)));

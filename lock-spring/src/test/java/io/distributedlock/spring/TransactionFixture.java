@@ -147,8 +147,9 @@ abstract class TransactionFixture {
 	}
 
 	Advisor advisor(OnActiveTransaction mode) {
-		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode);
-		return new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text);
+		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode,
+				true, null);
+		return new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false, List::of);
 	}
 
 	Shop shop(OnActiveTransaction mode) {

@@ -35,7 +35,7 @@ class UnusedLockTests extends LockedProxies {
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
 	private static final AspectSettings SETTINGS = new AspectSettings(true, LockSettings.DEFAULTS,
-			(name) -> LockSettings.NONE, OnActiveTransaction.DEFER);
+			(name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null);
 
 	private final Job target = new Job();
 

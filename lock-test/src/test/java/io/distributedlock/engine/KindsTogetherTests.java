@@ -363,8 +363,8 @@ class KindsTogetherTests extends VirtualTimeFixture {
 
 	@Test
 	void whatIsKeptStaysTakenAmongOtherKinds() {
-		List<LockRequest> requests = List.of(Kind.READ.of("a"), Kind.FAIR.of("b").withKeep(true),
-				Kind.PERMIT.of("c").withKeep(true));
+		List<LockRequest> requests = List.of(Kind.READ.of("a"), Kind.FAIR.of("b").withKeepFor(Duration.ofSeconds(30)),
+				Kind.PERMIT.of("c").withKeepFor(Duration.ofSeconds(30)));
 		this.engine.<String, RuntimeException>executeAll(requests, (leases) -> "done");
 		assertThat(this.engine.held()).isEmpty();
 		LockEngine other = otherJvm("jvm-2");

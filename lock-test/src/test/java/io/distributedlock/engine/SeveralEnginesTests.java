@@ -114,7 +114,7 @@ class SeveralEnginesTests extends EngineFixture {
 		assertThat(both.held()).singleElement().satisfies((held) -> assertThat(held.store()).isEqualTo("other"));
 		assertThat(both.current(stock())).isEmpty();
 		other.unlock();
-		both.executeAll(List.of(stock(), there.withKeep(true)), MultiLease::isHeld);
+		both.executeAll(List.of(stock(), there.withKeepFor(Duration.ofSeconds(30))), MultiLease::isHeld);
 		assertThat(both.tryAcquire(ONCE)).as("was not to be kept").isPresent();
 		assertThat(both.tryAcquire(there.withWaitTime(Duration.ZERO))).isEmpty();
 	}

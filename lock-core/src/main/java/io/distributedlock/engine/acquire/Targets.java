@@ -144,10 +144,10 @@ public final class Targets {
 	private static LockSettings checked(LockRequest request, LockSettings settings) {
 		if (request.mode() == LockMode.READ) {
 			Duration minHold = settings.minHold();
-			if ((minHold != null && !minHold.isZero()) || Boolean.TRUE.equals(settings.keep())) {
-				throw new IllegalArgumentException("mode = READ cannot be combined with minHold or keep, because"
+			if ((minHold != null && !minHold.isZero()) || settings.keepFor() != null) {
+				throw new IllegalArgumentException("mode = READ cannot be combined with minHold or keepFor, because"
 						+ " a read lock cannot keep a key locked after its release."
-						+ " Remove minHold, keep and keepFor, or use mode = WRITE.");
+						+ " Remove minHold and keepFor, or use mode = WRITE.");
 			}
 			if (Boolean.TRUE.equals(settings.fair())) {
 				throw new IllegalArgumentException(

@@ -15,6 +15,6 @@ record Obstacle(String text, @Nullable String holder, boolean kept) {
 	static final Obstacle UNKNOWN = new Obstacle("", null, false);
 
 	/** The stores do not all report how much of the period remains. */
-	static final Obstacle KEPT = new Obstacle("kept after its release because of minHold, keep or keepFor", null, true);
+	static final Obstacle KEPT = new Obstacle("kept after its release because of minHold or keepFor", null, true);
 
 }

@@ -90,8 +90,9 @@ public final class Refusals {
 
 	/** What is in the way: nobody, but the key is kept. */
 	static Obstacle kept(long left) {
-		return new Obstacle("kept after its release for another " + millis(Math.max(0, left))
-				+ "ms because of minHold, keep or keepFor", null, true);
+		return new Obstacle(
+				"kept after its release for another " + millis(Math.max(0, left)) + "ms because of minHold or keepFor",
+				null, true);
 	}
 
 	/** Describes a period that rejects callers without a command to the store. */

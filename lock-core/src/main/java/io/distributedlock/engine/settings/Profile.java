@@ -21,19 +21,13 @@ import org.jspecify.annotations.Nullable;
 public record Profile(HoldTerms terms, long waitTime, boolean reads, boolean fair, int permits, boolean sheds) {
 
 	public static Profile of(LockRequest request, LockSettings settings, HoldTerms.Known known) {
+		long keepFor = (settings.keepFor() != null) ? settings.keepFor().toNanos() : 0;
 		HoldTerms terms = new HoldTerms(nanos(settings.ttl()), Objects.requireNonNull(settings.renew(), "renew"),
-				nanos(settings.minHold()), nanos(settings.maxHold()), 0, keepFor(settings), request.isWork(),
+				nanos(settings.minHold()), nanos(settings.maxHold()), 0, keepFor, request.isWork(),
 				Boolean.TRUE.equals(settings.backgroundRelease()));
 		return new Profile(known.share(terms), nanos(settings.waitTime()), request.mode() == LockMode.READ,
 				Objects.requireNonNull(settings.fair(), "fair"), Objects.requireNonNull(settings.permits(), "permits"),
 				Boolean.TRUE.equals(settings.shed()) && settings.waitTime() != null && !settings.waitTime().isZero());
-	}
-
-	private static long keepFor(LockSettings settings) {
-		if (settings.keepFor() != null) {
-			return settings.keepFor().toNanos();
-		}
-		return Boolean.TRUE.equals(settings.keep()) ? nanos(settings.ttl()) : 0;
 	}
 
 	private static long nanos(@Nullable Duration duration) {

@@ -100,12 +100,6 @@ public final class Policies implements LockListener {
 					+ " renewal is enabled. Set renew = false, or remove adaptive-ttl. A renewed"
 					+ " lease does not need a longer ttl, regardless of how long it is held.");
 		}
-		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) {
-			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': keep = true without keepFor cannot be combined with"
-							+ " adaptive-ttl, because the ttl then determines how long the"
-							+ " key is kept. Set keepFor, or remove keep or adaptive-ttl.");
-		}
 		return settings.withTtl(entry.ttl().ttl(Objects.requireNonNull(settings.ttl(), "ttl")));
 	}
 
@@ -120,8 +114,8 @@ public final class Policies implements LockListener {
 		else if (settings.permits() != null && settings.permits() > 1) {
 			what = "permits = " + settings.permits();
 		}
-		else if (Boolean.TRUE.equals(settings.keep())) {
-			what = "keep = true";
+		else if (settings.keepFor() != null) {
+			what = "keepFor";
 		}
 		else if (settings.minHold() != null && !settings.minHold().isZero()) {
 			what = "min-hold = " + settings.minHold().toMillis() + "ms";

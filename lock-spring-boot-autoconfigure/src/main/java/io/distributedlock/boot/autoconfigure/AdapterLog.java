@@ -16,8 +16,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  */
 record AdapterLog(ConfigurableListableBeanFactory beans) implements SmartInitializingSingleton {
 
-	/** The released name for messages about adapters. */
-	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
+	private static final Logger logger = LoggerFactory.getLogger(AdapterLog.class);
 
 	@Override
 	public void afterSingletonsInstantiated() {

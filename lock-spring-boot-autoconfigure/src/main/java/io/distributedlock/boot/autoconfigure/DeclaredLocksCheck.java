@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
-import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
 import io.distributedlock.boot.autoconfigure.common.Elections;
@@ -40,9 +39,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
-
-	/** For this long everybody can wait whose try has died with an instance. */
-	private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
 	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
@@ -203,8 +199,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private static boolean isMissing(@Nullable String store, List<String> stores) {
-		// Only a mocked inspector has no store.
-		return store != null && !stores.isEmpty() && stores.stream().noneMatch(store::equalsIgnoreCase);
+		return store != null && stores.stream().noneMatch(store::equalsIgnoreCase);
 	}
 
 	private static String useOneOf(List<String> stores, @Nullable String store) {
@@ -232,24 +227,11 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private List<Finding> checkTtl(DeclaredLock lock) {
-		LockSettings settings = lock.settings();
-		Duration ttl = settings.ttl();
-		if (ttl == null || !this.properties.enabled()) {
+		Duration ttl = lock.settings().ttl();
+		if (ttl == null || !this.properties.enabled() || !isShortByAnnotation(lock, ttl)) {
 			return List.of();
 		}
-		String name = "'" + Printable.of(lock.name()) + "'";
-		if (isShortByAnnotation(lock, ttl)) {
-			return List.of(shortTtl(lock.method(), "the ttl of lock " + name, ttl));
-		}
-		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null && Boolean.TRUE.equals(settings.renew())
-				&& ttl.compareTo(LONG_TTL) > 0) {
-			return List.of(Finding.warning(lock.method(),
-					"the lock " + name + " is kept for its ttl of " + ttl.toSeconds() + "s. If an instance crashes"
-							+ " while the method runs, the call cannot be retried until that ttl expires.",
-					"Set keepFor = \"" + ttl.toSeconds()
-							+ "s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl."));
-		}
-		return List.of();
+		return List.of(shortTtl(lock.method(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
 	}
 
 	private boolean isShortByAnnotation(DeclaredLock lock, Duration ttl) {

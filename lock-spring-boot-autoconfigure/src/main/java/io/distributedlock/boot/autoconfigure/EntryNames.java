@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /** Finds the entry of {@code distributed-lock.locks} for a lock name, in any spelling. */
 final class EntryNames implements UnaryOperator<String> {
 
-	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
+	private static final Logger logger = LoggerFactory.getLogger(EntryNames.class);
 
 	private static final int MAX_CACHED_NAMES = 1000;
 

@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockTemplate;
@@ -110,7 +111,8 @@ class DistributedLockAspectAutoConfigurationTests {
 			throw new IllegalStateException();
 		}, () -> {
 			throw new IllegalStateException();
-		}, (text) -> text)).run((context) -> assertThat(context).hasSingleBean(DistributedLockAdvisor.class));
+		}, (text) -> text, () -> false, List::of))
+			.run((context) -> assertThat(context).hasSingleBean(DistributedLockAdvisor.class));
 	}
 
 	@Test

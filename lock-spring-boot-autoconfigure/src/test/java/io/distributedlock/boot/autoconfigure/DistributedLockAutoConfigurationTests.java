@@ -74,11 +74,12 @@ class DistributedLockAutoConfigurationTests {
 	@Test
 	void detachedLocksAreCountedAsAcquiredButNotAsHeld() {
 		SimpleMeterRegistry registry = new SimpleMeterRegistry();
-		this.memory.withBean(LockMetrics.class, () -> new LockMetrics(registry, 10)).run((context) -> {
-			context.getBean(DetachedLocks.class).acquire(LockRequest.of("document", 1));
-			assertThat(registry.get("lock.acquire").tag("outcome", "acquired").timer().count()).isOne();
-			assertThat(registry.get("lock.held").gauge().value()).isZero();
-		});
+		this.memory.withBean(LockMetrics.class, () -> new LockMetrics(registry, 10, (lockName) -> Duration.ZERO))
+			.run((context) -> {
+				context.getBean(DetachedLocks.class).acquire(LockRequest.of("document", 1));
+				assertThat(registry.get("lock.acquire").tag("outcome", "acquired").timer().count()).isOne();
+				assertThat(registry.get("lock.held").gauge().value()).isZero();
+			});
 	}
 
 	@Test

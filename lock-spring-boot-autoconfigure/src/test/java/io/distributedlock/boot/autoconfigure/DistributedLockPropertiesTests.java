@@ -65,11 +65,11 @@ class DistributedLockPropertiesTests {
 	@Test
 	void settingsOfALockAreOpenWhereNothingIsSaid() {
 		DistributedLockProperties properties = bind(Map.of("distributed-lock.locks.stock.ttl", "7s",
-				"distributed-lock.locks.[Shop.buy].renew", "false", "distributed-lock.locks.payment.keep", "true"));
+				"distributed-lock.locks.[Shop.buy].renew", "false", "distributed-lock.locks.payment.keep-for", "1m"));
 		assertThat(properties.toLockSettings()).containsOnly(
 				Map.entry("stock", LockSettings.NONE.withTtl(Duration.ofSeconds(7))),
 				Map.entry("Shop.buy", LockSettings.NONE.withRenew(false)),
-				Map.entry("payment", LockSettings.NONE.withKeep(true)));
+				Map.entry("payment", LockSettings.NONE.withKeepFor(Duration.ofMinutes(1))));
 	}
 
 	@Test
@@ -113,9 +113,6 @@ class DistributedLockPropertiesTests {
 		refusedTogether("distributed-lock.locks.stock: adaptive-ttl only applies to locks that are not renewed",
 				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true",
 						"distributed-lock.locks.stock.renew", "true"));
-		refusedTogether("distributed-lock.locks.stock: keep and adaptive-ttl",
-				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true", "distributed-lock.locks.stock.keep",
-						"true"));
 		refusedTogether("distributed-lock.locks.stock: adaptive-ttl.max",
 				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true",
 						"distributed-lock.locks.stock.adaptive-ttl.max", "100ms"));

@@ -34,6 +34,7 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.integration.support.locks.LockRegistry;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
 /**
@@ -103,8 +104,10 @@ class OtherStarterTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "shedlock.enabled=true", "locks.shedlock.store=memory" })
 	void applicationWithAMockedInspectorStarts(String setting) throws IOException {
+		LockInspector inspector = mock(LockInspector.class);
+		given(inspector.stores()).willReturn(List.of("memory"));
 		application().withPropertyValues("distributed-lock." + setting)
-			.withBean(LockInspector.class, () -> mock(LockInspector.class), (definition) -> definition.setPrimary(true))
+			.withBean(LockInspector.class, () -> inspector, (definition) -> definition.setPrimary(true))
 			.run((context) -> assertThat(context).hasSingleBean(LockProvider.class));
 	}
 

@@ -34,7 +34,7 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 		String name = Printable.of(name());
 		if (this.held.stream().anyMatch((lock) -> lock.covers(this.needed))) {
 			return Finding.warning(location,
-					subject + " bypasses the proxy, so the keepFor, keep or minHold of the lock '" + name
+					subject + " bypasses the proxy, so the keepFor or minHold of the lock '" + name
 							+ "' has no effect. The caller frees the key earlier.",
 					"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
 							+ " with @Lazy and call the method on that reference.");

@@ -11,7 +11,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
-import io.distributedlock.LockSettings;
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.method.LockOperation;
@@ -88,9 +87,8 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private Duration afterSuccess() {
-		LockSettings settings = this.operation.settings();
-		Duration kept = (settings.keepFor() != null) ? settings.keepFor() : settings.ttl();
-		return (this.operation.keeps() && kept != null && kept.compareTo(minHold()) > 0) ? kept : minHold();
+		Duration kept = this.operation.settings().keepFor();
+		return (kept != null && kept.compareTo(minHold()) > 0) ? kept : minHold();
 	}
 
 	private List<String> key() {

@@ -106,7 +106,7 @@ public final class SharedLocks {
 		if (hasBusinessParameters()) {
 			this.site.confirmation()
 				.requireAtStartup(() -> new AnnotationProblem(
-						"keepFor or keep is set, but the lock has no key, so one call makes every other call a"
+						"keepFor is set, but the lock has no key, so one call makes every other call a"
 								+ " duplicate, regardless of its arguments.",
 						writeExample(name, Stream.empty())
 								+ " To compare the user and all arguments, set keyGenerator ="

@@ -105,10 +105,10 @@ public sealed interface HeldLocks {
 			if (failed) {
 				LoggerFactory.getLogger(HeldLocks.class)
 					.warn("A call failed under the lock '{}' after a transaction had committed. The key is kept,"
-							+ " so a retry does not run until keepFor (or the ttl, with keep) has elapsed. To repeat"
+							+ " so a retry does not run until keepFor has elapsed. To repeat"
 							+ " the call now, clear the key with LockInspector.clearKeptKey or the locks endpoint (Redis and"
 							+ " databases), or use a different key. To allow retries, use one transaction with"
-							+ " @Transactional(rollbackFor = Exception.class), or remove keepFor and keep and detect completed work in the method.",
+							+ " @Transactional(rollbackFor = Exception.class), or remove keepFor and detect completed work in the method.",
 							this.lease.key().toDisplayString());
 			}
 		}
@@ -156,8 +156,7 @@ public sealed interface HeldLocks {
 		@Override
 		public void keep(boolean failed) {
 			this.all.assertHeld();
-			leasesOf(
-					this.requests.stream().filter((request) -> Boolean.TRUE.equals(request.settings().keep())).toList())
+			leasesOf(this.requests.stream().filter((request) -> request.settings().keepFor() != null).toList())
 				.forEach((lease) -> new One(lease).keep(failed));
 		}
 

@@ -140,7 +140,6 @@ public final class DistributedLockProvider implements ExtensibleLockProvider, Be
 			.withOwner(owner)
 			.withWaitTime(Duration.ZERO)
 			.withRenew(false)
-			.withKeep(false)
 			.withPermits(1)
 			.withTtl(atLeastMinimum(configuration.getLockAtMostFor()))
 			.withMaxHold(LockSettings.MAX_DURATION)

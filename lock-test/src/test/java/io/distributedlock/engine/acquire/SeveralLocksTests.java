@@ -270,7 +270,9 @@ class SeveralLocksTests extends VirtualTimeFixture {
 
 	@Test
 	void workUnderSeveralLocksThatKeepsThemLeavesThemTaken() {
-		List<LockRequest> kept = accounts(2).stream().map((request) -> request.withKeep(true)).toList();
+		List<LockRequest> kept = accounts(2).stream()
+			.map((request) -> request.withKeepFor(Duration.ofSeconds(30)))
+			.toList();
 		assertThat(this.engine.<String, RuntimeException>executeAll(kept, (leases) -> "done")).isEqualTo("done");
 		assertThat(this.engine.tryAcquireEach(accounts(2))).hasOnlyElementsOfType(LockOutcome.Refused.class);
 	}

@@ -279,8 +279,6 @@ class UnusedLeaseTests extends VirtualTimeFixture {
 
 		SEMAPHORE((request) -> request.withMinHold(HOUR).withPermits(2)),
 
-		KEEP((request) -> request.withKeep(true)),
-
 		KEEP_FOR((request) -> request.withKeepFor(HOUR));
 
 		private final UnaryOperator<LockRequest> setting;

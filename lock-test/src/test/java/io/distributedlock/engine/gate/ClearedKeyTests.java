@@ -43,8 +43,8 @@ class ClearedKeyTests extends VirtualTimeFixture {
 
 	static Stream<Named<LockRequest>> jobs() {
 		LockRequest once = stock().withWaitTime(Duration.ZERO);
-		return Stream.of(Named.of("keepFor", JOB), Named.of("keep", once.withTtl(PERIOD).withKeep(true)),
-				Named.of("minHold", once.withMinHold(Duration.ofMinutes(30))), Named.of("fair", JOB.withFair(true)));
+		return Stream.of(Named.of("keepFor", JOB), Named.of("minHold", once.withMinHold(Duration.ofMinutes(30))),
+				Named.of("fair", JOB.withFair(true)));
 	}
 
 	@ParameterizedTest

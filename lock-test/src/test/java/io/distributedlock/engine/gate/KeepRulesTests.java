@@ -21,8 +21,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * Rule E10 of the protocol for {@code keep}: the key stays taken, by nobody, until the
- * ttl from acquisition is over, if the work ended normally.
+ * Rule E10 of the protocol for {@code keepFor}: the key stays taken, by nobody, until
+ * that time from acquisition is over, if the work ended normally.
  */
 @Tag("E10")
 class KeepRulesTests extends VirtualTimeFixture {
@@ -30,7 +30,7 @@ class KeepRulesTests extends VirtualTimeFixture {
 	private static final Duration TTL = Duration.ofMillis(900);
 
 	private static LockRequest once() {
-		return stock().withTtl(TTL).withKeep(true);
+		return stock().withTtl(TTL).withKeepFor(TTL);
 	}
 
 	private static LockRequest oneTry() {
@@ -138,7 +138,9 @@ class KeepRulesTests extends VirtualTimeFixture {
 		this.engine.executeWithoutResult(once().withMinHold(Duration.ofSeconds(60)), (lease) -> {
 		});
 		assertThat(remaining()).isGreaterThan(Duration.ofSeconds(50));
-		LockRequest other = LockRequest.of("other").withKeep(true).withMinHold(Duration.ofMillis(10));
+		LockRequest other = LockRequest.of("other")
+			.withKeepFor(Duration.ofSeconds(60))
+			.withMinHold(Duration.ofMillis(10));
 		this.engine.executeWithoutResult(other.withTtl(Duration.ofSeconds(60)), (lease) -> {
 		});
 		assertThat(this.engine.find(other.key(), null))
@@ -148,7 +150,7 @@ class KeepRulesTests extends VirtualTimeFixture {
 	@Test
 	void theTimeCountsFromAcquisitionAlsoAfterARenewal() {
 		long start = this.clock.nanoTime();
-		this.engine.executeWithoutResult(stock().withTtl(Duration.ofSeconds(3)).withKeep(true),
+		this.engine.executeWithoutResult(stock().withTtl(Duration.ofSeconds(3)).withKeepFor(Duration.ofSeconds(3)),
 				(lease) -> advanceUntil(() -> since(start).compareTo(Duration.ofMillis(1500)) > 0));
 		// The clock of the test starts a moment before the acquisition.
 		assertThat(remaining()).isLessThanOrEqualTo(Duration.ofMillis(1700));
@@ -205,7 +207,7 @@ class KeepRulesTests extends VirtualTimeFixture {
 
 	@Test
 	void aNestedLeaseShortensNoWindow() {
-		this.engine.executeWithoutResult(stock().withTtl(Duration.ofMinutes(1)).withKeep(true),
+		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofMinutes(1)),
 				(lease) -> this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (nested) -> {
 				}));
 		assertThat(remaining()).isGreaterThan(Duration.ofSeconds(50));
@@ -214,7 +216,7 @@ class KeepRulesTests extends VirtualTimeFixture {
 	@Test
 	void whatANestedLeaseAsksForDoesNotShortenTheWindowOfWhoKeepsByHand() {
 		Lease outer = this.engine.acquire(stock().withTtl(Duration.ofMinutes(10)));
-		this.engine.executeWithoutResult(stock().withKeep(true).withTtl(Duration.ofSeconds(5)), (lease) -> {
+		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofSeconds(5)), (lease) -> {
 		});
 		outer.keep();
 		outer.close();
@@ -230,13 +232,6 @@ class KeepRulesTests extends VirtualTimeFixture {
 				throw new IllegalStateException("not paid");
 			}));
 		assertThat(remaining()).isBetween(Duration.ofSeconds(3), Duration.ofSeconds(6));
-	}
-
-	@Test
-	void whoKeepsNothingMaySayForHowLongOthersDo() {
-		this.engine.executeWithoutResult(stock().withKeepFor(Duration.ofMinutes(1)).withKeep(false), (lease) -> {
-		});
-		assertThat(storeIsEmpty()).isTrue();
 	}
 
 	private Duration remaining() {

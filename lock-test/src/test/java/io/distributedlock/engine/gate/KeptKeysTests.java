@@ -32,7 +32,7 @@ class KeptKeysTests extends VirtualTimeFixture {
 
 	static Stream<Named<IntFunction<LockRequest>>> windows() {
 		return Stream.of(Named.of("keepFor", (id) -> payment(id).withKeepFor(WINDOW)),
-				Named.of("keep", (id) -> payment(id).withTtl(WINDOW).withKeep(true)),
+
 				Named.of("minHold", (id) -> payment(id).withMinHold(WINDOW)));
 	}
 

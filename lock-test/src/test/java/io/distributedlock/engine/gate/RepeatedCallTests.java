@@ -38,7 +38,7 @@ class RepeatedCallTests extends VirtualTimeFixture {
 	private final AtomicInteger runs = new AtomicInteger();
 
 	static Stream<LockRequest> keptRequests() {
-		return Stream.of(ONCE, ONCE.withFair(true), TRY.withTtl(LONG).withKeep(true),
+		return Stream.of(ONCE, ONCE.withFair(true), TRY.withTtl(LONG).withKeepFor(LONG),
 				ONCE.withWaitTime(Duration.ofMillis(50)));
 	}
 

@@ -153,11 +153,9 @@ class AdaptiveTtlTests extends EngineFixture {
 	}
 
 	@Test
-	void renewalAndKeepAreRefused() {
+	void renewalAndInvalidLimitsAreRejected() {
 		assertThatIllegalArgumentException().isThrownBy(() -> this.adapting.check(request().withRenew(true)))
 			.withMessageContaining("Set renew = false");
-		assertThatIllegalArgumentException().isThrownBy(() -> this.adapting.check(request().withKeep(true)))
-			.withMessageContaining("keep = true without keepFor cannot be combined with adaptive-ttl");
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> new AdaptiveTtl(Duration.ofMillis(100), Duration.ofSeconds(1), 2))
 			.withMessageContaining("adaptive-ttl.min");

@@ -209,7 +209,7 @@ class DegradeRulesTests extends VirtualTimeFixture {
 		refused(stock().withMode(LockMode.READ), "mode = READ");
 		refused(stock().withFair(true), "fair = true");
 		refused(stock().withPermits(2), "permits = 2");
-		refused(stock().withKeep(true), "keep = true");
+		refused(stock().withKeepFor(Duration.ofSeconds(30)), "keepFor");
 		refused(stock().withMinHold(Duration.ofSeconds(1)), "min-hold = 1000ms");
 		this.degrading.check(stock());
 	}

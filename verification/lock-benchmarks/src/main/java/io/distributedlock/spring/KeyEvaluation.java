@@ -30,7 +30,7 @@ public final class KeyEvaluation {
 	 */
 	public static KeyEvaluation of(Class<?> type, String methodName, BeanFactory beans) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		LockOperationSource source = new LockOperationSource(
 				new LockOperationParser(() -> settings, (text) -> text, () -> beans));
 		Method method = Arrays.stream(type.getDeclaredMethods())

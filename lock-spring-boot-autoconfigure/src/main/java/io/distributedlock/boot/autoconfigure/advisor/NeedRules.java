@@ -59,10 +59,8 @@ final class NeedRules {
 		}
 		else if (mustSurvive(StoreFailure.OUTAGE) && !local) {
 			notMet("The lock must survive an outage, but callers fail while the store is unavailable.",
-					needsStore()
-							? "keep, keepFor, minHold, fair and permits require the store. Remove them before you set "
-									+ LockNames.property(this.name, "on-outage=local") + "."
-							: set("on-outage=local"));
+					needsStore() ? "keepFor, minHold, fair and permits require the store. Remove them before you set "
+							+ LockNames.property(this.name, "on-outage=local") + "." : set("on-outage=local"));
 		}
 		if (critical && !Boolean.TRUE.equals(this.settings.renew())) {
 			notMet("The lock is declared as critical, but it expires after its ttl"
@@ -112,11 +110,11 @@ final class NeedRules {
 
 	// After a restart, only a running holder restores its lock.
 	private boolean outlivesItsHolder() {
-		return Boolean.TRUE.equals(this.settings.keep()) || !Duration.ZERO.equals(this.settings.minHold());
+		return this.settings.keepFor() != null || !Duration.ZERO.equals(this.settings.minHold());
 	}
 
 	private boolean needsStore() {
-		return Boolean.TRUE.equals(this.settings.keep()) || Boolean.TRUE.equals(this.settings.fair())
+		return this.settings.keepFor() != null || Boolean.TRUE.equals(this.settings.fair())
 				|| !Objects.equals(this.settings.permits(), 1) || !Duration.ZERO.equals(this.settings.minHold());
 	}
 

@@ -50,15 +50,6 @@ public record LockDescriptor(String instance, String id, String name, List<Strin
 			@Nullable String lastToken, Duration remaining, List<QueuedDescriptor> queue, List<ShareDescriptor> shares,
 			@Nullable Instant since, @Nullable String period) {
 
-		/**
-		 * Creates a descriptor without {@code since} and {@code period}.
-		 */
-		public StoredLockDescriptor(State state, @Nullable String holder, @Nullable String firstToken,
-				@Nullable String lastToken, Duration remaining, List<QueuedDescriptor> queue,
-				List<ShareDescriptor> shares) {
-			this(state, holder, firstToken, lastToken, remaining, queue, shares, null, null);
-		}
-
 	}
 
 	/**

@@ -59,16 +59,7 @@ public final class LockMetrics implements LockListener {
 	// Guarded by mutex.
 	private boolean warnedOfAdvanceLimit;
 
-	/**
-	 * Makes a listener that records into a registry.
-	 * @param registry where the meters are registered
-	 * @param maxNames how many lock names get meters of their own, one or more
-	 */
-	public LockMetrics(MeterRegistry registry, int maxNames) {
-		this(registry, maxNames, (name) -> Duration.ZERO);
-	}
-
-	LockMetrics(MeterRegistry registry, int maxNames, Function<String, Duration> leakThresholds) {
+	public LockMetrics(MeterRegistry registry, int maxNames, Function<String, Duration> leakThresholds) {
 		this.holds = new OpenHolds(registry, leakThresholds);
 		this.registry = registry;
 		this.maxNames = maxNames;

@@ -86,7 +86,6 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		addIf(entry.renew() != null, "renew", ignored);
 		addIf(entry.minHold() != null, "min-hold", ignored);
 		addIf(entry.maxHold() != null, "max-hold", ignored);
-		addIf(entry.keep() != null, "keep", ignored);
 		addIf(entry.keepFor() != null, "keep-for", ignored);
 		addIf(entry.permits() != null, "permits", ignored);
 		addIf(entry.adaptiveTtl() != null && entry.adaptiveTtl().enabled(), "adaptive-ttl", ignored);

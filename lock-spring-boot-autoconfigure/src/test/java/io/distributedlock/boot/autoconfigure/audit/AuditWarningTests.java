@@ -68,8 +68,7 @@ class AuditWarningTests {
 						Arguments.of(ReadOnly.class, "inherits @Transactional(readOnly = true)"),
 						Arguments.of(TwoWaitTimes.class, "shortest wait time"),
 						Arguments.of(Limited.class, "@ConcurrencyLimit has no effect"),
-						Arguments.of(ShortTtl.class, "three command timeouts"),
-						Arguments.of(LongTtl.class, "is kept for its ttl")));
+						Arguments.of(ShortTtl.class, "three command timeouts")));
 	}
 
 	static class Shop {
@@ -229,14 +228,6 @@ class AuditWarningTests {
 
 		@DistributedLock(name = "stock", ttl = "2s")
 		public void sell() {
-		}
-
-	}
-
-	static class LongTtl {
-
-		@DistributedLock(name = "report", ttl = "10m", keep = "true", renew = "true")
-		public void create() {
 		}
 
 	}

@@ -63,9 +63,9 @@ class DelegatingCallTests {
 			context.getBean(NotKept.class).without(1);
 			context.getBean(NotKept.class).without(1);
 		});
-		assertReported(output, "without", "shorter", "disabled", "unknownKey", "all", "withoutMinHold",
-				"keptOnlyAfterSuccess", "withoutKeep");
-		assertThat(output).contains("the keepFor, keep or minHold of the lock 'payment' has no effect")
+		assertReported(output, "without", "shorter", "unknownKey", "all", "withoutMinHold", "keptOnlyAfterSuccess",
+				"withoutKeep");
+		assertThat(output).contains("the keepFor or minHold of the lock 'payment' has no effect")
 			.doesNotContain("does not acquire");
 	}
 
@@ -335,7 +335,7 @@ class DelegatingCallTests {
 		public void remind(long id) {
 		}
 
-		@DistributedLock(name = "payment", key = "#id", ttl = "30s", keep = "true")
+		@DistributedLock(name = "payment", key = "#id", ttl = "30s", keepFor = "30s")
 		public void confirm(long id) {
 		}
 
@@ -350,11 +350,6 @@ class DelegatingCallTests {
 
 		@DistributedLock(name = "payment", key = "#id", keepFor = "5s")
 		public void shorter(long id) {
-			pay(id);
-		}
-
-		@DistributedLock(name = "payment", key = "#id", keepFor = "10m", keep = "false")
-		public void disabled(long id) {
 			pay(id);
 		}
 

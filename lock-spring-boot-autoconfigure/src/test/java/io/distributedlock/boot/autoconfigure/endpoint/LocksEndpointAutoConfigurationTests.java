@@ -149,7 +149,7 @@ class LocksEndpointAutoConfigurationTests {
 
 		@Bean
 		LocksEndpoint myLocksEndpoint(StubInspector inspector) {
-			return new LocksEndpoint(inspector, "mine", List.of(), (event) -> {
+			return TestEndpoints.create(inspector, "mine", List.of(), (event) -> {
 			});
 		}
 

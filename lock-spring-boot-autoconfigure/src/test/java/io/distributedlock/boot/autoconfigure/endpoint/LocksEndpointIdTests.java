@@ -147,7 +147,7 @@ class LocksEndpointIdTests {
 	@Tag("gate")
 	void sanitizedIdDoesNotSelectALock() {
 		application.locks().heldHere(LockKey.of("account", 1), 15);
-		LocksEndpoint endpoint = new LocksEndpoint(application.locks(), "test",
+		LocksEndpoint endpoint = TestEndpoints.create(application.locks(), "test",
 				List.of(SanitizingFunction.sanitizeValue().ifKeyEquals("lock.account")), (event) -> {
 				});
 		String shown = endpoint.locks(null).held().get(0).id();

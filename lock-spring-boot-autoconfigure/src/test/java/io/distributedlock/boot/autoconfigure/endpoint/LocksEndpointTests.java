@@ -40,7 +40,7 @@ class LocksEndpointTests {
 	private final LocksEndpoint endpoint = endpoint();
 
 	private LocksEndpoint endpoint(SanitizingFunction... functions) {
-		return new LocksEndpoint(this.inspector, "app-1", List.of(functions), this.published::add);
+		return TestEndpoints.create(this.inspector, "app-1", List.of(functions), this.published::add);
 	}
 
 	@Test
@@ -74,7 +74,7 @@ class LocksEndpointTests {
 		FaultyLockStore store = FaultyLockStore.around(InMemoryLockServer.create().connect("app-1"));
 		store.otherwise((kind) -> Fault.failBefore(StoreFailures.notExecuted("No access to account:secret%201", null)));
 		try (LockEngine engine = LockEngine.builder().store(store.store()).build()) {
-			LocksEndpoint sanitized = new LocksEndpoint(engine, "app-1",
+			LocksEndpoint sanitized = TestEndpoints.create(engine, "app-1",
 					List.of(SanitizingFunction.sanitizeValue().ifKeyEquals("lock.account")), this.published::add);
 			assertThat(sanitized.lock("account", new String[] { "secret 1" }, null, null).error())
 				.contains("account:******")

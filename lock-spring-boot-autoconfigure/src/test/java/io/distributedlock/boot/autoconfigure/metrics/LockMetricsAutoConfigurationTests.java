@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.boot.autoconfigure.support.LockEvents;
@@ -111,7 +112,7 @@ class LockMetricsAutoConfigurationTests {
 
 		@Bean
 		LockMetrics myMetrics() {
-			return new LockMetrics(new SimpleMeterRegistry(), 5);
+			return new LockMetrics(new SimpleMeterRegistry(), 5, (lockName) -> Duration.ZERO);
 		}
 
 	}

@@ -33,7 +33,7 @@ class LockMetricsTests {
 
 	private final MeterRegistry registry = new SimpleMeterRegistry();
 
-	private final LockMetrics metrics = new LockMetrics(this.registry, 200);
+	private final LockMetrics metrics = new LockMetrics(this.registry, 200, (lockName) -> Duration.ZERO);
 
 	private final LockEvents events = new LockEvents(this.metrics);
 
@@ -148,7 +148,7 @@ class LockMetricsTests {
 
 	@Test
 	void namesBeyondTheLimitShareOneNameAndAWarningSaysSoOnce(CapturedOutput output) {
-		LockMetrics few = new LockMetrics(this.registry, 2);
+		LockMetrics few = new LockMetrics(this.registry, 2, (lockName) -> Duration.ZERO);
 		LockEvents told = new LockEvents(few);
 		for (int i = 0; i < 100; i++) {
 			told.acquired(StubLease.of("name-" + i, 1));
@@ -163,7 +163,7 @@ class LockMetricsTests {
 
 	@Test
 	void aNameThatWasAdmittedKeepsItsMetersInASecondStore() {
-		LockMetrics few = new LockMetrics(this.registry, 1);
+		LockMetrics few = new LockMetrics(this.registry, 1, (lockName) -> Duration.ZERO);
 		few.onWaiting(LockKey.of("stock", 1), "redis");
 		few.onWaiting(LockKey.of("order", 1), "redis");
 		few.onWaiting(LockKey.of("stock", 1), "jdbc");

@@ -104,7 +104,7 @@ class DegradedInRedisTests {
 
 	@Test
 	void whatCannotDegradeIsAnErrorAtStartUp() {
-		refused(Kept.class, "distributed-lock.locks.stock.on-outage=local", "keep = true");
+		refused(Kept.class, "distributed-lock.locks.stock.on-outage=local", "keepFor");
 		refused(Fair.class, "distributed-lock.locks.stock.on-outage=local", "fair = true");
 		refused(Renewed.class, "distributed-lock.locks.stock.adaptive-ttl.enabled=true", "Set renew = false");
 	}
@@ -169,7 +169,7 @@ class DegradedInRedisTests {
 
 	static class Kept {
 
-		@DistributedLock(name = "stock", keep = "true")
+		@DistributedLock(name = "stock", keepFor = "30s")
 		public void run() {
 		}
 

@@ -22,6 +22,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor.Result;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksEndpoint;
+import io.distributedlock.boot.autoconfigure.endpoint.TestEndpoints;
 import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Orders;
 import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Resolver;
 import io.distributedlock.engine.LockEngine;
@@ -287,7 +288,7 @@ class TenantCallsTests {
 
 	@Test
 	void endpointReleasesTheLockOfOneTenant() {
-		LocksEndpoint endpoint = new LocksEndpoint(this.engine, "test", List.of(), (event) -> {
+		LocksEndpoint endpoint = TestEndpoints.create(this.engine, "test", List.of(), (event) -> {
 		});
 		Lease acme = this.engine.acquire(LockRequest.of("order", 9).forTenant("acme"));
 		try (Lease globex = this.engine.acquire(LockRequest.of("order", 9).forTenant("globex"))) {

@@ -54,7 +54,7 @@ class TenantTemplatesTests {
 
 	private static Orders orders(LockTemplate locks, boolean virtual) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.NONE, (name) -> LockSettings.NONE,
-				OnActiveTransaction.REJECT, false);
+				OnActiveTransaction.REJECT, false, null);
 		ProxyFactory factory = new ProxyFactory(new Orders());
 		factory.addAdvisor(new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks), () -> settings,
 				(text) -> text, () -> virtual, List::of));

@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure.transaction;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
@@ -83,9 +84,10 @@ class AfterCommitFailureTests {
 
 	private Shop shop() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Shop());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text));
+		factory.addAdvisor(
+				new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false, List::of));
 		return (Shop) factory.getProxy();
 	}
 

@@ -80,10 +80,10 @@ class KeptKeyWarningTests {
 			LockTemplate locks = context.getBean(LockTemplate.class);
 			TransactionTemplate separate = transactions(context);
 			separate.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
-			locks.execute(LockRequest.of("import", "succeeded").withKeep(true),
+			locks.execute(LockRequest.of("import", "succeeded").withKeepFor(Duration.ofSeconds(30)),
 					(lease) -> separate.execute((status) -> true));
-			transactions(context).executeWithoutResult((outer) -> assertThatException()
-				.isThrownBy(() -> locks.execute(LockRequest.of("import", "failed").withKeep(true), (lease) -> {
+			transactions(context).executeWithoutResult((outer) -> assertThatException().isThrownBy(() -> locks
+				.execute(LockRequest.of("import", "failed").withKeepFor(Duration.ofSeconds(30)), (lease) -> {
 					separate.execute((status) -> true);
 					throw new IllegalStateException();
 				})));

@@ -304,7 +304,7 @@ class LockedTransactionTests {
 	@Tag("E10")
 	void realEngineKeepsAfterTheCommitAndFreesAfterTheRollback() {
 		run(this.withoutLocks.withConfiguration(AutoConfigurations.of(MemoryLockStoreAutoConfiguration.class))
-			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.locks.plain.keep=true",
+			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.locks.plain.keep-for=30s",
 					"distributed-lock.locks.plain.wait-time=0s"),
 				(bench) -> {
 					bench.required.executeWithoutResult((status) -> {
@@ -597,7 +597,7 @@ class LockedTransactionTests {
 			this.work.task.run();
 		}
 
-		@DistributedLock(name = "once", key = "#id", keep = "true")
+		@DistributedLock(name = "once", key = "#id", keepFor = "30s")
 		public void once(String id) {
 			this.work.task.run();
 		}

@@ -63,7 +63,7 @@ class TransactionMatrixTests {
 		Collections.shuffle(cells, new Random(seed));
 		List<String> violations = new ArrayList<>();
 		try (Bank bank = new Bank(manager, "distributed-lock.locks.account.wait-time=0s",
-				"distributed-lock.locks.account." + (keepFor ? "keep-for=1m" : "keep=false"),
+				"distributed-lock.locks.account." + (keepFor ? "keep-for=1m" : "min-hold=0s"),
 				"logging.level.io.distributedlock=error")) {
 			for (Cell cell : cells) {
 				String violation = new Run(bank, cell, keepFor).violation();
