@@ -85,21 +85,20 @@ public final class LockContext {
 	/**
 	 * Makes the calling thread run a task of an owner that was propagated to it. Unlike
 	 * {@link #bind}, this gives parallel tasks of an asynchronous call separate owners.
-	 * An explicit owner is bound as it is. For the library, not for applications.
+	 * An explicit owner is bound as it is.
 	 * @param owner the owner that was propagated
 	 * @return the scope, to be closed on the same thread, innermost first
 	 */
-	public static Scope resume(LockOwner owner) {
+	static Scope resume(LockOwner owner) {
 		return bind(owner.resumedFrom(CURRENT.get()));
 	}
 
 	/**
 	 * Marks the beginning of a request on a pooled thread. When the scope is closed, the
-	 * leases that the request has left open no longer belong to the thread. For the
-	 * library, not for applications.
+	 * leases that the request has left open no longer belong to the thread.
 	 * @return the scope, to be closed on the same thread
 	 */
-	public static Scope beginRequest() {
+	static Scope beginRequest() {
 		LockOwner previous = CURRENT.get();
 		LockOwner owner = owner();
 		if (owner.inRequest || boundOwner() != null) {

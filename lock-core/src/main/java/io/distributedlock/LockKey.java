@@ -65,7 +65,7 @@ public final class LockKey {
 		this.name = name;
 		this.form = form;
 		this.id = id(name, parts);
-		this.details = (this.id.indexOf(HASHED) >= 0) ? new Details(parts, null, null) : null;
+		this.details = (this.id.indexOf(HASHED) >= 0) ? new Details(parts, null) : null;
 	}
 
 	private LockKey(String name, String id, @Nullable Details details) {
@@ -225,7 +225,7 @@ public final class LockKey {
 			throw new IllegalArgumentException("The tenant of lock '" + toDisplayString() + "' is null or blank."
 					+ " Specify a tenant, or use LockRequest.asGlobal() if all tenants share this lock.");
 		}
-		return withoutTenant().scoped(tenant, null);
+		return withoutTenant().scoped(tenant);
 	}
 
 	/**
@@ -258,27 +258,22 @@ public final class LockKey {
 		return withoutTenant().form;
 	}
 
-	@Nullable LockTenantResolver resolver() {
-		return (this.details != null) ? this.details.resolver() : null;
-	}
-
-	LockKey scoped(String tenant, @Nullable LockTenantResolver resolver) {
+	LockKey scoped(String tenant) {
 		List<String> parts = new ArrayList<>(parts());
 		parts.add(0, TENANT_PREFIX + tenant);
-		return new LockKey(this.name, id(this.name, parts), new Details(List.copyOf(parts), this, resolver));
+		return new LockKey(this.name, id(this.name, parts), new Details(List.copyOf(parts), this));
 	}
 
 	/**
 	 * Returns the stored form of a key that needs no tenant from the resolver. A global
 	 * key that begins like a scoped one gets the empty tenant, which no caller can have.
 	 */
-	LockKey resolvedBy(LockTenantResolver resolver) {
+	LockKey escaped() {
 		if (isScoped()) {
-			return (resolver() == resolver) ? this
-					: new LockKey(this.name, this.id, new Details(parts(), withoutTenant(), resolver));
+			return this;
 		}
 		List<String> parts = (this.details != null || this.id.contains(ENCODED_TENANT_PREFIX)) ? parts() : List.of();
-		return (!parts.isEmpty() && parts.get(0).startsWith(TENANT_PREFIX)) ? scoped("", resolver) : this;
+		return (!parts.isEmpty() && parts.get(0).startsWith(TENANT_PREFIX)) ? scoped("") : this;
 	}
 
 	/**
@@ -310,17 +305,16 @@ public final class LockKey {
 	}
 
 	/**
-	 * Returns an equal key of limited size, for state that outlives a call. For the
-	 * library, not for applications.
+	 * Returns an equal key of limited size, for state that outlives a call.
 	 * @return this key, or a key whose only part is the hash if the parts are very long
 	 */
-	public LockKey compact() {
+	LockKey compact() {
 		boolean tooLong = this.details != null && this.id.indexOf(HASHED) >= 0
 				&& parts().stream().mapToLong((part) -> part.length() + 1).sum() > MAX_RETAINED_LENGTH;
 		return tooLong ? idOnly() : this;
 	}
 
-	/** Returns an equal key that retains neither parts nor a resolver. */
+	/** Returns an equal key that retains no parts. */
 	LockKey idOnly() {
 		return new LockKey(this.name, this.id, null);
 	}
@@ -349,9 +343,8 @@ public final class LockKey {
 	 *
 	 * @param parts all parts, including that of the tenant
 	 * @param unscoped the key before it was scoped, or null if it is only hashed
-	 * @param resolver the resolver of the engine that uses the key, or null
 	 */
-	private record Details(List<String> parts, @Nullable LockKey unscoped, @Nullable LockTenantResolver resolver) {
+	private record Details(List<String> parts, @Nullable LockKey unscoped) {
 	}
 
 }

@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.distributedlock.call.UnlockReporter;
+import io.distributedlock.hook.EngineLease;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
@@ -142,36 +142,34 @@ public final class LockOwner {
 	}
 
 	private static void warnOfMissingUnlock(Lease lease) {
-		if (lease instanceof UnlockReporter reporter) {
+		if (lease instanceof EngineLease reporter) {
 			reporter.warnOfMissingUnlock();
 		}
 	}
 
 	/**
 	 * Returns the owner of an asynchronous locked call that starts on behalf of this
-	 * owner. For the library, not for applications.
-	 * @param description for logs and the endpoint
+	 * owner.
 	 * @return a new nested owner, or this owner if the application supplied it
 	 */
-	public LockOwner forCall(String description) {
+	LockOwner forCall(String description) {
 		return isExplicit() ? this : nested(description + "#" + SEQUENCE.incrementAndGet(), null);
 	}
 
 	/**
 	 * Returns the owner of a task that may run in parallel with the code of this owner.
-	 * For the library, not for applications.
 	 * @return a new nested owner, or this owner if the application supplied it
 	 */
-	public LockOwner forTask() {
+	LockOwner forTask() {
 		return isExplicit() ? this : nested(this.description, this.call);
 	}
 
 	/**
 	 * Returns the owner of the body of an asynchronous call whose locks this owner has
-	 * acquired. For the library, not for applications.
+	 * acquired.
 	 * @return this owner if it is nested, or else a new owner that is nested in it
 	 */
-	public LockOwner forBody() {
+	LockOwner forBody() {
 		return (this.call != null) ? this : nested(this.description, null);
 	}
 
@@ -268,22 +266,19 @@ public final class LockOwner {
 	}
 
 	/**
-	 * Returns whether this owner has the leases that a request left open. For the
-	 * library, not for applications.
+	 * Returns whether this owner has the leases that a request left open.
 	 * @return true if this was the owner of a thread
 	 */
-	public boolean hasLeftThread() {
+	boolean hasLeftThread() {
 		return this.leftThread;
 	}
 
 	/**
 	 * Returns whether a lease has been passed from the thread that acquired it to the
-	 * calling thread, although the first thread can re-enter the lock. For the library,
-	 * not for applications.
-	 * @param lease a lease of this owner
+	 * calling thread, although the first thread can re-enter the lock.
 	 * @return false if a request or a transaction ends the thread's use of the lease
 	 */
-	public boolean isPassedOn(Lease lease) {
+	boolean isPassedOn(Lease lease) {
 		// The end of a request clears the thread first, so the flag is read first.
 		if (this.inRequest || !isThread() || isThread(Thread.currentThread())) {
 			return false;
@@ -299,11 +294,10 @@ public final class LockOwner {
 
 	/**
 	 * Returns whether this owner's thread has acquired a lease that neither a running
-	 * call nor a transaction releases. For the library, not for applications.
-	 * @param lease a lease of this owner
+	 * call nor a transaction releases.
 	 * @return true if the application decides when the lease ends
 	 */
-	public boolean holdsOutsideCall(Lease lease) {
+	boolean holdsOutsideCall(Lease lease) {
 		this.mutex.lock();
 		try {
 			return this.open.isOutsideCall(lease);
@@ -328,12 +322,11 @@ public final class LockOwner {
 	}
 
 	/**
-	 * Returns the thread that runs on behalf of this owner. For implementations of
-	 * {@link LockTemplate}, not for applications.
+	 * Returns the thread that runs on behalf of this owner.
 	 * @return the thread that this is the owner of, or that is
 	 * {@linkplain LockContext#bind bound} to this owner; null if none is known
 	 */
-	public @Nullable Thread thread() {
+	@Nullable Thread thread() {
 		WeakReference<Thread> own = this.thread;
 		return (own != null) ? own.get() : this.actingThread;
 	}
@@ -386,13 +379,11 @@ public final class LockOwner {
 	}
 
 	/**
-	 * Adds a lease to those that this owner holds. For implementations of
-	 * {@link LockTemplate}, not for applications.
-	 * @param lease the lease that was just granted
+	 * Adds a lease to those that this owner holds.
 	 * @param work whether it was requested {@linkplain LockRequest#asWork() for work}. Of
 	 * a thread's leases, only these enclose the asynchronous calls that the thread starts
 	 */
-	public void opened(Lease lease, boolean work) {
+	void opened(Lease lease, boolean work) {
 		if (lease.key().isScoped()) {
 			this.scoped = true;
 		}
@@ -408,20 +399,18 @@ public final class LockOwner {
 	/**
 	 * Records that the call that acquired a lease has returned while the lease stays
 	 * open, for example until a transaction completes. This owner can still re-enter the
-	 * lock, but nested owners wait for its release. For the library, not for
-	 * applications.
-	 * @param lease a lease of this owner
+	 * lock, but nested owners wait for its release.
 	 */
-	public void callReturned(Lease lease) {
+	void callReturned(Lease lease) {
 		update(OpenLeases::stopEnclosing, lease);
 	}
 
 	/**
 	 * Says that leases, opened before, were taken together, so that none of them is the
-	 * innermost. For implementations of {@link LockTemplate}, not for applications.
+	 * innermost.
 	 * @param together leases of this owner
 	 */
-	public void grouped(List<? extends Lease> together) {
+	void grouped(List<? extends Lease> together) {
 		if (together.size() < 2) {
 			return;
 		}
@@ -446,30 +435,25 @@ public final class LockOwner {
 
 	/**
 	 * Says that a lease was lost, and that it is closed, if ever, by code that has it in
-	 * hand. When there is no such code any more, this owner forgets the lease. For
-	 * implementations of {@link LockTemplate}, not for applications.
-	 * @param lease a lease of this owner
+	 * hand. When there is no such code any more, this owner forgets the lease.
 	 */
-	public void lost(Lease lease) {
+	void lost(Lease lease) {
 		update(OpenLeases::lost, lease);
 	}
 
 	/**
 	 * Stops retaining a lease whose engine is closed. Code that still has the lease or
-	 * the engine can close it as before. For the library, not for applications.
-	 * @param lease a lease of this owner
+	 * the engine can close it as before.
 	 */
-	public void engineClosed(Lease lease) {
+	void engineClosed(Lease lease) {
 		update(OpenLeases::engineClosed, lease);
 	}
 
 	/**
 	 * Says that a lease is closed through this owner, if ever, since no code keeps it in
-	 * hand. So it is never forgotten, also if it is lost already. For implementations of
-	 * {@link LockTemplate}, not for applications.
-	 * @param lease a lease of this owner
+	 * hand. So it is never forgotten, also if it is lost already.
 	 */
-	public void kept(Lease lease) {
+	void kept(Lease lease) {
 		update(OpenLeases::keep, lease);
 		if (this.call != null) {
 			this.keptInCall.add(lease);
@@ -478,20 +462,17 @@ public final class LockOwner {
 
 	/**
 	 * Returns the leases that any task of this owner's asynchronous call has
-	 * {@linkplain #kept kept}, so that one task can unlock what another has locked. For
-	 * implementations of {@link LockTemplate}, not for applications.
+	 * {@linkplain #kept kept}, so that one task can unlock what another has locked.
 	 * @return a snapshot, oldest first; always empty unless this is a nested owner
 	 */
-	public List<Lease> keptInCall() {
+	List<Lease> keptInCall() {
 		return List.copyOf(this.keptInCall);
 	}
 
 	/**
-	 * Takes a lease away from those that this owner holds. For implementations of
-	 * {@link LockTemplate}, not for applications.
-	 * @param lease the lease that was just closed
+	 * Takes a lease away from those that this owner holds.
 	 */
-	public void closed(Lease lease) {
+	void closed(Lease lease) {
 		update(OpenLeases::remove, lease);
 		if (this.call != null) {
 			this.keptInCall.remove(lease);

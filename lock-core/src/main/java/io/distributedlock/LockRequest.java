@@ -16,6 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockRequest {
 
+	private static final int DECLARED = 1;
+
+	private static final int WORK = 2;
+
+	private static final int GLOBAL = 4;
+
+	private static final int DUPLICATE_CHECK = 8;
+
+	private static final int MANAGED = 16;
+
 	private final LockKey key;
 
 	private final LockSettings settings;
@@ -24,27 +34,19 @@ public final class LockRequest {
 
 	private final @Nullable LockOwner owner;
 
-	private final boolean declared;
+	private final int flags;
 
-	private final boolean work;
+	/** The resolver that has determined the key, or null. */
+	private final @Nullable LockTenantResolver scopedBy;
 
-	private final boolean global;
-
-	private final boolean duplicateCheck;
-
-	private final boolean managed;
-
-	private LockRequest(LockKey key, LockSettings settings, LockMode mode, @Nullable LockOwner owner, boolean declared,
-			boolean work, boolean global, boolean duplicateCheck, boolean managed) {
+	private LockRequest(LockKey key, LockSettings settings, LockMode mode, @Nullable LockOwner owner, int flags,
+			@Nullable LockTenantResolver scopedBy) {
 		this.key = Objects.requireNonNull(key, "key");
 		this.settings = Objects.requireNonNull(settings, "settings");
 		this.mode = Objects.requireNonNull(mode, "mode");
 		this.owner = owner;
-		this.declared = declared;
-		this.work = work;
-		this.global = global;
-		this.duplicateCheck = duplicateCheck;
-		this.managed = managed;
+		this.flags = flags;
+		this.scopedBy = scopedBy;
 	}
 
 	/**
@@ -55,8 +57,7 @@ public final class LockRequest {
 	 * @throws IllegalArgumentException see {@link LockKey#of}
 	 */
 	public static LockRequest of(String name, @Nullable Object... keyParts) {
-		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, false, false, false,
-				false, false);
+		return new LockRequest(LockKey.of(name, keyParts), LockSettings.NONE, LockMode.WRITE, null, 0, null);
 	}
 
 	/**
@@ -67,7 +68,7 @@ public final class LockRequest {
 	 * @return the request
 	 */
 	public static LockRequest of(LockKey key, LockSettings settings) {
-		return new LockRequest(key, settings, LockMode.WRITE, null, false, false, false, false, false);
+		return new LockRequest(key, settings, LockMode.WRITE, null, 0, null);
 	}
 
 	/**
@@ -177,8 +178,7 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withMode(LockMode mode) {
-		return new LockRequest(this.key, this.settings, mode, this.owner, this.declared, this.work, this.global,
-				this.duplicateCheck, this.managed);
+		return new LockRequest(this.key, this.settings, mode, this.owner, this.flags, this.scopedBy);
 	}
 
 	/**
@@ -197,20 +197,18 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest withOwner(@Nullable LockOwner owner) {
-		return new LockRequest(this.key, this.settings, this.mode, owner, this.declared, this.work, this.global,
-				this.duplicateCheck, this.managed);
+		return new LockRequest(this.key, this.settings, this.mode, owner, this.flags, this.scopedBy);
 	}
 
 	/**
 	 * Returns a request whose settings are not what its code insists on, but what was
 	 * declared for the lock, in an annotation for instance, with what is configured for
 	 * its name filled in. So the ttl may be replaced by one that is learnt
-	 * ({@link AdaptiveTtl}); the ttl of any other request may not.
+	 * ({@code adaptive-ttl}); the ttl of any other request may not.
 	 * @return the new request
 	 */
-	public LockRequest asDeclared() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, true, this.work, this.global,
-				this.duplicateCheck, this.managed);
+	LockRequest asDeclared() {
+		return withFlags(DECLARED | MANAGED);
 	}
 
 	/**
@@ -221,18 +219,16 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asWork() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, true, this.global,
-				this.duplicateCheck, this.managed);
+		return withFlags(WORK);
 	}
 
 	/**
 	 * Returns a request whose lease is released as soon as it is closed, even inside a
-	 * transaction. For the library and its adapters, not for applications.
+	 * transaction.
 	 * @return the new request
 	 */
-	public LockRequest asManaged() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, this.work, this.global,
-				this.duplicateCheck, true);
+	LockRequest asManaged() {
+		return withFlags(MANAGED);
 	}
 
 	/**
@@ -241,8 +237,8 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asGlobal() {
-		return new LockRequest(this.key.withoutTenant(), this.settings, this.mode, this.owner, this.declared, this.work,
-				true, this.duplicateCheck, this.managed);
+		return new LockRequest(this.key.withoutTenant(), this.settings, this.mode, this.owner, this.flags | GLOBAL,
+				null);
 	}
 
 	/**
@@ -252,8 +248,7 @@ public final class LockRequest {
 	 * @return the new request
 	 */
 	public LockRequest asDuplicateCheck() {
-		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.declared, this.work, this.global,
-				true, this.managed);
+		return withFlags(DUPLICATE_CHECK);
 	}
 
 	/**
@@ -265,18 +260,28 @@ public final class LockRequest {
 	 * @see LockKey#forTenant
 	 */
 	public LockRequest forTenant(String tenant) {
-		return new LockRequest(this.key.forTenant(tenant), this.settings, this.mode, this.owner, this.declared,
-				this.work, false, this.duplicateCheck, this.managed);
+		return new LockRequest(this.key.forTenant(tenant), this.settings, this.mode, this.owner, this.flags & ~GLOBAL,
+				null);
 	}
 
-	LockRequest withKey(LockKey changed) {
-		return (changed == this.key) ? this : new LockRequest(changed, this.settings, this.mode, this.owner,
-				this.declared, this.work, this.global, this.duplicateCheck, this.managed);
+	LockRequest scoped(LockKey stored, LockTenantResolver resolver) {
+		return new LockRequest(stored, this.settings, this.mode, this.owner, this.flags, resolver);
+	}
+
+	boolean isScopedBy(LockTenantResolver resolver) {
+		return this.scopedBy == resolver;
+	}
+
+	private LockRequest withFlags(int added) {
+		return new LockRequest(this.key, this.settings, this.mode, this.owner, this.flags | added, this.scopedBy);
+	}
+
+	private boolean has(int flag) {
+		return (this.flags & flag) != 0;
 	}
 
 	private LockRequest with(LockSettings changed) {
-		return new LockRequest(this.key, changed, this.mode, this.owner, this.declared, this.work, this.global,
-				this.duplicateCheck, this.managed);
+		return new LockRequest(this.key, changed, this.mode, this.owner, this.flags, this.scopedBy);
 	}
 
 	/**
@@ -315,8 +320,8 @@ public final class LockRequest {
 	 * Returns whether the settings were declared rather than insisted on.
 	 * @return true after {@link #asDeclared()}
 	 */
-	public boolean isDeclared() {
-		return this.declared;
+	boolean isDeclared() {
+		return has(DECLARED);
 	}
 
 	/**
@@ -324,15 +329,15 @@ public final class LockRequest {
 	 * @return true after {@link #asWork()}
 	 */
 	public boolean isWork() {
-		return this.work;
+		return has(WORK);
 	}
 
 	/**
 	 * Returns whether the library or an adapter decides when the lock is released.
 	 * @return true after {@link #asManaged()} or {@link #asDeclared()}
 	 */
-	public boolean isManaged() {
-		return this.managed || this.declared;
+	boolean isManaged() {
+		return has(MANAGED);
 	}
 
 	/**
@@ -340,7 +345,7 @@ public final class LockRequest {
 	 * @return true after {@link #asGlobal()}
 	 */
 	public boolean isGlobal() {
-		return this.global;
+		return has(GLOBAL);
 	}
 
 	/**
@@ -348,7 +353,7 @@ public final class LockRequest {
 	 * @return true after {@link #asDuplicateCheck()}
 	 */
 	public boolean isDuplicateCheck() {
-		return this.duplicateCheck;
+		return has(DUPLICATE_CHECK);
 	}
 
 	/**
@@ -359,7 +364,7 @@ public final class LockRequest {
 	public boolean equals(@Nullable Object other) {
 		return other instanceof LockRequest request && this.key.equals(request.key)
 				&& this.settings.equals(request.settings) && this.mode == request.mode && this.owner == request.owner
-				&& this.global == request.global;
+				&& isGlobal() == request.isGlobal();
 	}
 
 	@Override
@@ -369,7 +374,7 @@ public final class LockRequest {
 
 	@Override
 	public String toString() {
-		return "LockRequest[" + this.key.toDisplayString() + (this.global ? ", global, " : ", ") + this.mode + ", "
+		return "LockRequest[" + this.key.toDisplayString() + (isGlobal() ? ", global, " : ", ") + this.mode + ", "
 				+ this.settings + ((this.owner != null) ? ", " + this.owner : "") + "]";
 	}
 

@@ -35,7 +35,7 @@ public interface MultiLease extends AutoCloseable {
 	 */
 	default Lease lease(LockKey key) {
 		boolean exact = leases().stream().anyMatch((lease) -> TenantKeys.isExact(key, lease));
-		LockKey scoped = exact ? null : TenantKeys.only(key, TenantKeys.scopedFrom(key, leases()));
+		LockKey scoped = exact ? null : TenantKeys.only(key, TenantKeys.scopedFrom(key, leases(), (lease) -> true));
 		return leases().stream()
 			.filter((lease) -> lease.key().equals((scoped != null) ? scoped : key))
 			.findFirst()

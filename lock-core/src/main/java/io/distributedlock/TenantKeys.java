@@ -3,67 +3,59 @@ package io.distributedlock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
+import io.distributedlock.hook.EngineLease;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a {@link LockTenantResolver} to requests, and finds the leases of tenants by
- * the keys that the application wrote. For the library, not for applications.
+ * the keys that the application wrote.
  * <p>
- * Scoping is idempotent. The outermost layer that knows the caller scopes a request, and
- * the layers below it compare and store the scoped key like any other key.
+ * A request is scoped once, by the first layer that receives it, because only that layer
+ * knows the caller. The layers below it compare and store the key like any other key.
  */
-public final class TenantKeys {
+final class TenantKeys {
 
 	private TenantKeys() {
 	}
 
 	/**
 	 * Scopes a request to the tenant of the calling thread.
-	 * @param resolver the resolver, or {@code null} to leave the request unchanged
-	 * @param request the request
-	 * @return a request for the key that is used in the store
 	 * @throws IllegalStateException if a tenant is required and there is none
 	 */
-	public static LockRequest scope(@Nullable LockTenantResolver resolver, LockRequest request) {
-		return (resolver != null) ? scope(resolver, List.of(request), resolver::currentTenant).get(0) : request;
+	static LockRequest scope(@Nullable LockTenantResolver resolver, LockRequest request) {
+		return (resolver == null || request.isScopedBy(resolver)) ? request
+				: scope(resolver, List.of(request), resolver::currentTenant).get(0);
 	}
 
 	/**
-	 * Scopes requests to the tenant of the calling thread.
-	 * @param resolver the resolver, or {@code null} to leave the requests unchanged
-	 * @param requests the requests of one acquisition
-	 * @return requests for the keys that are used in the store
-	 * @throws IllegalStateException if a tenant is required and there is none
-	 */
-	public static List<LockRequest> scope(@Nullable LockTenantResolver resolver, List<LockRequest> requests) {
-		return (resolver != null) ? scope(resolver, requests, resolver::currentTenant) : requests;
-	}
-
-	/**
-	 * Scopes requests to a tenant.
-	 * @param resolver the resolver
-	 * @param requests the requests of one acquisition
+	 * Scopes requests to a tenant, or leaves them unchanged if there is no resolver.
 	 * @param source supplies the tenant, and is called at most once
-	 * @return requests for the keys that are used in the store
 	 * @throws IllegalStateException if a tenant is required and there is none
 	 */
-	public static List<LockRequest> scope(LockTenantResolver resolver, Collection<LockRequest> requests,
+	static List<LockRequest> scope(@Nullable LockTenantResolver resolver, Collection<LockRequest> requests,
 			Supplier<@Nullable String> source) {
+		if (resolver == null) {
+			return List.copyOf(requests);
+		}
 		List<LockRequest> scoped = new ArrayList<>(requests.size());
 		String tenant = null;
 		for (LockRequest request : requests) {
 			LockKey key = request.key();
-			if (needsTenant(resolver, request)) {
+			if (request.isScopedBy(resolver)) {
+				scoped.add(request);
+			}
+			else if (needsTenant(resolver, request)) {
 				tenant = (tenant != null) ? tenant : require(source, key);
-				scoped.add(request.withKey(key.scoped(tenant, resolver)));
+				scoped.add(request.scoped(key.scoped(tenant), resolver));
 			}
 			else {
 				// A global name is one lock, even for a request that specifies a tenant.
 				boolean global = key.isScoped() && resolver.isGlobal(key.name());
-				scoped.add(request.withKey((global ? key.withoutTenant() : key).resolvedBy(resolver)));
+				scoped.add(request.scoped((global ? key.withoutTenant() : key).escaped(), resolver));
 			}
 		}
 		return scoped;
@@ -71,11 +63,9 @@ public final class TenantKeys {
 
 	/**
 	 * Returns whether the tenant of a request must come from the resolver.
-	 * @param resolver the resolver
-	 * @param request the request
 	 * @return {@code false} if the request is global or already has a tenant
 	 */
-	public static boolean needsTenant(LockTenantResolver resolver, LockRequest request) {
+	static boolean needsTenant(LockTenantResolver resolver, LockRequest request) {
 		return !request.isGlobal() && !request.key().isScoped() && !resolver.isGlobal(request.key().name());
 	}
 
@@ -105,24 +95,22 @@ public final class TenantKeys {
 	/**
 	 * Scopes a request that looks up or unlocks a lease. Unlike an acquisition, this does
 	 * not require a tenant: without one, the leases of the owner determine it.
-	 * @param resolver the resolver, or {@code null} to leave the request unchanged
-	 * @param request the request
 	 * @return a request for the key that is used in the store, or {@code null} if there
 	 * is neither a tenant nor a matching lease
 	 */
-	public static @Nullable LockRequest scopeLookup(@Nullable LockTenantResolver resolver, LockRequest request) {
+	static @Nullable LockRequest scopeLookup(@Nullable LockTenantResolver resolver, LockRequest request) {
 		if (resolver == null || !needsTenant(resolver, request)) {
 			return scope(resolver, request);
 		}
 		String tenant = tenantOrNull(resolver);
 		if (tenant != null) {
-			return request.withKey(request.key().scoped(tenant, resolver));
+			return request.scoped(request.key().scoped(tenant), resolver);
 		}
 		LockOwner owner = (request.owner() != null) ? request.owner() : LockContext.owner();
 		List<Lease> leases = new ArrayList<>(owner.leasesInScope(null));
 		leases.addAll(owner.keptInCall());
 		LockKey held = find(request.key(), leases);
-		return (held != null) ? request.withKey(held) : null;
+		return (held != null) ? request.scoped(held, resolver) : null;
 	}
 
 	/**
@@ -132,7 +120,7 @@ public final class TenantKeys {
 	 * @return the key of one of the leases, or {@code null} if no scoped key matches
 	 */
 	static @Nullable LockKey find(LockKey key, List<Lease> leases) {
-		return only(key, scopedFrom(key, leases).stream().filter(TenantKeys::isOfCurrentTenant).toList());
+		return only(key, scopedFrom(key, leases, TenantKeys::isOfCurrentTenant));
 	}
 
 	/**
@@ -159,13 +147,14 @@ public final class TenantKeys {
 	}
 
 	/**
-	 * Returns the distinct keys of the leases that result from scoping a key.
+	 * Returns the distinct keys of the selected leases that result from scoping a key.
 	 */
-	static List<LockKey> scopedFrom(LockKey key, List<Lease> leases) {
+	static List<LockKey> scopedFrom(LockKey key, List<Lease> leases, Predicate<Lease> selected) {
 		return key.isScoped() ? List.of()
 				: leases.stream()
+					.filter((lease) -> lease.key().isScoped() && lease.key().withoutTenant().equals(key))
+					.filter(selected)
 					.map(Lease::key)
-					.filter((held) -> held.isScoped() && held.withoutTenant().equals(key))
 					.distinct()
 					.toList();
 	}
@@ -179,8 +168,9 @@ public final class TenantKeys {
 		return scoped.isEmpty() ? null : scoped.get(0);
 	}
 
-	private static boolean isOfCurrentTenant(LockKey key) {
-		LockTenantResolver resolver = key.resolver();
+	private static boolean isOfCurrentTenant(Lease lease) {
+		LockKey key = lease.key();
+		LockTenantResolver resolver = (lease instanceof EngineLease own) ? own.tenantResolver() : null;
 		String current = (resolver != null && key.tenant() != null) ? tenantOrNull(resolver) : null;
 		return current == null || current.equals(key.tenant());
 	}

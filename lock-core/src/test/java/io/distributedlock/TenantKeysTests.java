@@ -71,6 +71,24 @@ class TenantKeysTests {
 	}
 
 	@Test
+	void requestIsScopedOnlyOnce() {
+		LockTenantResolver resolver = () -> "acme";
+		LockRequest order = LockRequest.of("order", 42);
+		for (LockRequest request : List.of(order, order.asGlobal(), order.forTenant("globex"))) {
+			LockRequest scoped = TenantKeys.scope(resolver, request).asWork().withRenew(false);
+			assertThat(TenantKeys.scope(resolver, scoped)).isSameAs(scoped);
+			assertThat(TenantKeys.scope(resolver, List.of(scoped), () -> null).get(0)).isSameAs(scoped);
+		}
+	}
+
+	@Test
+	void requestIsScopedAgainAfterItsTenantHasChanged() {
+		LockTenantResolver resolver = () -> "acme";
+		LockRequest global = TenantKeys.scope(resolver, LockRequest.of("order", "@tenant=acme")).asGlobal();
+		assertThat(TenantKeys.scope(resolver, global).key().parts()).containsExactly("@tenant=", "@tenant=acme");
+	}
+
+	@Test
 	void requestIsUnchangedWithoutAResolver() {
 		LockRequest request = LockRequest.of("order", "@tenant=acme", 42);
 		assertThat(TenantKeys.scope(null, request)).isSameAs(request);

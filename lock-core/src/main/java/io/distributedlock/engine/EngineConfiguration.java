@@ -9,6 +9,7 @@ import java.util.function.UnaryOperator;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.engine.gate.HandoffRules;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.spi.LockStore;
@@ -30,9 +31,11 @@ import org.jspecify.annotations.Nullable;
  * @param probeInterval the interval at which an unavailable store is probed, or null to
  * disable probes
  * @param ticker the clock for deadlines
+ * @param tenantResolver supplies the tenant of a caller, or null if keys have no tenant
  */
 record EngineConfiguration(List<LockStore> stores, String defaultStore, LockSettings defaults,
 		Map<String, LockSettings> locks, UnaryOperator<String> entryNames,
 		@Nullable Function<String, LockPolicy> policies, List<LockListener> listeners, EngineOptions options,
-		HandoffRules handoff, @Nullable Duration probeInterval, Ticker ticker) {
+		HandoffRules handoff, @Nullable Duration probeInterval, Ticker ticker,
+		@Nullable LockTenantResolver tenantResolver) {
 }

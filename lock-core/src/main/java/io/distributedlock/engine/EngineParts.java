@@ -71,7 +71,8 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 				new Timers(clock.scheduler(), name + "-timer"), configuration.options(), configuration.handoff(),
 				listeners, policies,
 				new Watchdog(state, clock, configuration.options(), listeners, trackedCallbacks, name + "-watchdog"),
-				trackedCallbacks, (task) -> losses.execute(clock.scheduler().track(task)));
+				trackedCallbacks, (task) -> losses.execute(clock.scheduler().track(task)),
+				configuration.tenantResolver());
 		AcquireContext callers = new AcquireContext(context, new DeadlockDetector(context), hotKeys);
 		Map<String, StoreGates> stores = new LinkedHashMap<>();
 		for (LockStore store : configuration.stores()) {

@@ -18,6 +18,7 @@ import io.distributedlock.engine.gate.Hold;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.StoreGates;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,14 +119,14 @@ final class LastWork {
 		if (this.ending.contains(hold.owner()) || hold.owner().isGone() || this.exiting.contains(hold.owner())) {
 			return false;
 		}
-		return hold.owner().thread() != null || hold.owner().hasLeftThread() || hold.terms().work()
-				|| now < this.momentEnds;
+		return Internals.ACCESS.thread(hold.owner()) != null || Internals.ACCESS.hasLeftThread(hold.owner())
+				|| hold.terms().work() || now < this.momentEnds;
 	}
 
 	private static Set<LockOwner> exiting(Collection<StoreGates> stores) {
 		return holds(stores).map((hold) -> hold.owner())
 			.distinct()
-			.filter((owner) -> isInExit(owner.thread()))
+			.filter((owner) -> isInExit(Internals.ACCESS.thread(owner)))
 			.collect(Collectors.toSet());
 	}
 
@@ -154,7 +155,7 @@ final class LastWork {
 			List<Lease> open = owner.leases();
 			for (int i = open.size() - 1; i >= 0; i--) {
 				if (open.get(i) instanceof LeaseHandle lease && stores.stream().anyMatch(lease::isOf)) {
-					owner.callReturned(lease);
+					Internals.ACCESS.callReturned(owner, lease);
 					answers.add(lease.releaseAsync().toCompletableFuture());
 				}
 			}

@@ -40,7 +40,6 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.TenantKeys;
 import io.distributedlock.call.BatchLimit;
 import io.distributedlock.call.BlockingWait;
 import io.distributedlock.call.DeferrableLease.Deferral;
@@ -62,6 +61,7 @@ import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SuspendableLockStore;
@@ -218,13 +218,12 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private LockRequest scope(LockRequest request) {
-		return TenantKeys.scope(this.tenantResolver, request);
+		return Internals.ACCESS.scope(this.tenantResolver, request);
 	}
 
 	private Collection<LockRequest> scope(Collection<LockRequest> requests) {
 		BatchLimit.check(requests, LockRequest::key, () -> requests.iterator().next().key().name());
-		LockTenantResolver resolver = this.tenantResolver;
-		return (resolver != null) ? TenantKeys.scope(resolver, requests, resolver::currentTenant) : requests;
+		return Internals.ACCESS.scope(this.tenantResolver, requests);
 	}
 
 	@Override
@@ -234,7 +233,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
 		InterleavingThreads.check(request, this);
-		Deferral deferral = request.isManaged() ? null : enter(List.of(request));
+		Deferral deferral = Internals.ACCESS.isManaged(request) ? null : enter(List.of(request));
 		this.beforeAcquire.run();
 		Lease lease = (this.wait != null)
 				? this.wait.run(request.key().name(), () -> await(gates, request, profile), List::of)
@@ -262,7 +261,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private @Nullable Deferral enter(List<LockRequest> requests) {
-		return (this.executions == null || requests.stream().allMatch(LockRequest::isManaged)) ? null
+		return (this.executions == null || requests.stream().allMatch(Internals.ACCESS::isManaged)) ? null
 				: this.executions.acquiring(this, requests);
 	}
 
@@ -305,7 +304,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public Optional<Lease> current(LockRequest request) {
-		LockRequest scoped = TenantKeys.scopeLookup(this.tenantResolver, request);
+		LockRequest scoped = Internals.ACCESS.scopeLookup(this.tenantResolver, request);
 		List<LeaseHandle> open = (scoped != null) ? openLeases(scoped) : List.of();
 		return open.isEmpty() ? Optional.empty() : Optional.of(open.get(open.size() - 1));
 	}
@@ -334,7 +333,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	public <T, E extends Exception> T execute(LockRequest given, LockCallback<T, E> work) throws E {
 		LockRequest request = scope(given);
 		if (this.executions != null) {
-			return this.executions.execute(this, request.asWork().asManaged(), keeps(request), work);
+			return this.executions.execute(this, Internals.ACCESS.asManaged(request.asWork()), keeps(request), work);
 		}
 		try (Lease lease = acquire(request.asWork())) {
 			T result = work.call(lease);
@@ -387,7 +386,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
-		List<LockRequest> asked = scope(requests).stream().map((request) -> request.asWork().asManaged()).toList();
+		List<LockRequest> asked = scope(requests).stream()
+			.map((request) -> Internals.ACCESS.asManaged(request.asWork()))
+			.toList();
 		if (this.executions != null && !asked.isEmpty()) {
 			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
 		}
@@ -938,7 +939,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 					(this.defaultStore != null) ? this.defaultStore : this.stores.get(0).name(),
 					this.defaults.orElse(LockSettings.DEFAULTS), this.locks, this.entryNames, this.policies,
 					this.listeners, options, new HandoffRules(this.handoffLeases, this.handoffTime.toNanos()),
-					this.probeInterval, this.ticker);
+					this.probeInterval, this.ticker, this.tenantResolver);
 		}
 
 		private static Duration positive(String what, Duration value) {

@@ -14,10 +14,10 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
-import io.distributedlock.TenantKeys;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.gate.HeldOtherwiseException;
 import io.distributedlock.engine.gate.LeaseHandle;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,13 +126,13 @@ final class LockView implements Lock {
 	 * a pause or while listeners were told.
 	 */
 	private static void kept(Lease lease) {
-		lease.owner().kept(lease);
+		Internals.ACCESS.kept(lease.owner(), lease);
 	}
 
 	@Override
 	public void unlock() {
 		LockOwner owner = (this.request.owner() != null) ? this.request.owner() : LockContext.owner();
-		LockRequest scoped = TenantKeys.scopeLookup(this.engine.tenantResolver(), this.request);
+		LockRequest scoped = Internals.ACCESS.scopeLookup(this.engine.tenantResolver(), this.request);
 		if (scoped == null || !(unlock(scoped, owner) || unlockInCall(scoped, owner))) {
 			throw new IllegalMonitorStateException(
 					"Lock '" + ((scoped != null) ? scoped : this.request).key().toDisplayString() + "' is not held by "
@@ -145,7 +145,7 @@ final class LockView implements Lock {
 	 * newest lease is closed, because a concurrent unlock() may see only older leases.
 	 */
 	private boolean unlockInCall(LockRequest scoped, LockOwner owner) {
-		List<Lease> kept = owner.keptInCall();
+		List<Lease> kept = Internals.ACCESS.keptInCall(owner);
 		for (int i = kept.size() - 1; i >= 0; i--) {
 			Lease locked = kept.get(i);
 			if (locked.key().equals(scoped.key()) && unlock(scoped.withOwner(locked.owner()), locked.owner())) {

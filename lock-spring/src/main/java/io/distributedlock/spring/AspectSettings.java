@@ -3,6 +3,7 @@ package io.distributedlock.spring;
 import java.util.function.Function;
 
 import io.distributedlock.LockSettings;
+import io.distributedlock.policy.ConfiguredSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,5 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record AspectSettings(boolean enabled, LockSettings defaults, Function<String, LockSettings> byName,
 		OnActiveTransaction onActiveTransaction, boolean forgetEarlierReads, @Nullable String defaultName) {
+
+	public ConfiguredSettings configured() {
+		return new ConfiguredSettings(this.defaults, this.byName);
+	}
 
 }

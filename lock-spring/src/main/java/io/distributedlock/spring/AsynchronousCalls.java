@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
-import io.distributedlock.TenantKeys;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spring.future.FutureCall;
 import io.distributedlock.spring.future.MethodThreads;
 import io.distributedlock.spring.held.CallerTenant;
@@ -76,7 +76,7 @@ final class AsynchronousCalls {
 		LockTenantResolver resolver = template.tenantResolver();
 		CallerTenant tenant = CallerTenant.capture(resolver);
 		try {
-			requests = (resolver != null) ? TenantKeys.scope(resolver, requests, tenant::resolve) : requests;
+			requests = Internals.ACCESS.scope(resolver, requests, tenant::resolve);
 		}
 		catch (IllegalStateException ex) {
 			return CompletableFuture.failedFuture(ex);

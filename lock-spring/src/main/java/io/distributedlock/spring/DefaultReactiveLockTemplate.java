@@ -7,10 +7,10 @@ import java.util.function.Function;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
-import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.call.BatchLimit;
+import io.distributedlock.policy.ConfiguredSettings;
 import io.distributedlock.spring.held.CallerTenant;
 import io.distributedlock.spring.held.CallerTenant.Propagation;
 import io.distributedlock.spring.held.HeldLocks;
@@ -30,7 +30,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 
 	private final LockTemplate locks;
 
-	private final AspectSettings settings;
+	private final ConfiguredSettings settings;
 
 	private final TransactionRule transactions;
 
@@ -41,7 +41,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	 */
 	public DefaultReactiveLockTemplate(LockTemplate locks, AspectSettings settings) {
 		this.locks = locks;
-		this.settings = settings;
+		this.settings = settings.configured();
 		this.transactions = TransactionRule.create(settings.onActiveTransaction() == OnActiveTransaction.REJECT,
 				settings.forgetEarlierReads(), null);
 	}
@@ -150,10 +150,7 @@ public final class DefaultReactiveLockTemplate implements ReactiveLockTemplate {
 	}
 
 	private boolean keeps(LockRequest request) {
-		LockSettings settings = request.settings()
-			.orElse(this.settings.byName().apply(request.key().name()))
-			.orElse(this.settings.defaults());
-		return settings.keepFor() != null;
+		return this.settings.ofRequest(request).keepFor() != null;
 	}
 
 }

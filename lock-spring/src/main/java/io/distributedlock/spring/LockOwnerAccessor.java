@@ -5,6 +5,7 @@ import java.util.Deque;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spring.held.CallerScope;
 import io.micrometer.context.ThreadLocalAccessor;
 import org.jspecify.annotations.Nullable;
@@ -40,12 +41,12 @@ public final class LockOwnerAccessor implements ThreadLocalAccessor<LockOwner> {
 	@Override
 	public @Nullable LockOwner getValue() {
 		LockOwner bound = LockContext.boundOwner();
-		return (bound != null && !CallerScope.isWithheld(bound)) ? bound.forTask() : null;
+		return (bound != null && !CallerScope.isWithheld(bound)) ? Internals.ACCESS.forTask(bound) : null;
 	}
 
 	@Override
 	public void setValue(LockOwner owner) {
-		BOUND.get().push(LockContext.resume(owner));
+		BOUND.get().push(Internals.ACCESS.resume(owner));
 	}
 
 	@Override
@@ -56,7 +57,7 @@ public final class LockOwnerAccessor implements ThreadLocalAccessor<LockOwner> {
 		// none.
 		LockOwner bound = LockContext.boundOwner();
 		boolean foreign = bound != null && !CallerScope.isContinuing(bound);
-		BOUND.get().push(foreign ? LockContext.bind(LockOwner.create("nobody").forBody()) : () -> {
+		BOUND.get().push(foreign ? LockContext.bind(Internals.ACCESS.forBody(LockOwner.create("nobody"))) : () -> {
 		});
 	}
 

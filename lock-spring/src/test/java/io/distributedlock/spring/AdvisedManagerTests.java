@@ -5,6 +5,7 @@ import java.util.List;
 import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.hook.Internals;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,7 +57,7 @@ class AdvisedManagerTests extends TransactionFixture {
 		TransactionTemplate nested = new TransactionTemplate(this.plain);
 		nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
 		TransactionStatus outer = this.plain.getTransaction(null);
-		Lease lease = this.engine.acquire(LockRequest.of("stock").asManaged());
+		Lease lease = this.engine.acquire(Internals.ACCESS.asManaged(LockRequest.of("stock")));
 		Throwable failure = catchThrowable(() -> nested.executeWithoutResult((status) -> loseLock()));
 		lease.release();
 		this.plain.commit(outer);

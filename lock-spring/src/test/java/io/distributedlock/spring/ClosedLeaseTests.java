@@ -18,6 +18,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spring.registry.RegistryLock;
 import io.distributedlock.spring.registry.RegistryLocks;
 import io.distributedlock.spring.shedlock.DistributedLockProvider;
@@ -178,7 +179,7 @@ class ClosedLeaseTests extends TransactionFixture {
 		TransactionStatus transaction = begin();
 		this.engine.acquire(STOCK.asWork()).close();
 		boolean admitted = this.engine.tryAcquire(STOCK.withOwner(LockOwner.create("other buyer"))).isPresent();
-		List<Lease> enclosing = LockContext.owner().forTask().enclosingLeases(LockKey.of("stock"));
+		List<Lease> enclosing = Internals.ACCESS.forTask(LockContext.owner()).enclosingLeases(LockKey.of("stock"));
 		this.manager.commit(transaction);
 		assertThat(admitted).isFalse();
 		assertThat(enclosing).isEmpty();

@@ -11,6 +11,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.hook.Internals;
 import jakarta.persistence.RollbackException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +59,7 @@ class CommitOrderTests extends TransactionFixture {
 		}
 		TransactionStatus transaction = begin();
 		this.shop.pay("a", NOTHING);
-		assertThat(LockContext.owner().forTask().enclosingLeases(LockKey.of("payment", "a"))).isEmpty();
+		assertThat(Internals.ACCESS.forTask(LockContext.owner()).enclosingLeases(LockKey.of("payment", "a"))).isEmpty();
 		if (end.equals("commit")) {
 			this.manager.commit(transaction);
 		}

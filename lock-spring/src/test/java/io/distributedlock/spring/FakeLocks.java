@@ -28,6 +28,7 @@ import io.distributedlock.LockTemplate;
 import io.distributedlock.LossReason;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
+import io.distributedlock.hook.Internals;
 
 /**
  * Grants every request at once, or fails as it is told; leases can be lost by hand.
@@ -63,7 +64,7 @@ public final class FakeLocks implements LockTemplate {
 			throw this.failure;
 		}
 		FakeLease lease = new FakeLease(request.key(), LockContext.owner(), this.tokens.incrementAndGet());
-		lease.owner().opened(lease);
+		Internals.ACCESS.opened(lease.owner(), lease);
 		this.leases.add(lease);
 		this.journal.add("acquired " + lease.key());
 		return lease;
@@ -274,7 +275,7 @@ public final class FakeLocks implements LockTemplate {
 
 		@Override
 		public synchronized boolean release() {
-			this.owner.closed(this);
+			Internals.ACCESS.closed(this.owner, this);
 			FakeLocks.this.journal.add("released " + this.key);
 			boolean held = this.state == LeaseState.HELD;
 			if (held) {

@@ -19,6 +19,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -200,7 +201,7 @@ class PassedLeaseTests extends VirtualTimeFixture {
 	@Test
 	void releaseAfterTransactionIsNotReported() throws Exception {
 		Lease lease = this.engine.acquire(EXPORT.asWork());
-		lease.owner().callReturned(lease);
+		Internals.ACCESS.callReturned(lease.owner(), lease);
 		assertThat(onThread(lease::release).get()).isTrue();
 		assertThat(warnings()).isEmpty();
 	}
@@ -215,7 +216,7 @@ class PassedLeaseTests extends VirtualTimeFixture {
 	}
 
 	private static <T> T inRequest(Callable<T> handler) throws Exception {
-		LockContext.Scope scope = LockContext.beginRequest();
+		LockContext.Scope scope = Internals.ACCESS.beginRequest();
 		try (scope) {
 			return handler.call();
 		}

@@ -21,6 +21,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
+import io.distributedlock.hook.Internals;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,7 +91,8 @@ class PoolTaskTests extends EngineFixture {
 			assertRejected(() -> this.engine.acquireAll(batch));
 			assertRejected(() -> this.engine.tryAcquireEach(batch));
 			assertRejected(() -> this.engine.asLock(stock()).tryLock());
-			assertRejected(() -> this.engine.acquireAsync(stock().withOwner(LockContext.owner().forCall("method"))));
+			assertRejected(() -> this.engine
+				.acquireAsync(stock().withOwner(Internals.ACCESS.forCall(LockContext.owner(), "method"))));
 		}));
 		assertWarnedOnce();
 		assertThat(storeIsEmpty()).isTrue();
@@ -172,9 +174,9 @@ class PoolTaskTests extends EngineFixture {
 		LockRequest shared = stock().withOwner(LockOwner.create("shared"));
 		holding(shared, () -> insideWait(() -> enter(shared)));
 		holding(stock(), () -> {
-			LockOwner task = LockContext.owner().forTask();
+			LockOwner task = Internals.ACCESS.forTask(LockContext.owner());
 			insideWait(() -> {
-				LockContext.Scope scope = LockContext.resume(task);
+				LockContext.Scope scope = Internals.ACCESS.resume(task);
 				try (scope) {
 					enter(stock());
 				}
@@ -184,9 +186,9 @@ class PoolTaskTests extends EngineFixture {
 
 	@Test
 	void taskDoesNotInheritTheLocksOfABoundOwner() throws Exception {
-		LockOwner call = LockContext.owner().forCall("method");
+		LockOwner call = Internals.ACCESS.forCall(LockContext.owner(), "method");
 		Lease lease = this.engine.acquire(stock().withOwner(call));
-		for (LockOwner owner : List.of(call, call.forTask())) {
+		for (LockOwner owner : List.of(call, Internals.ACCESS.forTask(call))) {
 			holding(LockRequest.of("order"), () -> insideWait(() -> {
 				LockContext.Scope scope = LockContext.bind(owner);
 				try (scope) {

@@ -10,6 +10,7 @@ import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,8 +47,9 @@ class RetentionTests extends EngineFixture {
 		assertThatExceptionOfType(LockNotAcquiredException.class)
 			.isThrownBy(() -> this.engine.acquire(request.withWaitTime(Duration.ofMillis(10))))
 			.satisfies((rejection) -> assertThat(rejection.key().parts()).contains(text));
-		assertThat(request.key().compact()).isEqualTo(request.key());
-		assertThat(request.key().compact().toDisplayString()).isEqualTo(request.key().toDisplayString());
+		assertThat(Internals.ACCESS.compact(request.key())).isEqualTo(request.key());
+		assertThat(Internals.ACCESS.compact(request.key()).toDisplayString())
+			.isEqualTo(request.key().toDisplayString());
 		return new WeakReference<>(text);
 	}
 
@@ -61,7 +63,7 @@ class RetentionTests extends EngineFixture {
 		try (LockEngine closed = LockEngine.builder().store(InMemoryLockServer.create().connect("closed")).build()) {
 			switch (kind) {
 				case "view" -> closed.asLock(stock()).lock();
-				case "enclosing" -> closed.acquire(stock().asWork()).owner().forTask();
+				case "enclosing" -> Internals.ACCESS.forTask(closed.acquire(stock().asWork()).owner());
 				default -> closed.acquire(stock());
 			}
 			return new WeakReference<>(gates(closed));

@@ -21,6 +21,7 @@ import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +66,8 @@ public final class AsyncAcquire {
 		this.profile = profile;
 		this.result = new CompletableFuture<>();
 		LockOwner bound = LockContext.boundOwner();
-		LockOwner given = (request.owner() != null || bound == null) ? request.owner() : bound.forCall("async");
+		LockOwner given = (request.owner() != null || bound == null) ? request.owner()
+				: Internals.ACCESS.forCall(bound, "async");
 		this.owner = (given != null) ? given : LockOwner.create("async");
 		this.waiter = waiter(given != null, context.clock().now());
 	}

@@ -11,6 +11,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.MultiLease;
 import io.distributedlock.call.Futures;
 import io.distributedlock.engine.gate.LeaseHandle;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ public final class AsyncMultiAcquire {
 		this.context = context;
 		this.executor = context.callbacks();
 		boolean bound = targets.get(0).request().owner() == null;
-		this.plan = new MultiPlan(context, bound ? owner.forCall("async") : owner, targets);
+		this.plan = new MultiPlan(context, bound ? Internals.ACCESS.forCall(owner, "async") : owner, targets);
 	}
 
 	public CompletableFuture<MultiLease> start() {

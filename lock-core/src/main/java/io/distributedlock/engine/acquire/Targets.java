@@ -20,6 +20,7 @@ import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.settings.Profiles;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.SettingsInForce;
+import io.distributedlock.policy.ConfiguredSettings;
 import io.distributedlock.spi.FairLockStore;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SharedLockStore;
@@ -38,9 +39,7 @@ public final class Targets {
 
 	private final SettingsInForce inForce = new SettingsInForce();
 
-	private final LockSettings defaults;
-
-	private final Map<String, LockSettings> locks;
+	private final ConfiguredSettings configured;
 
 	private final Set<String> limited;
 
@@ -63,8 +62,8 @@ public final class Targets {
 	 */
 	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Set<String> limited,
 			UnaryOperator<String> entryNames, Policies policies, Map<String, StoreGates> stores, String defaultStore) {
-		this.defaults = defaults;
-		this.locks = locks;
+		this.configured = new ConfiguredSettings(defaults,
+				(name) -> locks.getOrDefault(entryNames.apply(name), LockSettings.NONE));
 		this.limited = limited;
 		this.entryNames = entryNames;
 		this.policies = policies;
@@ -77,10 +76,12 @@ public final class Targets {
 	 * @throws IllegalArgumentException if those of a name contradict each other
 	 */
 	public static Map<String, LockSettings> resolve(Map<String, LockSettings> locks, LockSettings defaults) {
+		ConfiguredSettings configured = new ConfiguredSettings(defaults,
+				(name) -> locks.getOrDefault(name, LockSettings.NONE));
 		Map<String, LockSettings> resolved = new HashMap<>();
-		locks.forEach((name, settings) -> {
+		locks.keySet().forEach((name) -> {
 			try {
-				resolved.put(name, settings.orElse(defaults));
+				resolved.put(name, configured.ofName(name));
 			}
 			catch (IllegalArgumentException ex) {
 				throw new IllegalArgumentException("Settings of lock '" + Printable.of(name) + "': " + ex.getMessage(),
@@ -105,7 +106,7 @@ public final class Targets {
 	 * Returns what holds for a name.
 	 */
 	public LockSettings settings(String name) {
-		return this.locks.getOrDefault(this.entryNames.apply(name), this.defaults);
+		return this.configured.ofName(name);
 	}
 
 	public Map<String, LockSettings> settingsInForce() {
@@ -128,12 +129,8 @@ public final class Targets {
 	 * @throws IllegalArgumentException if they contradict each other
 	 */
 	public LockSettings settings(LockRequest request) {
-		LockSettings configured = settings(request.key().name());
-		if (request.settings().equals(LockSettings.NONE) && request.mode() == LockMode.WRITE) {
-			return configured;
-		}
 		try {
-			return checked(request, request.settings().orElse(configured));
+			return checked(request, this.configured.ofRequest(request));
 		}
 		catch (IllegalArgumentException ex) {
 			throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + ex.getMessage(),

@@ -2,11 +2,13 @@ package io.distributedlock.engine.gate;
 
 import java.util.concurrent.Executor;
 
+import io.distributedlock.LockTenantResolver;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the parts of one engine have in common. There is one for each engine, so that two
@@ -24,8 +26,9 @@ import io.distributedlock.engine.time.Timers;
  * @param callbacks runs what belongs to callers and listeners, never on the store's
  * threads
  * @param losses tells of lost locks; a callback that hangs keeps back no others
+ * @param tenantResolver supplies the tenant of a caller, or null if keys have no tenant
  */
 public record EngineContext(EngineState state, Clock clock, Overloads overloads, Timers timers, EngineOptions options,
 		HandoffRules handoff, Listeners listeners, Policies policies, Watchdog watchdog, Executor callbacks,
-		Executor losses) {
+		Executor losses, @Nullable LockTenantResolver tenantResolver) {
 }

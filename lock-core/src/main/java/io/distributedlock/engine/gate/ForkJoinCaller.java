@@ -5,6 +5,7 @@ import java.util.concurrent.ForkJoinTask;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
 import io.distributedlock.call.ForkJoinWaits;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,7 @@ public final class ForkJoinCaller {
 
 	/** A nested owner is its own body's owner, and only the library binds it. */
 	private boolean hasBoundSharedOwner() {
-		return this.bindingDepth == this.depth && this.owner.forBody() != this.owner;
+		return this.bindingDepth == this.depth && Internals.ACCESS.forBody(this.owner) != this.owner;
 	}
 
 }

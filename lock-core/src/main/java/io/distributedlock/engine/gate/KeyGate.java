@@ -25,6 +25,7 @@ import io.distributedlock.engine.store.CommandBudget.Deferred;
 import io.distributedlock.engine.store.CommandBudget.Lane;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
@@ -73,7 +74,7 @@ public abstract class KeyGate {
 
 	KeyGate(StoreGates gates, LockKey key) {
 		this.gates = gates;
-		this.key = key.compact();
+		this.key = Internals.ACCESS.compact(key);
 	}
 
 	// ---- What callers do
@@ -229,8 +230,8 @@ public abstract class KeyGate {
 
 	/** Keeps the owners of open leases from retaining the closed engine. */
 	public final void engineClosed() {
-		transition((effects) -> holds().forEach(
-				(hold) -> hold.openLeases().forEach((lease) -> effects.then(() -> lease.owner().engineClosed(lease)))));
+		transition((effects) -> holds().forEach((hold) -> hold.openLeases()
+			.forEach((lease) -> effects.then(() -> Internals.ACCESS.engineClosed(lease.owner(), lease)))));
 	}
 
 	/**

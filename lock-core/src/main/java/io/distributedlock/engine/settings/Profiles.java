@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ public final class Profiles {
 	 * @return the profile
 	 */
 	public Profile of(LockRequest request, LockSettings settings) {
-		if (!request.isDeclared() && request.settings() != LockSettings.NONE) {
+		if (!Internals.ACCESS.isDeclared(request) && request.settings() != LockSettings.NONE) {
 			return Profile.of(request, settings, this.terms);
 		}
 		int slot = request.key().name().hashCode() & (SLOTS - 1);

@@ -12,6 +12,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import io.distributedlock.LockInspector.HotLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.Internals;
 
 /**
  * The keys that callers have waited for most lately. Only callers that had to wait come
@@ -66,7 +67,7 @@ public final class HotKeys {
 			long now = this.clock.now();
 			decay(now);
 			this.total += nanos;
-			Id id = new Id(key.compact(), store);
+			Id id = new Id(Internals.ACCESS.compact(key), store);
 			Counter counter = this.counters.get(id);
 			if (counter == null) {
 				counter = new Counter(id, (this.counters.size() < COUNTERS) ? 0 : evict());

@@ -19,6 +19,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
 import io.distributedlock.OnOutage;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,7 +92,7 @@ public final class Policies implements LockListener {
 			refuseWhatCannotDegrade(key, request.mode(), settings);
 		}
 		// A ttl that the code insists on is nearer to it than what is configured.
-		if (entry.ttl() == null || (request.settings().ttl() != null && !request.isDeclared())) {
+		if (entry.ttl() == null || (request.settings().ttl() != null && !Internals.ACCESS.isDeclared(request))) {
 			return settings;
 		}
 		if (Boolean.TRUE.equals(settings.renew())) {

@@ -15,6 +15,7 @@ import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spring.DeclaredLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
@@ -190,7 +191,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	private void requireCapabilities(DeclaredLock lock) {
 		try {
 			this.locks.getObject()
-				.check(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode()).asDeclared());
+				.check(Internals.ACCESS
+					.asDeclared(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode())));
 		}
 		catch (IllegalArgumentException ex) {
 			throw new InvalidDistributedLockException(lock.method(),

@@ -16,6 +16,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.call.Futures;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.AbandonedWork;
 import io.distributedlock.spring.held.Acquisition;
@@ -92,7 +93,7 @@ public final class FutureCall {
 		this.tenant = tenant;
 		this.threads = threads;
 		this.beginning = threads.callerContext();
-		this.owner = LockContext.owner().forCall(operation.location());
+		this.owner = Internals.ACCESS.forCall(LockContext.owner(), operation.location());
 		this.work = new OwnFutures(threads);
 	}
 
@@ -181,7 +182,7 @@ public final class FutureCall {
 	}
 
 	private CompletionStage<?> begin() throws Throwable {
-		LockOwner body = this.owner.forBody();
+		LockOwner body = Internals.ACCESS.forBody(this.owner);
 		// Bound twice, because advice may call the method on another thread.
 		return stage(callAs(body, () -> this.call.proceed(this.call.arguments(),
 				(method) -> this.work.call(() -> callAs(body, method)))));

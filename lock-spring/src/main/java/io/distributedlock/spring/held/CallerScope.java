@@ -2,6 +2,7 @@ package io.distributedlock.spring.held;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import io.distributedlock.hook.Internals;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ public final class CallerScope {
 	 * Captures the scope of the current thread.
 	 */
 	public static CallerScope capture() {
-		LockOwner task = LockContext.owner().forTask();
+		LockOwner task = Internals.ACCESS.forTask(LockContext.owner());
 		return (task == LockContext.owner() || task.enclosingLeases(null).isEmpty()) ? NONE : new CallerScope(task);
 	}
 
@@ -42,7 +43,7 @@ public final class CallerScope {
 			continuation.run();
 			return;
 		}
-		LockContext.Scope scope = LockContext.resume(this.caller);
+		LockContext.Scope scope = Internals.ACCESS.resume(this.caller);
 		LockOwner previous = CONTINUING.get();
 		CONTINUING.set(LockContext.owner());
 		try {
@@ -78,7 +79,7 @@ public final class CallerScope {
 
 	/** An explicit owner is never withheld, because the application shares it. */
 	public static boolean isWithheld(LockOwner owner) {
-		return WITHHELD.get() == owner && owner.forTask() != owner;
+		return WITHHELD.get() == owner && Internals.ACCESS.forTask(owner) != owner;
 	}
 
 }

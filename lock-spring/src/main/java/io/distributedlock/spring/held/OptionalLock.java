@@ -3,6 +3,7 @@ package io.distributedlock.spring.held;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ public final class OptionalLock implements AutoCloseable {
 		OptionalLock lock = new OptionalLock();
 		INNERMOST.set(lock);
 		try {
-			lock.lease = locks.acquire(request.asManaged());
+			lock.lease = locks.acquire(Internals.ACCESS.asManaged(request));
 			return lock;
 		}
 		catch (Throwable ex) {

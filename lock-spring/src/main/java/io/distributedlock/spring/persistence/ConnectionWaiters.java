@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.CancellableMinHold;
 
 /**
@@ -118,7 +119,7 @@ final class ConnectionWaiters {
 
 	private static CompletableFuture<Boolean> release(Lease unused) {
 		CancellableMinHold.cancel(unused);
-		unused.owner().callReturned(unused);
+		Internals.ACCESS.callReturned(unused.owner(), unused);
 		return unused.releaseAsync().toCompletableFuture();
 	}
 

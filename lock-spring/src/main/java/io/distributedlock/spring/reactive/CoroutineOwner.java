@@ -4,6 +4,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
+import io.distributedlock.hook.Internals;
 import kotlin.Unit;
 import kotlin.coroutines.AbstractCoroutineContextElement;
 import kotlin.coroutines.Continuation;
@@ -57,7 +58,7 @@ final class CoroutineOwner extends AbstractCoroutineContextElement
 
 	private CoroutineOwner(LockOwner parent, AtomicReference<@Nullable Job> job) {
 		super(KEY);
-		this.owner = parent.forTask();
+		this.owner = Internals.ACCESS.forTask(parent);
 		this.job = job;
 	}
 

@@ -14,6 +14,7 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.Acquisition;
 import io.distributedlock.spring.held.CallerScope;
@@ -129,9 +130,9 @@ public final class ReactiveSection {
 			return request.owner();
 		}
 		// The thread may have acquired further locks for the call that the context names.
-		LockContext.Scope scope = LockContext.resume(context.getOrDefault(OWNER, LockContext.owner()));
+		LockContext.Scope scope = Internals.ACCESS.resume(context.getOrDefault(OWNER, LockContext.owner()));
 		try {
-			return LockContext.owner().forCall(description);
+			return Internals.ACCESS.forCall(LockContext.owner(), description);
 		}
 		finally {
 			scope.close();
@@ -195,7 +196,7 @@ public final class ReactiveSection {
 	 */
 	private <T> Publisher<T> entering(HeldLocks held, Publisher<T> publisher) {
 		return (subscriber) -> {
-			this.owner = this.owner.forBody();
+			this.owner = Internals.ACCESS.forBody(this.owner);
 			this.work.isUnder(held);
 			if (this.entrance.compareAndSet(Entrance.OPEN, Entrance.PASSED)) {
 				this.work.threads().run(() -> publisher.subscribe(subscriber));

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
-import io.distributedlock.TenantKeys;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.CancellableMinHold;
 import io.distributedlock.spring.held.CallerTenant;
 import io.distributedlock.spring.held.CallerTenant.Propagation;
@@ -62,8 +62,8 @@ public final class SubscriberTenant {
 	private static Mono<List<LockRequest>> scope(LockTenantResolver resolver, List<LockRequest> requests,
 			CallerTenant ofThread) {
 		if (!(resolver instanceof ReactiveLockTenantResolver reactive)
-				|| requests.stream().noneMatch((request) -> TenantKeys.needsTenant(resolver, request))) {
-			return Mono.just(TenantKeys.scope(resolver, requests, ofThread::resolve));
+				|| requests.stream().noneMatch((request) -> Internals.ACCESS.needsTenant(resolver, request))) {
+			return Mono.just(Internals.ACCESS.scope(resolver, requests, ofThread::resolve));
 		}
 		// When the Mono completes, any thread may carry the tenant of an unrelated
 		// caller.
@@ -71,7 +71,7 @@ public final class SubscriberTenant {
 			.<Supplier<@Nullable String>>map((tenant) -> () -> tenant)
 			.onErrorResume(RuntimeException.class, (ex) -> Mono.just(failing(ex)))
 			.defaultIfEmpty(ofThread::resolve)
-			.map((tenant) -> TenantKeys.scope(resolver, requests, tenant));
+			.map((tenant) -> Internals.ACCESS.scope(resolver, requests, tenant));
 	}
 
 	private static Supplier<@Nullable String> failing(RuntimeException failure) {

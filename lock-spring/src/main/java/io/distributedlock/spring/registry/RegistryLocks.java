@@ -10,6 +10,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +75,7 @@ public final class RegistryLocks {
 	}
 
 	LockRequest request(Object lockKey) {
-		return this.requests.apply(lockKey).asManaged();
+		return Internals.ACCESS.asManaged(this.requests.apply(lockKey));
 	}
 
 	/**

@@ -12,6 +12,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.job.JobRetry;
 import io.distributedlock.spring.method.JobLifecycle;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
@@ -134,9 +135,7 @@ public final class DistributedLockProvider implements ExtensibleLockProvider, Be
 	private LockRequest request(LockConfiguration configuration, LockOwner owner) {
 		// The max-hold plays no part where nothing is renewed, but may not be below the
 		// min-hold.
-		return LockRequest.of(this.name, configuration.getName())
-			.asGlobal()
-			.asManaged()
+		return Internals.ACCESS.asManaged(LockRequest.of(this.name, configuration.getName()).asGlobal())
 			.withOwner(owner)
 			.withWaitTime(Duration.ZERO)
 			.withRenew(false)

@@ -18,6 +18,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.call.DeferrableLease;
 import io.distributedlock.call.DeferrableLease.Deferral;
+import io.distributedlock.hook.Internals;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -110,7 +111,7 @@ final class ClosedLeases {
 			if (awaited.isEmpty() || lease.isCovered()) {
 				return false;
 			}
-			lease.owner().callReturned(lease);
+			Internals.ACCESS.callReturned(lease.owner(), lease);
 			thread.closedLeases().byKey.computeIfAbsent(lease.key(), (key) -> new ArrayList<>(1))
 				.add(new Closed(this.locks, lease, awaited));
 			return true;

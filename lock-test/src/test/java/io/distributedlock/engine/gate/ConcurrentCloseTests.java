@@ -13,6 +13,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
+import io.distributedlock.hook.Internals;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,15 +32,15 @@ class ConcurrentCloseTests extends EngineFixture {
 
 	private static final LockRequest READ = WRITE.withMode(LockMode.READ);
 
-	private final LockOwner parent = LockContext.owner().forCall("parent");
+	private final LockOwner parent = Internals.ACCESS.forCall(LockContext.owner(), "parent");
 
 	private final ReentrantLock mutex = gates(this.engine).mutex(key());
 
 	@Test
 	void writerWaitsForAReadingSiblingIfTheirParentEndsWhileItEnters() throws Exception {
 		Lease outer = this.engine.acquire(WRITE.withOwner(this.parent));
-		Lease reading = this.engine.acquire(READ.withOwner(this.parent.forCall("reader")));
-		LockOwner child = this.parent.forCall("writer");
+		Lease reading = this.engine.acquire(READ.withOwner(Internals.ACCESS.forCall(this.parent, "reader")));
+		LockOwner child = Internals.ACCESS.forCall(this.parent, "writer");
 		Future<Lease> writer;
 		this.mutex.lock();
 		try {
@@ -67,9 +68,9 @@ class ConcurrentCloseTests extends EngineFixture {
 	@Test
 	void concurrentUnlocksOfTheTasksOfOneCallCloseOneLeaseEach() {
 		Lock lock = this.engine.asLock(READ);
-		as(this.parent.forTask(), lock::lock);
-		as(this.parent.forTask(), lock::lock);
-		assertReleasedByTwoConcurrentCalls(() -> as(this.parent.forTask(), lock::unlock));
+		as(Internals.ACCESS.forTask(this.parent), lock::lock);
+		as(Internals.ACCESS.forTask(this.parent), lock::lock);
+		assertReleasedByTwoConcurrentCalls(() -> as(Internals.ACCESS.forTask(this.parent), lock::unlock));
 	}
 
 	@Test

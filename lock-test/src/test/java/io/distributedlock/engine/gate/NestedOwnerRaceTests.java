@@ -17,6 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.test.contract.Seeds;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +46,8 @@ class NestedOwnerRaceTests extends EngineFixture {
 		Random random = new Random(Seeds.fixed(seed));
 		for (int round = 0; round < 15; round++) {
 			for (int root = 0; root < 3; root++) {
-				start(new Call(null, LockContext.owner().forCall("root"), 0, false), random.nextLong());
+				start(new Call(null, Internals.ACCESS.forCall(LockContext.owner(), "root"), 0, false),
+						random.nextLong());
 			}
 			for (CompletableFuture<Void> call = this.started.poll(); call != null; call = this.started.poll()) {
 				call.get(30, TimeUnit.SECONDS);
@@ -70,7 +72,7 @@ class NestedOwnerRaceTests extends EngineFixture {
 			List<CompletableFuture<Void>> awaited = new ArrayList<>();
 			for (int i = (call.depth < 3) ? random.nextInt(4) : 0; i > 0; i--) {
 				boolean reads = call.reads || random.nextInt(4) == 0;
-				Call inner = new Call(call, call.owner.forCall("inner"), call.depth + 1, reads);
+				Call inner = new Call(call, Internals.ACCESS.forCall(call.owner, "inner"), call.depth + 1, reads);
 				CompletableFuture<Void> running = start(inner, random.nextLong());
 				if (random.nextInt(4) > 0) {
 					awaited.add(running);

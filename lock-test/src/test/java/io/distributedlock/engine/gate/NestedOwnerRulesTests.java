@@ -17,6 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.hook.Internals;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,7 +37,7 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 
 	private static final LockRequest READ = STOCK.withMode(LockMode.READ);
 
-	private final LockOwner parent = LockContext.owner().forCall("parent");
+	private final LockOwner parent = Internals.ACCESS.forCall(LockContext.owner(), "parent");
 
 	@Test
 	void siblingsReenterTheLockOfTheirParentOneAtATime() {
@@ -46,7 +47,7 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 		CompletableFuture<Lease> second = waiting(child(), STOCK);
 		assertThat(first.owner()).isSameAs(child);
 		assertThat(first.fencingToken()).isEqualTo(outer.fencingToken());
-		acquire(child.forCall("grandchild"), STOCK).close();
+		acquire(Internals.ACCESS.forCall(child, "grandchild"), STOCK).close();
 		assertThat(second).isNotDone();
 		first.close();
 		second.join().close();
@@ -101,7 +102,7 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 		LockRequest request = STOCK.withTtl(SHORT_TTL).asWork();
 		Lease inner = onThread(() -> {
 			try (Lease outer = this.engine.acquire(request)) {
-				return acquire(outer.owner().forCall("child"), request);
+				return acquire(Internals.ACCESS.forCall(outer.owner(), "child"), request);
 			}
 		}).get();
 		this.clock.sleep(SHORT_TTL.plusMillis(300));
@@ -144,7 +145,7 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 		assertThatIllegalStateException().isThrownBy(() -> acquire(child(), STOCK));
 		reading.close();
 		Lease ofThread = this.engine.acquire(READ.asWork());
-		CompletableFuture<Lease> writer = waiting(LockContext.owner().forCall("writer"), STOCK);
+		CompletableFuture<Lease> writer = waiting(Internals.ACCESS.forCall(LockContext.owner(), "writer"), STOCK);
 		ofThread.close();
 		assertThat(writer).succeedsWithin(WAIT);
 	}
@@ -195,10 +196,10 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 		LockOwner thread = LockContext.owner();
 		this.engine.acquire(ORDER);
 		Lease work = this.engine.acquire(STOCK.asWork());
-		assertThat(isAvailable(thread.forCall("call"), ORDER)).isFalse();
-		assertThat(isAvailable(thread.forCall("call"), STOCK)).isTrue();
-		thread.callReturned(work);
-		assertThat(isAvailable(thread.forCall("call"), STOCK)).isFalse();
+		assertThat(isAvailable(Internals.ACCESS.forCall(thread, "call"), ORDER)).isFalse();
+		assertThat(isAvailable(Internals.ACCESS.forCall(thread, "call"), STOCK)).isTrue();
+		Internals.ACCESS.callReturned(thread, work);
+		assertThat(isAvailable(Internals.ACCESS.forCall(thread, "call"), STOCK)).isFalse();
 		assertThat(isAvailable(thread, STOCK)).isTrue();
 	}
 
@@ -221,11 +222,11 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 	void explicitOwnerIsSharedAndTheBodyOfItsCallIsNested() {
 		LockOwner explicit = LockOwner.create("import");
 		assertThat(as(explicit, () -> this.engine.acquireAsync(STOCK)).join().owner()).isSameAs(explicit);
-		assertThat(isAvailable(explicit.forCall("call"), STOCK)).isTrue();
-		assertThat(explicit.forTask()).isSameAs(explicit);
-		LockOwner body = explicit.forBody();
-		acquire(body.forCall("first"), STOCK);
-		assertThat(isAvailable(body.forCall("second"), STOCK)).isFalse();
+		assertThat(isAvailable(Internals.ACCESS.forCall(explicit, "call"), STOCK)).isTrue();
+		assertThat(Internals.ACCESS.forTask(explicit)).isSameAs(explicit);
+		LockOwner body = Internals.ACCESS.forBody(explicit);
+		acquire(Internals.ACCESS.forCall(body, "first"), STOCK);
+		assertThat(isAvailable(Internals.ACCESS.forCall(body, "second"), STOCK)).isFalse();
 	}
 
 	@Test
@@ -249,22 +250,22 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 			lock.unlock();
 			return true;
 		};
-		assertThat(as(this.parent.forTask(), () -> lock.tryLock()).booleanValue()).isTrue();
-		assertThat(as(this.parent.forTask(), () -> lock.tryLock()).booleanValue()).isFalse();
-		as(this.parent.forTask(), unlock);
+		assertThat(as(Internals.ACCESS.forTask(this.parent), () -> lock.tryLock()).booleanValue()).isTrue();
+		assertThat(as(Internals.ACCESS.forTask(this.parent), () -> lock.tryLock()).booleanValue()).isFalse();
+		as(Internals.ACCESS.forTask(this.parent), unlock);
 		assertThat(this.engine.held()).isEmpty();
 		acquire(this.parent, STOCK);
 		assertThatExceptionOfType(IllegalMonitorStateException.class)
-			.isThrownBy(() -> as(this.parent.forTask(), unlock));
+			.isThrownBy(() -> as(Internals.ACCESS.forTask(this.parent), unlock));
 	}
 
 	@Test
 	void taskUnlocksTheNewestLeaseOfItsCall() {
 		Lock lock = this.engine.asLock(READ);
-		LockOwner first = this.parent.forTask();
-		LockOwner second = this.parent.forTask();
+		LockOwner first = Internals.ACCESS.forTask(this.parent);
+		LockOwner second = Internals.ACCESS.forTask(this.parent);
 		assertThat(as(first, () -> lock.tryLock()) && as(second, () -> lock.tryLock())).isTrue();
-		as(this.parent.forTask(), () -> {
+		as(Internals.ACCESS.forTask(this.parent), () -> {
 			lock.unlock();
 			return true;
 		});
@@ -309,10 +310,11 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 
 	@Test
 	void deadlockBetweenChildrenOfDifferentParentsIsDetected() {
-		LockOwner other = LockContext.owner().forCall("other");
+		LockOwner other = Internals.ACCESS.forCall(LockContext.owner(), "other");
 		acquire(this.parent, STOCK);
 		acquire(other, ORDER);
-		assertDeadlock(waiting(child(), ORDER), this.engine.acquireAsync(STOCK.withOwner(other.forCall("child"))));
+		assertDeadlock(waiting(child(), ORDER),
+				this.engine.acquireAsync(STOCK.withOwner(Internals.ACCESS.forCall(other, "child"))));
 	}
 
 	private static void assertDeadlock(CompletableFuture<Lease> one, CompletableFuture<Lease> other) {
@@ -322,7 +324,7 @@ class NestedOwnerRulesTests extends VirtualTimeFixture {
 	}
 
 	private LockOwner child() {
-		return this.parent.forCall("child");
+		return Internals.ACCESS.forCall(this.parent, "child");
 	}
 
 	private Lease acquire(LockOwner owner, LockRequest request) {

@@ -13,6 +13,7 @@ import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.settings.HoldTerms;
 import io.distributedlock.engine.settings.Profile;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.test.ManualTicker;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,7 @@ class SharedOwnerRulesTests extends EngineFixture {
 	void threadReentersAFairLockThatAnotherCallIsAcquiringForIt() {
 		Lease first = this.engine.acquire(PATIENT.withFair(true));
 		// An asynchronous call holds the lock before its lease is added to the owner.
-		first.owner().closed(first);
+		Internals.ACCESS.closed(first.owner(), first);
 		try (first; Lease second = this.engine.acquire(stock().withFair(true).withWaitTime(Duration.ZERO))) {
 			assertThat(second.fencingToken()).isEqualTo(first.fencingToken());
 		}

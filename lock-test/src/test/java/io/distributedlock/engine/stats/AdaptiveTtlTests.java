@@ -13,6 +13,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.test.ManualTicker;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class AdaptiveTtlTests extends EngineFixture {
 
 	@Test
 	void aDeclaredTtlIsReplaced() {
-		LockRequest declared = request().withTtl(Duration.ofSeconds(3)).asDeclared();
+		LockRequest declared = Internals.ACCESS.asDeclared(request().withTtl(Duration.ofSeconds(3)));
 		try (Lease lease = this.adapting.acquire(declared)) {
 			assertThat(lease.remaining()).isBetween(Duration.ofMillis(2900), Duration.ofSeconds(3));
 		}

@@ -13,6 +13,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.Internals;
 
 /**
  * Owners that hold several leases: re-entry, downgrades, multiple locks and deadlocks.
@@ -83,10 +84,10 @@ final class OwnerScenarios extends Scenarios {
 	private static void nestedTasks(World world) {
 		LockEngine a = world.engine();
 		LockEngine b = world.sameOrAnother(a);
-		LockOwner call = LockContext.owner().forCall("call");
+		LockOwner call = Internals.ACCESS.forCall(LockContext.owner(), "call");
 		Lease enclosing = a.acquire(X.withOwner(call).asWork());
 		for (String name : List.of("first task", "second task")) {
-			LockRequest request = world.choose(X, X, READ).withOwner(call.forTask());
+			LockRequest request = world.choose(X, X, READ).withOwner(Internals.ACCESS.forTask(call));
 			boolean blocking = world.choose(true, false);
 			world.thread(name,
 					() -> world.workAndClose(blocking ? a.acquire(request) : a.acquireAsync(request).get(), request));

@@ -13,6 +13,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
+import io.distributedlock.hook.Internals;
 
 /**
  * Measures for the advisor how names and crowded keys are used. Callers only add to
@@ -71,7 +72,7 @@ public final class Usage implements LockListener {
 		Crowd crowd = this.crowds.get(key);
 		if ((crowd != null) ? now - crowd.figures().until() > CALM : this.crowds.size() < MOST) {
 			crowd = new Crowd(store, now, (crowd != null) ? crowd.unservedSince(now) : now);
-			this.crowds.put(key.compact(), crowd);
+			this.crowds.put(Internals.ACCESS.compact(key), crowd);
 		}
 		if (crowd != null) {
 			crowd.refused(now);

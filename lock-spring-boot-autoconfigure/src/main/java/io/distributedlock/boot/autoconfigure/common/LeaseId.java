@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.common;
 import io.distributedlock.Lease;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockOwner;
+import io.distributedlock.hook.Internals;
 
 /**
  * What is the same in all reports about one hold, though they may come with different
@@ -17,7 +18,7 @@ import io.distributedlock.LockOwner;
 public record LeaseId(LockKey key, String store, long token, LockOwner owner) {
 
 	public static LeaseId of(Lease lease) {
-		return new LeaseId(lease.key().compact(), lease.store(), tokenOf(lease), lease.owner());
+		return new LeaseId(Internals.ACCESS.compact(lease.key()), lease.store(), tokenOf(lease), lease.owner());
 	}
 
 	public static long tokenOf(Lease lease) {

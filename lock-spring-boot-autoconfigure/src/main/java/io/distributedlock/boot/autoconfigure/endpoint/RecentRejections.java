@@ -12,6 +12,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +27,8 @@ final class RecentRejections implements LockListener {
 
 	@Override
 	public void onRefused(LockKey key, String store, LockNotAcquiredException exception, Duration waited) {
-		Rejection rejection = new Rejection(Instant.now(), key.compact(), store, exception.reason(), exception.holder(),
-				exception.earlierCallCompleted());
+		Rejection rejection = new Rejection(Instant.now(), Internals.ACCESS.compact(key), store, exception.reason(),
+				exception.holder(), exception.earlierCallCompleted());
 		synchronized (this.latest) {
 			if (this.latest.remove(key) == null && this.latest.size() == MAX_KEYS) {
 				this.latest.remove(this.latest.keySet().iterator().next());

@@ -19,6 +19,7 @@ import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory.Reading;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spring.event.LockBreachEvent;
 import io.distributedlock.text.Printable;
@@ -148,9 +149,9 @@ public final class Breaches implements LockListener, AutoCloseable {
 	}
 
 	private static LockBreachEvent compact(LockBreachEvent report) {
-		return new LockBreachEvent(report.key().compact(), report.store(), report.fencingToken(), report.owner(),
-				report.noticedAt(), report.cause(), report.explanation(), report.otherHolders(), report.overlap(),
-				report.running());
+		return new LockBreachEvent(Internals.ACCESS.compact(report.key()), report.store(), report.fencingToken(),
+				report.owner(), report.noticedAt(), report.cause(), report.explanation(), report.otherHolders(),
+				report.overlap(), report.running());
 	}
 
 	private void log(LockBreachEvent breach) {

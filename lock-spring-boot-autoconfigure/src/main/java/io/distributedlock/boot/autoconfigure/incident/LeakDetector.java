@@ -20,6 +20,7 @@ import io.distributedlock.boot.autoconfigure.common.LeaseId;
 import io.distributedlock.boot.autoconfigure.common.LogLimit;
 import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
@@ -146,7 +147,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			if (this.lease.owner().isGone()) {
 				return "The holder's thread has ended. ";
 			}
-			Thread thread = this.lease.owner().thread();
+			Thread thread = Internals.ACCESS.thread(this.lease.owner());
 			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is "
 					+ thread.getState() + lines(thread.getStackTrace())
 					: "The holder is not associated with a thread. ";

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.EnumSet;
 
 import io.distributedlock.LockContext;
+import io.distributedlock.hook.Internals;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -61,7 +62,7 @@ public final class LockRequestFilterAutoConfiguration {
 				chain.doFilter(request, response);
 				return;
 			}
-			LockContext.Scope scope = LockContext.beginRequest();
+			LockContext.Scope scope = Internals.ACCESS.beginRequest();
 			try (scope) {
 				chain.doFilter(request, response);
 			}

@@ -11,6 +11,7 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
+import io.distributedlock.hook.Internals;
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Test;
 
@@ -44,7 +45,7 @@ class RemediesTests {
 
 	@Test
 	void propertyOverridesAnAnnotation() {
-		withRemedies(LockRequest.of("export").withTtl(Duration.ofSeconds(5)).asDeclared(),
+		withRemedies(Internals.ACCESS.asDeclared(LockRequest.of("export").withTtl(Duration.ofSeconds(5))),
 				(lock) -> assertThat(lock.ttl(MINUTE)).isEqualTo("Set distributed-lock.locks.export.ttl=60s."));
 	}
 

@@ -131,7 +131,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		this.reservation = startup.options().reservation();
 		this.commandTimeout = startup.options().commandTimeout();
 		this.instanceId = startup.options().instanceId();
-		this.address = Transports.address(startup.application());
+		this.address = Transports.address(startup.destination().application());
 		this.signals = startup.signals();
 		this.startup = startup;
 		this.connector = new Connector(connect);
@@ -672,8 +672,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 
 		private RedisStartup startup() {
-			return new RedisStartup(this.application, Transports.database(this.application), new PrimaryTracker(),
-					this.prefix, this.options, replicas(), new Signals(Transports.address(this.application)));
+			return new RedisStartup(Transports.destination(this.application), new PrimaryTracker(), this.prefix,
+					this.options, replicas(), new Signals(Transports.address(this.application)));
 		}
 
 	}

@@ -55,7 +55,7 @@ public final class JedisSentinel implements Sentinel {
 		List<JedisSentinel> members = configuration.getSentinels()
 			.stream()
 			.map((node) -> new JedisSentinel(node,
-					JedisClient.ofSingleConnections(application, Servers.sentinel(configuration, node), 0, timeout)))
+					JedisClient.ofSentinel(application, Servers.sentinel(configuration, node), timeout)))
 			.toList();
 		return new Group(name, members, () -> members.forEach(JedisSentinel::close));
 	}

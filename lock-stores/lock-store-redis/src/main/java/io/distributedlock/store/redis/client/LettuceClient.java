@@ -104,17 +104,13 @@ public final class LettuceClient implements AutoCloseable {
 
 	private volatile boolean closed;
 
-	/**
-	 * Creates a client.
-	 * @param primary the server that the Sentinels name, or null without Sentinels
-	 */
-	public LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, int database,
-			Duration timeout) {
-		this(application, primary, database, timeout, true);
+	public LettuceClient(Destination destination, Duration timeout) {
+		this(destination, timeout, true);
 	}
 
-	private LettuceClient(LettuceConnectionFactory application, @Nullable RedisNode primary, int database,
-			Duration timeout, boolean reconnect) {
+	private LettuceClient(Destination destination, Duration timeout, boolean reconnect) {
+		LettuceConnectionFactory application = (LettuceConnectionFactory) destination.application();
+		RedisNode primary = destination.primary();
 		RedisConfiguration servers = (primary != null)
 				? Servers.primary(Objects.requireNonNull(application.getSentinelConfiguration()), primary)
 				: servers(application);
@@ -135,12 +131,12 @@ public final class LettuceClient implements AutoCloseable {
 		// Lettuce applies its command timeout to the handshake. Commands have deadlines.
 		LettuceClientConfiguration ours = own(theirs, servers(application), this.resources, this.connectTimeout,
 				options);
-		this.factory = new Factory(servers, database, ours);
+		this.factory = new Factory(servers, destination.database(), ours);
 		this.client = (reconnect || !(servers instanceof RedisConfiguration.ClusterConfiguration))
 				? this.factory.createClient() : plainClient(this.resources, options);
 		// What a primary publishes reaches its replicas, so any node will do.
 		this.signalFactory = (servers instanceof RedisStaticMasterReplicaConfiguration nodes)
-				? new Factory(firstNode(nodes), database, ours) : null;
+				? new Factory(firstNode(nodes), destination.database(), ours) : null;
 		this.signalClient = (this.signalFactory != null) ? (RedisClient) this.signalFactory.createClient() : null;
 	}
 
@@ -191,9 +187,8 @@ public final class LettuceClient implements AutoCloseable {
 	 * Makes a client whose connections end when they are lost, instead of going on with
 	 * another server.
 	 */
-	public static LettuceClient withoutReconnect(LettuceConnectionFactory application, @Nullable RedisNode primary,
-			int database, Duration timeout) {
-		return new LettuceClient(application, primary, database, timeout, false);
+	public static LettuceClient withoutReconnect(Destination destination, Duration timeout) {
+		return new LettuceClient(destination, timeout, false);
 	}
 
 	private static RedisClient plainClient(ClientResources resources, ClientOptions options) {

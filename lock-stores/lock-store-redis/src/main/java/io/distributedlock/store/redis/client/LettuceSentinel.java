@@ -73,7 +73,7 @@ public final class LettuceSentinel implements Sentinel {
 				.ifPresent((logins) -> uri
 					.setCredentialsProvider(logins.createSentinelCredentialsProvider(configuration)));
 		}
-		LettuceClient client = LettuceClient.withoutReconnect(application, null, 0, timeout);
+		LettuceClient client = LettuceClient.withoutReconnect(Destination.of(application), timeout);
 		return new Group(all.getSentinelMasterId(),
 				all.getSentinels().stream().map((uri) -> new LettuceSentinel(client, uri, timeout)).toList(),
 				client::close);

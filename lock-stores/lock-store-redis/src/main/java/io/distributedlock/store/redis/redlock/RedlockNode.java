@@ -31,6 +31,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.spi.internal.StorePausedException;
+import io.distributedlock.store.redis.client.Destination;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
@@ -67,11 +68,9 @@ final class RedlockNode implements AutoCloseable {
 	/** So that a server that comes and goes does not fill the log. */
 	private static final long TELLING_PAUSE = 10_000_000_000L;
 
-	private final RedisConnectionFactory application;
+	private final Destination destination;
 
 	private final String address;
-
-	private final int database;
 
 	private final RedlockSettings settings;
 
@@ -96,9 +95,8 @@ final class RedlockNode implements AutoCloseable {
 	private volatile String trouble;
 
 	RedlockNode(RedisConnectionFactory application, RedlockSettings settings) {
-		this.application = application;
+		this.destination = Transports.destination(application);
 		this.address = Transports.address(application);
-		this.database = Transports.database(application);
 		this.settings = settings;
 		this.retry = Transports.commandRetry(application, settings.options().commandTimeout());
 		this.trouble = "There is no connection to Redis yet. [server " + this.address + "]";
@@ -118,8 +116,8 @@ final class RedlockNode implements AutoCloseable {
 	void connect(Consumer<Map<String, String>> examiner) {
 		TransportSupervisor transport;
 		try {
-			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.application, this.database,
-					new PrimaryTracker(), this.settings.options().commandTimeout(), false));
+			transport = Transports.CONNECT_RETRY.run(() -> Transports.open(this.destination, new PrimaryTracker(),
+					this.settings.options().commandTimeout(), false));
 		}
 		catch (StoreException ex) {
 			this.trouble = inOwnWords(String.valueOf(ex.getMessage()));

@@ -37,7 +37,7 @@ class LettuceCredentialsTests {
 		RedisSentinelConfiguration sentinels = new RedisSentinelConfiguration("primary", Set.of("127.0.0.1:1"));
 		LettuceConnectionFactory application = new LettuceConnectionFactory(sentinels,
 				LettuceClientConfiguration.builder().redisCredentialsProviderFactory(credentials).build());
-		new LettuceClient(application, new RedisNode("127.0.0.1", 2), 0, Duration.ofSeconds(1)).close();
+		new LettuceClient(Destination.of(application).at(new RedisNode("127.0.0.1", 2)), Duration.ofSeconds(1)).close();
 		assertThat(received).containsOnly(sentinels);
 	}
 

@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.client.Destination;
 import io.distributedlock.store.redis.client.JedisClient;
 import io.distributedlock.store.redis.client.LettuceClient;
 import io.distributedlock.store.redis.client.RedisTransport;
@@ -80,10 +81,10 @@ class ReplicaTransportTests {
 	void lettuceCreatesNothingBeforeTheFirstCall() {
 		LettuceConnectionFactory factory = (LettuceConnectionFactory) factory("lettuce");
 		AtomicInteger clients = new AtomicInteger();
-		try (LettuceClient client = new LettuceClient(factory, null, 0, StoreFixture.TIMEOUT)) {
+		try (LettuceClient client = new LettuceClient(Destination.of(factory), StoreFixture.TIMEOUT)) {
 			assertLazy(new LettuceReplicaCalls(client, () -> {
 				clients.incrementAndGet();
-				return LettuceClient.withoutReconnect(factory, null, 0, StoreFixture.TIMEOUT);
+				return LettuceClient.withoutReconnect(Destination.of(factory), StoreFixture.TIMEOUT);
 			}, StoreFixture.TIMEOUT), clients);
 		}
 	}
@@ -91,12 +92,11 @@ class ReplicaTransportTests {
 	@Test
 	void jedisCreatesNothingBeforeTheFirstCall() {
 		RedisConnectionFactory factory = factory("jedis");
-		RedisStandaloneConfiguration server = JedisClient.server(factory, null);
 		AtomicInteger clients = new AtomicInteger();
-		try (JedisClient client = new JedisClient(factory, server, 0, StoreFixture.TIMEOUT)) {
+		try (JedisClient client = new JedisClient(Destination.of(factory), StoreFixture.TIMEOUT)) {
 			assertLazy(new JedisReplicaCalls(client, () -> {
 				clients.incrementAndGet();
-				return JedisClient.ofSingleConnections(factory, server, 0, StoreFixture.TIMEOUT);
+				return client.withSingleConnections();
 			}, StoreFixture.TIMEOUT), clients);
 		}
 	}

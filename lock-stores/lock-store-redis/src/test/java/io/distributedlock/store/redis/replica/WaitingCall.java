@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.client.Destination;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.client.ReplicaCalls;
 import io.distributedlock.store.redis.protocol.Ascii;
@@ -43,7 +44,7 @@ record WaitingCall(int demanded, Duration patience, CompletableFuture<List<Strin
 	}
 
 	static RedisTransport open(RedisConnectionFactory factory) {
-		return Transports.open(factory, 0, new PrimaryTracker(), StoreFixture.TIMEOUT, true);
+		return Transports.open(Destination.of(factory), new PrimaryTracker(), StoreFixture.TIMEOUT, true);
 	}
 
 	static WaitingCall send(RedisTransport transport, String key) {

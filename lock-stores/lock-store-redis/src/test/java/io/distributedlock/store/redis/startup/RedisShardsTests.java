@@ -4,15 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-import io.distributedlock.store.redis.sentinel.PrimaryTracker;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -30,12 +21,22 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.RedlockLockStore;
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.client.Destination;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.server.ServiceProxy;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -132,8 +133,8 @@ class RedisShardsTests {
 		try (RedisServerProcess first = RedisServerProcess.start();
 				RedisServerProcess second = RedisServerProcess.start();
 				ServiceProxy proxy = new ServiceProxy(List.of(first, second), UnaryOperator.identity()).careless()) {
-			RedisTransport transport = Transports.open(client("lettuce", proxy.port()), 0, new PrimaryTracker(),
-					StoreFixture.TIMEOUT, false);
+			RedisTransport transport = Transports.open(Destination.of(client("lettuce", proxy.port())),
+					new PrimaryTracker(), StoreFixture.TIMEOUT, false);
 			// Its mark is on the second server, which has two thirds of all keys.
 			KeyLayout layout = new KeyLayout("lock:", false);
 			for (int i = 0; i < 150; i++) {
