@@ -1,6 +1,9 @@
 -- Runs the function 'script' on a server that evicts keys. Each record has a copy in a hash without a ttl, which the
 -- volatile policies never evict. An evicted record is put back before the script can find its lock free.
 -- A copy is the expiry time in milliseconds (13), followed by the record. A sorted set orders the copies by that time.
+-- An older version leaves the copy behind when it ends a lock of another instance. A second line of the copy, its trace,
+-- distinguishes that from an eviction. For a detached lock, it is a member of the queue, which a release removes. For a
+-- kept key, it is the time of the latest clear.
 -- Last keys: the hash and the sorted set. Without them, the script updates copies but creates none, because a Cluster
 -- cannot finish the migration of a slot if both nodes have a key.
 -- Last argument: what the keys of the bucket begin with, a space, and the instance
@@ -11,7 +14,7 @@ local may_create = KEYS[#KEYS] == expiries
 if may_create then KEYS[#KEYS], KEYS[#KEYS - 1] = nil, nil end
 local time = call('TIME')
 local millis = time[1] * 1000 + math.floor(time[2] / 1000)
-local MOST_DISCARDED = 256
+local MOST_DISCARDED, DETACHED = 256, '!detached'
 
 local function read(...)
   local value = pcall(...)
@@ -20,31 +23,63 @@ end
 
 local function key_of(kind, record_key) return base .. kind .. sub(record_key, #records + 1) end
 
+local function record_and_trace(copy) return string.match(copy, '^([^\n]*)\n?(.*)$', 14) end
+
+local function has_ended(key, record, trace)
+  local kind = sub(record, 2, 2)
+  if kind == 's' then return pcall('ZCARD', key_of('h:', key)) == 0 end
+  if kind == 'c' then return (read('GET', key_of('c:', key)) or trace) ~= trace end
+  return trace == DETACHED and not pcall('ZSCORE', key_of('q:', key), DETACHED)
+end
+
 local function put_back(key, copy)
   local left = tonumber(sub(copy, 1, 13)) - millis
   if left <= 0 or pcall('GET', key) then return end
-  -- An instance that keeps no copies may have released the last share.
-  if sub(copy, 15, 15) == 's' and pcall('ZCARD', key_of('h:', key)) == 0 then return end
+  local record, trace = record_and_trace(copy)
+  if has_ended(key, record, trace) then return end
   -- Redis permits this write at maxmemory, and then permits SET.
   call('DEL', key)
-  call('SET', key, sub(copy, 14), 'PX', string.format('%.0f', left))
+  call('SET', key, record, 'PX', string.format('%.0f', left))
 end
 
--- Shares have no ttl, so they are deleted with the copy of their record.
-local function delete_shares(key, copy, record)
-  if sub(copy, 15, 15) == 's' and sub(record or '', 2, 2) ~= 's' then pcall('DEL', key_of('h:', key), key_of('o:', key)) end
+local function is_detached(copy) return sub(copy, -#DETACHED - 1) == '\n' .. DETACHED end
+
+local function is_same_attempt(copy, record) return sub(copy, 16, 37) == sub(record, 3, 24) end
+
+-- Returns the second line of the copy.
+local function leave_trace(key, record, detached)
+  if sub(record, 2, 2) == 'c' then
+    local cleared = read('GET', key_of('c:', key))
+    return cleared and '\n' .. cleared or ''
+  end
+  if not detached then return '' end
+  if may_create then
+    -- A waiting caller gives the queue a ttl, or removes the member.
+    pcall('PERSIST', key_of('q:', key))
+    pcall('ZADD', key_of('q:', key), 0, DETACHED)
+  end
+  return '\n' .. DETACHED
+end
+
+-- Shares and the queue of a detached lock have no ttl, so they end with the copy of their record.
+local function end_related_keys(key, copy, record)
+  if sub(copy, 15, 15) == 's' and sub(record, 2, 2) ~= 's' then pcall('DEL', key_of('h:', key), key_of('o:', key)) end
+  if is_detached(copy) and not is_same_attempt(copy, record) then
+    pcall('ZREM', key_of('q:', key), DETACHED)
+    pcall('PEXPIRE', key_of('q:', key), tonumber(pcall('PTTL', key_of('e:', key))) or 0)
+  end
 end
 
 -- The lock of an instance that keeps no copies gets none, because its release would not remove it.
 local function needs_copy(record, copy)
   if string.find(record, '^1[cs]') then return true end
-  return string.find(record, '^1[hw]') and (sub(record, 57) == instance or copy and sub(copy, 16, 37) == sub(record, 3, 24))
+  return string.find(record, '^1[hw]') and (sub(record, 57) == instance or copy and is_same_attempt(copy, record))
 end
 
 -- Returns whether it has written a copy.
-local function update(key, copy)
+local function update(key, copy, detaching)
   local record = read('GET', key)
-  if copy then delete_shares(key, copy, record) end
+  if copy then end_related_keys(key, copy, record or '') end
   if not record or not needs_copy(record, copy) then
     if copy then
       pcall('HDEL', copies, key)
@@ -58,11 +93,12 @@ local function update(key, copy)
     pcall('PERSIST', key_of('h:', key))
     pcall('PERSIST', key_of('o:', key))
   end
+  local text = record .. leave_trace(key, record, detaching or copy and is_detached(copy) and is_same_attempt(copy, record))
   local expiry = millis + call('PTTL', key)
   -- TIME and PTTL do not read the clock at the same moment.
-  if copy and sub(copy, 14) == record and math.abs(expiry - sub(copy, 1, 13)) <= 2 then return false end
+  if copy and sub(copy, 14) == text and math.abs(expiry - sub(copy, 1, 13)) <= 2 then return false end
   expiry = string.format('%013.0f', expiry)
-  pcall('HSET', copies, key, expiry .. record)
+  pcall('HSET', copies, key, expiry .. text)
   if may_create then pcall('ZADD', expiries, expiry, key) else pcall('ZADD', expiries, 'XX', expiry, key) end
   return true
 end
@@ -75,7 +111,7 @@ local function discard_expired()
     local copy = read('HGET', copies, key)
     pcall('ZREM', expiries, key)
     pcall('HDEL', copies, key)
-    if copy then delete_shares(key, copy, read('GET', key)) end
+    if copy then end_related_keys(key, copy, read('GET', key) or '') end
   end
 end
 
@@ -91,6 +127,6 @@ end
 local reply = script()
 
 local written = false
-for i, key in ipairs(keys) do written = update(key, found[i]) or written end
+for i, key in ipairs(keys) do written = update(key, found[i], reply == 'Detached') or written end
 if may_create and (written or #keys == 0) then discard_expired() end
 return reply

@@ -20,8 +20,11 @@ end
 for i = 1, #waiters, 2 do
   local entry = pcall('HGET', KEYS[3], waiters[i])
   if type(entry) == 'table' then return { 'E' .. entry.err } end
-  answer[#answer + 1] = waiters[i]
-  answer[#answer + 1] = waiters[i + 1]
-  answer[#answer + 1] = entry or ''
+  -- That member is the trace of copies.lua.
+  if waiters[i] ~= '!detached' then
+    answer[#answer + 1] = waiters[i]
+    answer[#answer + 1] = waiters[i + 1]
+    answer[#answer + 1] = entry or ''
+  end
 end
 return answer

@@ -105,6 +105,9 @@ public final class RecordKeeper {
 		HeldRecord record = this.records.remove(attempt);
 		if (record != null) {
 			this.context.keepIfUnreplicated(record);
+			if (this.primaries.keepsCopies()) {
+				this.dispatcher.sendAlone(new DetachOperation(this.context, record, System.nanoTime() + this.timeout));
+			}
 		}
 	}
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Tests the copies of lock records on a server that evicts keys (rule R19).
@@ -34,6 +35,10 @@ class EvictionScriptTests {
 	private static final LockKey KEY = LockKey.of("stock");
 
 	private static final String RECORD = "lock:l:stock";
+
+	private static final String QUEUE = "lock:q:stock";
+
+	private static final String CLEARED = "lock:c:stock";
 
 	private static final String COPIES = "lock:copies";
 
@@ -229,6 +234,80 @@ class EvictionScriptTests {
 		renewWithoutDeclaring();
 		assertThat(copy()).doesNotStartWith("0");
 		assertThat(redis.command("EXISTS", EXPIRIES)).isEqualTo(":0");
+	}
+
+	@Test
+	void evictedDetachedLockIsPutBackAlthoughACallerHasQueued() {
+		acquireDetached();
+		store.enqueue(KEY, this.other);
+		evictAll();
+		assertThat(store.acquire(KEY, AttemptId.random())).isInstanceOf(Refused.class);
+		assertThat(store.renew(KEY, this.holder)).isEqualTo(RenewReply.RENEWED);
+		evictAll();
+		assertThat(store.release(KEY, this.holder)).isInstanceOf(ReleaseReply.Released.class);
+		assertNothingLeft();
+	}
+
+	@Test
+	void detachedLockThatWasReleasedWithoutRemovingItsCopyDoesNotReturn() {
+		acquireDetached();
+		store.renew(KEY, this.holder, StoreFixture.TTL.multipliedBy(2));
+		assertThat(redis.command("GET", RECORD)).as("a release of any version empties the queue").startsWith("1w");
+		redis.command("DEL", RECORD, QUEUE);
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+		evictAll();
+		assertThat(store.acquire(KEY, AttemptId.random())).as("the next holder has no trace")
+			.isInstanceOf(Refused.class);
+	}
+
+	@Test
+	void detachedLockShowsNoWaitingInstance() {
+		acquireDetached();
+		assertThat(StoreFixture.get(store.store().inspect(KEY, StoreFixture.TIMEOUT)).orElseThrow().queue()).isEmpty();
+	}
+
+	@Test
+	void expiredDetachedLockLeavesNothing() {
+		acquireDetached();
+		expireDetached();
+		store.acquire(LockKey.of("next"), this.other);
+		store.release(LockKey.of("next"), this.other);
+		assertNothingLeft();
+	}
+
+	@Test
+	void queueOfAnExpiredDetachedLockHasATtlAgain() {
+		acquireDetached();
+		store.enqueue(KEY, this.other);
+		expireDetached();
+		store.acquire(LockKey.of("next"), AttemptId.random());
+		assertThat(redis.command("ZCARD", QUEUE)).isEqualTo(":1");
+		assertThat(Long.parseLong(redis.command("PTTL", QUEUE).substring(1))).isPositive();
+	}
+
+	@Test
+	void keptKeyThatWasClearedWithoutRemovingItsCopyDoesNotReturn() {
+		redis.command("SET", CLEARED, "1");
+		store.acquire(KEY, this.holder);
+		store.release(KEY, this.holder, StoreFixture.TTL);
+		evictAll();
+		assertThat(store.acquire(KEY, this.other)).as("after the clear of an earlier period")
+			.isInstanceOf(Refused.class);
+		redis.command("SET", CLEARED, "2");
+		redis.command("DEL", RECORD);
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+	}
+
+	private void acquireDetached() {
+		store.acquire(KEY, this.holder);
+		store.store().detach(this.holder);
+		await().until(() -> redis.command("EXISTS", QUEUE).equals(":1"));
+	}
+
+	private static void expireDetached() {
+		redis.command("HSET", COPIES, RECORD, "0000000000001" + copy().substring(13));
+		redis.command("ZADD", EXPIRIES, "1", RECORD);
+		redis.command("DEL", RECORD);
 	}
 
 	private void renewWithoutDeclaring() {
