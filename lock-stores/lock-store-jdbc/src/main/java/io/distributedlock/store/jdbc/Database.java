@@ -16,6 +16,7 @@ import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.JdbcErrors;
 import io.distributedlock.store.jdbc.database.OwnThread;
+import io.distributedlock.store.jdbc.database.PoolSchema;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.database.Session.Phase;
 import io.distributedlock.store.jdbc.database.Sessions;
@@ -88,19 +89,24 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 			if (autoCommit) {
 				return found;
 			}
-			boolean doubtful = names.isOpen() && sessions.poolMaySetSchema()
-					&& dialect.sql().mayHaveLostItsSchema(connection);
-			List<String> schemas = doubtful ? dialect.sql().schemasWithTable(connection, names.given()) : List.of();
+			List<String> schemas = (names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection))
+					? dialect.sql().schemasWithTable(connection, names.given()) : List.of();
+			boolean doubtful = found.mayBeInAnotherSchema(schemas, PoolSchema.of(source));
 			connection.commit();
 			// While this connection is not given back, the pool gives another one.
 			Database other = (doubtful && looks > 1)
 					? OwnThread.callWithin(PATIENCE, "distributed-lock-look", () -> look(source, names, looks - 1))
 					: null;
-			return (other != null) ? other : found.unlessAmbiguous(schemas);
+			return (other != null) ? other : found.unlessAmbiguous(doubtful ? schemas : List.of());
 		}
 		catch (SQLException ex) {
 			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", null);
 		}
+	}
+
+	private boolean mayBeInAnotherSchema(List<String> schemas, PoolSchema pool) {
+		String found = this.tables.locks().replace("\"", "");
+		return schemas.stream().anyMatch((schema) -> !found.startsWith(schema + ".") && pool.selects(schema));
 	}
 
 	/** Rule D23: an instance that guessed would not see the locks of the others. */

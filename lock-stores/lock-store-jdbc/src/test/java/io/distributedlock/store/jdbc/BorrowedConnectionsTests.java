@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.LockKey;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
@@ -186,11 +188,61 @@ class BorrowedConnectionsTests {
 		assertThat(store(plain).acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Refused.class);
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "SET TIME ZONE 'UTC'", "SELECT set_config('TimeZone', 'UTC', false)", "SET ROLE clerk",
+			"SET search_path TO public", "SET application_name = 'workshop'" })
+	void ofAPoolWhoseStatementSelectsNoOtherSchemaStart(String statement) throws SQLException {
+		HikariDataSource pool = pool((settings) -> settings.setConnectionInitSql(statement));
+		forAll(pool, Connection::rollback);
+		assertThat(store(pool).acquire(LockKey.of("stock"), AttemptId.random())).isInstanceOf(Granted.class);
+		assertThat(server(pool, "SELECT count(*) FROM public.distributed_lock")).containsExactly("1");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "SET search_path TO SHOP, public", "SET SCHEMA 'shop'",
+			"SELECT set_config('search_path', 'shop', false)", "SELECT public.prepare_session()" })
+	void thatHaveLostTheSchemaOfAStatementFailTheStartup(String statement) throws SQLException {
+		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
+			Databases.execute(plain, "CREATE FUNCTION prepare_session() RETURNS TEXT LANGUAGE sql"
+					+ " AS $$ SELECT set_config('search_path', 'shop', false) $$");
+		}
+		HikariDataSource pool = pool((settings) -> settings.setConnectionInitSql(statement));
+		forAll(pool, Connection::rollback);
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.of(pool))
+			.withMessageContaining("distributed-lock.jdbc.table");
+	}
+
+	@Test
+	void ofAnotherPoolFailTheStartupOnlyIfItSelectsTheSchema() throws SQLException {
+		assertThat(store(druidAfterRollbacks("SET TIME ZONE 'UTC'")).acquire(LockKey.of("stock"), AttemptId.random()))
+			.isInstanceOf(Granted.class);
+		DataSource lost = druidAfterRollbacks("SET search_path TO shop");
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.of(lost))
+			.withMessageContaining("distributed-lock.jdbc.table");
+	}
+
+	private DataSource druidAfterRollbacks(String statement) throws SQLException {
+		DruidDataSource pool = new DruidDataSource();
+		this.open.add(pool);
+		pool.setUrl(this.url);
+		pool.setDefaultAutoCommit(false);
+		pool.setMaxActive(6);
+		pool.setConnectionInitSqls(List.of(statement));
+		forAll(pool, (connection) -> {
+			// Druid skips the rollback unless it has seen a statement.
+			try (Statement query = connection.createStatement()) {
+				query.execute("SELECT 1");
+			}
+			connection.rollback();
+		});
+		return pool;
+	}
+
 	@Test
 	void areNotWaitedForAnyMoreWhenTheStoreHasStarted() {
 		HikariDataSource pool = pool((one) -> {
 			one.setMaximumPoolSize(1);
-			one.setConnectionInitSql("SELECT 1");
+			one.setConnectionInitSql("SELECT pg_backend_pid()");
 		});
 		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
 			Databases.execute(plain, "DROP SCHEMA shop CASCADE");

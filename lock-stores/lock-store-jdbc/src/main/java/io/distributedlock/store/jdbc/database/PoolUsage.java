@@ -41,14 +41,6 @@ record PoolUsage(@Nullable Object pool, Kind kind) {
 		return get(awaited ? "getHikariPoolMXBean.getTotalConnections" : this.kind.active) >= size();
 	}
 
-	/** Only HikariCP's settings are known. It can also wrap a source that does this. */
-	boolean maySetSchema() {
-		if (!isHikari() || Wrappers.get(this.pool, "getDataSource") != null) {
-			return true;
-		}
-		return Wrappers.get(this.pool, "getSchema") != null || Wrappers.get(this.pool, "getConnectionInitSql") != null;
-	}
-
 	boolean isSuspendable() {
 		return isHikari() && Boolean.TRUE.equals(Wrappers.get(this.pool, "isAllowPoolSuspension"));
 	}
