@@ -46,7 +46,19 @@ final class LazyResults {
 							+ ", which would receive its messages after the lock has been released.",
 					"Move @DistributedLock and the processing to a method of another bean. Call that method for each"
 							+ " message, or once with all messages." + alternative));
-		return Stream.concat(lazy.stream(), observer.stream());
+		return Stream.concat(lazy.or(() -> checkStream(operation, type)).stream(), observer.stream());
+	}
+
+	private static Optional<Finding> checkStream(LockOperation operation, Class<?> type) {
+		if (!ReturnedStreams.isCollected(operation) || !LazyStreams.mayReturnOne(operation.method(), type)) {
+			return Optional.empty();
+		}
+		String collected = (operation.returnType() == Stream.class) ? "stream.toList().stream()"
+				: "Arrays.stream(stream.toArray())";
+		return Optional.of(Finding.error(operation.location(),
+				"the method returns a stream that may compute its elements after the lock has been released.",
+				"Compute the elements that the caller needs inside the method: try (var stream = ...) { return "
+						+ collected + "; }"));
 	}
 
 	private static Optional<Class<?>> findLazy(LockOperation operation, Class<?> type) {

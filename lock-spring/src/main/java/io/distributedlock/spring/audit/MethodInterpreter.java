@@ -53,6 +53,8 @@ final class MethodInterpreter extends MethodVisitor {
 
 	private final List<String> strings = new ArrayList<>();
 
+	private final List<Value> results = new ArrayList<>();
+
 	private final Map<String, Value> fields;
 
 	private final Map<Label, Frame> targets = new HashMap<>();
@@ -86,6 +88,13 @@ final class MethodInterpreter extends MethodVisitor {
 		return this.strings;
 	}
 
+	/**
+	 * Returns the objects of the method's return statements.
+	 */
+	List<Value> results() {
+		return this.results;
+	}
+
 	@Override
 	public void visitInsn(int opcode) {
 		if (opcode >= Opcodes.DUP && opcode <= Opcodes.DUP2_X2) {
@@ -98,6 +107,13 @@ final class MethodInterpreter extends MethodVisitor {
 		}
 		else if (opcode >= Opcodes.ICONST_M1 && opcode <= Opcodes.ICONST_5) {
 			visitLdcInsn(opcode - Opcodes.ICONST_0);
+		}
+		else if (opcode == Opcodes.ACONST_NULL) {
+			push(Known.COMPUTED_STREAM, 1);
+		}
+		else if (opcode == Opcodes.ARETURN) {
+			this.results.addAll(pop(1));
+			this.fallsThrough = false;
 		}
 		else if (opcode == Opcodes.I2L) {
 			push(pop(1).get(0), 2);
@@ -192,8 +208,9 @@ final class MethodInterpreter extends MethodVisitor {
 	public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
 		int sizes = Type.getArgumentsAndReturnSizes(descriptor);
 		List<Value> slots = pop((sizes >> 2) - ((opcode == Opcodes.INVOKESTATIC) ? 1 : 0));
-		this.calls.add(new Call(opcode, owner, name, descriptor, slots, this.line));
-		push(result(owner, name, descriptor, slots), sizes & 3);
+		Call call = new Call(opcode, owner, name, descriptor, slots, this.line);
+		this.calls.add(call);
+		push(LazyStreams.isComputed(call) ? Known.COMPUTED_STREAM : result(owner, name, descriptor, slots), sizes & 3);
 	}
 
 	// A conversion does not change a key, and a key expression can call a getter too.

@@ -37,6 +37,9 @@ sealed interface Value {
 		/** A variable that a Kotlin coroutine saved before it was suspended. */
 		RESTORED,
 
+		/** A stream whose elements exist already, or null. */
+		COMPUTED_STREAM,
+
 		/** Any other value. */
 		NOTHING
 

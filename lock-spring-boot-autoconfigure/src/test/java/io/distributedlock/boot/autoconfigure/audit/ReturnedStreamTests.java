@@ -17,6 +17,7 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ class ReturnedStreamTests {
 	@Test
 	void elementsOfEveryKindOfStreamAreComputedUnderTheLock() {
 		run((streams) -> {
-			assertThat(streams.objects(() -> Stream.of("a", "b").map((each) -> held()))).containsExactly(1, 1);
+			assertThat(streams.objects()).containsExactly(1, 1);
 			assertThat(streams.ints().toArray()).containsExactly(1, 1);
 			assertThat(streams.longs().toArray()).containsExactly(1L);
 			assertThat(streams.doubles().toArray()).containsExactly(1.0);
@@ -45,7 +46,7 @@ class ReturnedStreamTests {
 	void parallelStreamIsComputedByTheHolder() {
 		run((streams) -> {
 			Stream<Integer> result = streams
-				.objects(() -> IntStream.range(0, 1000).parallel().mapToObj((each) -> held()));
+				.anything(() -> IntStream.range(0, 1000).parallel().mapToObj((each) -> held()));
 			assertThat(result.isParallel()).isTrue();
 			assertThat(result).hasSize(1000).containsOnly(1);
 		});
@@ -56,7 +57,7 @@ class ReturnedStreamTests {
 		List<String> events = new ArrayList<>();
 		run((streams) -> {
 			try (Stream<String> result = streams
-				.objects(() -> Arrays.asList("a", null).stream().onClose(() -> events.add("closed")))) {
+				.anything(() -> Arrays.asList("a", null).stream().onClose(() -> events.add("closed")))) {
 				result.forEach(events::add);
 			}
 		});
@@ -67,7 +68,7 @@ class ReturnedStreamTests {
 	void hugeStreamOfKnownSizeFailsTheCallAndIsClosed() {
 		List<String> events = new ArrayList<>();
 		run((streams) -> assertThatIllegalStateException().isThrownBy(
-				() -> streams.objects(() -> LongStream.range(0, 1L << 40).boxed().onClose(() -> events.add("closed"))))
+				() -> streams.anything(() -> LongStream.range(0, 1L << 40).boxed().onClose(() -> events.add("closed"))))
 			.withMessageContaining("more than 1000000 elements"));
 		assertThat(events).containsExactly("closed");
 	}
@@ -77,9 +78,10 @@ class ReturnedStreamTests {
 		Queue<String> queue = new ArrayDeque<>(List.of("a", "b", "c"));
 		Supplier<Stream<String>> polling = () -> Stream.generate(queue::poll).takeWhile(Objects::nonNull);
 		run((streams) -> {
-			assertThatIllegalStateException().isThrownBy(() -> streams.objects(polling))
+			assertThatIllegalStateException().isThrownBy(() -> streams.anything(polling))
 				.withMessageContaining("return stream.limit(n).toList().stream()");
-			assertThat(streams.objects(() -> polling.get().limit(2).toList().stream())).containsExactly("a", "b");
+			assertThat(streams.anything(() -> polling.get().limit(2).toList().stream()).toList()).containsExactly("a",
+					"b");
 			assertThat(held()).isZero();
 		});
 		assertThat(queue).containsExactly("c");
@@ -98,10 +100,32 @@ class ReturnedStreamTests {
 	@Test
 	void filteredCollectionsAndOrderedSourcesAreAccepted() {
 		run((streams) -> {
-			assertThat(streams.objects(() -> Set.of("a", "").stream().filter((each) -> !each.isEmpty())))
+			assertThat(streams.anything(() -> Set.of("a", "").stream().filter((each) -> !each.isEmpty())).toList())
 				.containsExactly("a");
-			assertThat(streams.objects(() -> new ConcurrentLinkedQueue<>(List.of("a")).stream())).containsExactly("a");
-			assertThat(streams.objects(() -> Stream.iterate(1, (each) -> each + 1).limit(2))).containsExactly(1, 2);
+			assertThat(streams.anything(() -> new ConcurrentLinkedQueue<>(List.of("a")).stream()).toList())
+				.containsExactly("a");
+			assertThat(streams.anything(() -> Stream.iterate(1, (each) -> each + 1).limit(2)).toList())
+				.containsExactly(1, 2);
+		});
+	}
+
+	@Test
+	void streamOfACollectionIsNotAffectedByTheNextHolder() {
+		List<String> names = new ArrayList<>(List.of("a"));
+		run((streams) -> {
+			Stream<String> result = streams.snapshot(names);
+			names.add("b");
+			assertThat(result).containsExactly("a");
+		});
+	}
+
+	@Test
+	void declaredStreamThatMayComputeItsElementsOnDemandFailsStartup() {
+		AuditedApplications.runner().withBean(Pipelines.class).run((context) -> {
+			assertThat(AuditedApplications.errors(context)).contains("Pipelines.polled(", "Pipelines.onOneBranch(",
+					"Pipelines.delegated(", "Pipelines.spliterator(", "Pipelines.numbers(");
+			assertThat(context.getStartupFailure()).hasStackTraceContaining("{ return stream.toList().stream(); }")
+				.hasStackTraceContaining("{ return Arrays.stream(stream.toArray()); }");
 		});
 	}
 
@@ -128,24 +152,60 @@ class ReturnedStreamTests {
 	@DistributedLock(name = "streams")
 	static class Streams {
 
-		public <T> Stream<T> objects(Supplier<Stream<T>> body) {
-			return body.get();
-		}
-
 		public <T> T anything(Supplier<T> body) {
 			return body.get();
 		}
 
+		public Stream<Integer> objects() {
+			try (var stream = Stream.of("a", "b").map((each) -> held())) {
+				return stream.toList().stream();
+			}
+		}
+
+		public Stream<String> snapshot(List<String> names) {
+			if (names == null) {
+				return null;
+			}
+			return names.isEmpty() ? Stream.empty() : names.stream().onClose(names::clear);
+		}
+
 		public IntStream ints() {
-			return IntStream.of(7, 8).map((each) -> held());
+			try (var stream = IntStream.of(7, 8).map((each) -> held())) {
+				return Arrays.stream(stream.toArray());
+			}
 		}
 
 		public LongStream longs() {
-			return LongStream.of(7).map((each) -> held());
+			return LongStream.of(held());
 		}
 
 		public DoubleStream doubles() {
-			return DoubleStream.of(7).map((each) -> held());
+			return DoubleStream.of(held());
+		}
+
+	}
+
+	@DistributedLock(name = "pipelines")
+	static class Pipelines {
+
+		public Stream<String> polled(Queue<String> queue) {
+			return IntStream.range(0, 100).mapToObj((each) -> queue.poll()).onClose(queue::clear);
+		}
+
+		public Stream<String> onOneBranch(Queue<String> queue) {
+			return queue.isEmpty() ? Stream.empty() : Stream.of(queue).map(Queue::poll);
+		}
+
+		public Stream<String> delegated(Supplier<Stream<String>> source) {
+			return source.get();
+		}
+
+		public Stream<String> spliterator(Iterable<String> source) {
+			return StreamSupport.stream(source.spliterator(), false);
+		}
+
+		public IntStream numbers() {
+			return IntStream.generate(ReturnedStreamTests::held);
 		}
 
 	}
