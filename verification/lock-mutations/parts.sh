@@ -26,7 +26,7 @@ part_handoff() {
 part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
     'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
-    ReactiveWork.requireHeld 'DistributedLockAdvisor.(getOrder|transactionRule)'
+    ReactiveWork.requireHeld DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
     'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'
     'SpringTransactionRule.(enter|acquiring|check|checkReactive|rejectSnapshot|rejectRepetition|rejectIfConfigured)')
   local tests=({CommitOrder,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)

@@ -12,12 +12,11 @@ module io.distributedlock.core {
 	exports io.distributedlock.spi;
 	exports io.distributedlock.spi.support;
 	// Internal, but used by the stores and the Spring integration.
-	exports io.distributedlock.call;
+	exports io.distributedlock.concurrent;
 	exports io.distributedlock.hook;
 	exports io.distributedlock.job;
 	exports io.distributedlock.policy;
 	exports io.distributedlock.spi.internal;
 	exports io.distributedlock.text;
-	exports io.distributedlock.ttl;
 
 }

@@ -92,7 +92,7 @@ public interface Lease extends AutoCloseable {
 
 	/**
 	 * Tells whether this is a lock of this JVM only, taken because the store was out and
-	 * its name is configured for that ({@link OnOutage#LOCAL}). Callers of other
+	 * its name is configured for that ({@code on-outage=local}). Callers of other
 	 * instances are not excluded.
 	 * @return true if there is neither a grant of the store nor a fencing token
 	 */

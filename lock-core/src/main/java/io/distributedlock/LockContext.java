@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-import io.distributedlock.call.ForkJoinWaits;
+import io.distributedlock.concurrent.ForkJoinWaits;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.hook.StoreActivity;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +50,7 @@ public interface LockInspector {
 
 	/**
 	 * Tells what is known of lock names whose ttl follows their hold times
-	 * ({@link AdaptiveTtl}).
+	 * ({@code adaptive-ttl}). For the library, not for applications.
 	 * @return one entry for each such name that was used, sorted by name
 	 */
 	default List<ObservedHoldTime> observedHoldTimes() {
@@ -64,7 +66,8 @@ public interface LockInspector {
 	}
 
 	/**
-	 * Tells how the stores have answered this instance. Asks none of them.
+	 * Tells how the stores have answered this instance. Asks none of them. For the
+	 * library, not for applications.
 	 * @return one entry for each store
 	 */
 	default List<StoreActivity> storeActivity() {
@@ -157,17 +160,6 @@ public interface LockInspector {
 			return this.fencingToken == 0;
 		}
 
-	}
-
-	/**
-	 * What is known of the hold times of a lock name whose ttl follows them.
-	 *
-	 * @param name what the lock protects
-	 * @param holds how many holds have ended
-	 * @param quantile 99.9 % of the recent ones did not take longer; at most 9 % too high
-	 * @param ttl the ttl of new leases, or null while the configured one counts
-	 */
-	record ObservedHoldTime(String name, long holds, Duration quantile, @Nullable Duration ttl) {
 	}
 
 	/**
@@ -310,24 +302,6 @@ public interface LockInspector {
 	 * @param remaining how long the store keeps it without renewal
 	 */
 	record StoredShare(@Nullable String instance, StoredLock.State state, long token, Duration remaining) {
-	}
-
-	/**
-	 * How a store has answered the acquires, renewals and releases of this instance.
-	 *
-	 * @param store name of the store
-	 * @param answered how many commands it has answered since this instance started
-	 * @param totalTime sum of the times that those took
-	 * @param failed how many got no usable answer
-	 * @param outage for how long it has given no usable answer, null if its latest word
-	 * was one
-	 * @param startupFailure why the store has not completed its startup, or null if it
-	 * has
-	 * @param lastError the latest error of the outage, or null if there is none
-	 */
-	record StoreActivity(String store, long answered, Duration totalTime, long failed, @Nullable Duration outage,
-			@Nullable String startupFailure, @Nullable String lastError) {
-
 	}
 
 	/**

@@ -58,7 +58,7 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule whatStandsBehindTheAnnotationDoesNotKnowIt = noClasses().that()
-		.resideInAnyPackage("io.distributedlock.spring.expression", "io.distributedlock.spring.future",
+		.resideInAnyPackage("io.distributedlock.spring.expression", "io.distributedlock.spring.async",
 				"io.distributedlock.spring.held", "io.distributedlock.spring.method",
 				"io.distributedlock.spring.persistence", "io.distributedlock.spring.reactive",
 				"io.distributedlock.spring.transaction")

@@ -7,11 +7,11 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 import io.distributedlock.LockListener;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.engine.gate.HandoffRules;
 import io.distributedlock.engine.settings.EngineOptions;
+import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.Ticker;
 import org.jspecify.annotations.Nullable;

@@ -25,7 +25,6 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
-import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
@@ -33,16 +32,12 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockOwner;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.call.BatchLimit;
-import io.distributedlock.call.BlockingWait;
-import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.acquire.AsyncAcquire;
 import io.distributedlock.engine.acquire.AsyncMultiAcquire;
@@ -61,8 +56,15 @@ import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.BlockingWait;
+import io.distributedlock.hook.CancellableMinHold;
+import io.distributedlock.hook.DeferrableLease.Deferral;
+import io.distributedlock.hook.Executions;
 import io.distributedlock.hook.Internals;
-import io.distributedlock.job.CancellableMinHold;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.hook.StoreActivity;
+import io.distributedlock.policy.BatchLimit;
+import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.Ticker;
@@ -560,51 +562,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	DeadlockDetector deadlocks() {
 		return this.callers.deadlocks();
-	}
-
-	/**
-	 * Implements {@link #execute} and {@link #executeAll} in place of the engine, so that
-	 * a framework can extend the lock to the end of a transaction. An implementation
-	 * acquires the locks, calls the callback, keeps the keys and releases the locks.
-	 */
-	public interface Executions {
-
-		/**
-		 * Runs a callback under one lock.
-		 * @param <T> the type of the result
-		 * @param <E> the type of exception that the callback throws
-		 * @param locks the engine
-		 * @param request the lock
-		 * @param keep whether the request or the configuration specifies to keep the key
-		 * @param work the callback
-		 * @return the result of the callback
-		 * @throws E if the callback throws it
-		 */
-		<T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
-				LockCallback<T, E> work) throws E;
-
-		/**
-		 * Runs a callback under several locks.
-		 * @param <T> the type of the result
-		 * @param <E> the type of exception that the callback throws
-		 * @param locks the engine
-		 * @param requests the locks, at least one
-		 * @param kept the requests whose key is to be kept
-		 * @param work the callback
-		 * @return the result of the callback
-		 * @throws E if the callback throws it
-		 */
-		<T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
-				MultiLockCallback<T, E> work) throws E;
-
-		/**
-		 * Checks a blocking acquisition of leases that the application closes itself.
-		 * @param locks the engine
-		 * @param requests the locks, at least one
-		 * @return the rule for their release, or null to release them immediately
-		 */
-		@Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests);
-
 	}
 
 	/**

@@ -1,5 +1,6 @@
 /**
- * Support for the locks of scheduled jobs. Internal: not for applications.
+ * Acquires the locks of scheduled jobs, once per trigger and with retries. Internal: not
+ * for applications.
  */
 @NullMarked
 package io.distributedlock.job;

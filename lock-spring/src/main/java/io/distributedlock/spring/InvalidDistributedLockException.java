@@ -1,10 +1,5 @@
 package io.distributedlock.spring;
 
-import java.lang.reflect.Method;
-import java.util.Collection;
-
-import io.distributedlock.spring.audit.Finding;
-import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,38 +28,6 @@ public class InvalidDistributedLockException extends IllegalStateException {
 		this.location = location;
 		this.problem = problem;
 		this.action = action;
-	}
-
-	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action) {
-		this(method, targetClass, problem, action, null);
-	}
-
-	InvalidDistributedLockException(Method method, Class<?> targetClass, String problem, String action,
-			@Nullable Throwable cause) {
-		this(LockOperation.describe(method, targetClass), problem, action, cause);
-	}
-
-	/**
-	 * Creates one exception for all findings of the audit.
-	 */
-	static InvalidDistributedLockException of(Collection<Finding> findings) {
-		Finding first = findings.iterator().next();
-		if (findings.size() == 1 && first.fatal()) {
-			return new InvalidDistributedLockException(first.location(), first.problem(), first.action(),
-					first.cause());
-		}
-		String problems = "the startup audit found the following."
-				+ Finding.list(findings, (finding) -> (finding.fatal() ? "" : "(warning) ") + finding.problem());
-		String actions = "Apply these remedies." + Finding.list(findings, Finding::action);
-		if (findings.stream().noneMatch(Finding::fatal)) {
-			actions += "%nTo start anyway, set distributed-lock.audit.fail-on-warning=false.".formatted();
-		}
-		return new InvalidDistributedLockException(Finding.locations(findings), problems + System.lineSeparator(),
-				actions, null);
-	}
-
-	Finding toFinding() {
-		return new Finding(this.location, this.problem, this.action, true, (getCause() != null) ? getCause() : this);
 	}
 
 	/**

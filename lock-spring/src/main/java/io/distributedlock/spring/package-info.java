@@ -1,6 +1,6 @@
 /**
- * {@link io.distributedlock.spring.DistributedLock @DistributedLock} and the advisor that
- * stands behind it. Needs Spring only, no Spring Boot.
+ * {@link io.distributedlock.spring.DistributedLock @DistributedLock} and the other types
+ * with which a Spring application uses locks.
  */
 @NullMarked
 package io.distributedlock.spring;

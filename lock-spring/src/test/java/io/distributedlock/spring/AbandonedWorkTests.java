@@ -14,7 +14,10 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
-import io.distributedlock.spring.held.AbandonedWork;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.async.AbandonedWork;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterEach;
@@ -185,8 +188,8 @@ class AbandonedWorkTests extends LockedProxies {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(this.target);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false,
-				() -> List.of(decorator)));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text,
+				() -> false, () -> List.of(decorator)));
 		factory.addAdvice(inner);
 		return (Shop) factory.getProxy();
 	}

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 import io.distributedlock.LockLostException;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 

@@ -6,6 +6,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.aop.framework.ProxyFactory;
@@ -27,8 +30,8 @@ class ConcatenatedKeyTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Shelf());
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (Shelf) factory.getProxy();
 	}
 

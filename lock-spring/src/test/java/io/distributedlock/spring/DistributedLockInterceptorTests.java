@@ -18,6 +18,9 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 /**
- * Tests for {@link DistributedLockInterceptor}, through a proxy as applications see it.
+ * Tests for {@code DistributedLockInterceptor}, through a proxy as applications see it.
  */
 class DistributedLockInterceptorTests {
 
@@ -61,8 +64,8 @@ class DistributedLockInterceptorTests {
 	private <T> T proxy(T object, AspectSettings settings) {
 		ProxyFactory factory = new ProxyFactory(object);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (T) factory.getProxy();
 	}
 

@@ -3,6 +3,9 @@ package io.distributedlock.spring;
 import java.util.List;
 
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,8 +40,8 @@ class KeepWithinTransactionTests {
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Payments());
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		((Payments) factory.getProxy()).pay();
 		assertThat(this.locks.journal).containsExactly("acquired payment");
 		TransactionSynchronizationUtils.invokeAfterCompletion(TransactionSynchronizationManager.getSynchronizations(),

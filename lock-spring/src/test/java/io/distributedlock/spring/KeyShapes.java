@@ -14,8 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 
 import io.distributedlock.LockSettings;
-import io.distributedlock.spring.LockAnnotations.Placement;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.TestParser;
 import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -31,7 +33,7 @@ public final class KeyShapes {
 
 	final StringValueResolver placeholders;
 
-	private final LockOperationParser parser;
+	private final TestParser parser;
 
 	KeyShapes() {
 		MockEnvironment environment = new MockEnvironment().withProperty("app.prefix", "shop")
@@ -43,7 +45,7 @@ public final class KeyShapes {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
 		this.placeholders = environment::resolveRequiredPlaceholders;
-		this.parser = new LockOperationParser(() -> settings, this.placeholders, () -> this.beans);
+		this.parser = new TestParser(settings, this.placeholders, this.beans);
 	}
 
 	public static String hash(Isbn isbn) {
@@ -74,8 +76,7 @@ public final class KeyShapes {
 
 	LockOperation parse(String name, Map<String, ?> attributes) {
 		Method method = method(name);
-		return this.parser.parse(new Placement(MergedAnnotation.of(method, DistributedLock.class, attributes), method),
-				method, Shop.class);
+		return this.parser.parse(MergedAnnotation.of(method, DistributedLock.class, attributes), method, Shop.class);
 	}
 
 	static class Shop {

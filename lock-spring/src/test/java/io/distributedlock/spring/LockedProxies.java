@@ -9,6 +9,9 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.awaitility.Awaitility;
@@ -47,7 +50,7 @@ abstract class LockedProxies {
 	<T> T proxy(T target) {
 		ProxyFactory factory = new ProxyFactory(target);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
 				() -> false, List::of));
 		return (T) factory.getProxy();
 	}
@@ -62,7 +65,7 @@ abstract class LockedProxies {
 		factory.setProxyTargetClass(true);
 		factory.setExposeProxy(true);
 		factory.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> this.settings, (text) -> text,
 				() -> false, List::of));
 		factory.addAdvice(behind);
 		return (T) factory.getProxy();

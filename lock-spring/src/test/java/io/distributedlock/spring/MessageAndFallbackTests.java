@@ -17,8 +17,11 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.method.FallbackMethods;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -180,8 +183,8 @@ class MessageAndFallbackTests extends LockedProxies {
 	private <T> T locked(T target, LockTemplate locks) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS,
 				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER, true, null);
-		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text,
-				() -> false, List::of);
+		DefaultDistributedLockAdvisor advisor = new DefaultDistributedLockAdvisor(() -> locks, () -> settings,
+				(text) -> text, () -> false, List::of);
 		advisor.setBeanFactory(this.beans);
 		ProxyFactory factory = new ProxyFactory(target);
 		factory.addAdvisor(advisor);

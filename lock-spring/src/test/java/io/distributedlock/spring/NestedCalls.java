@@ -14,6 +14,9 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.spring.SuspendingCalls.Step;
 import io.distributedlock.spring.SuspendingCalls.SuspendingStep;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -60,7 +63,7 @@ final class NestedCalls {
 	private static Beans beans(LockTemplate locks, String wait, String permits, String keepFor) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
-		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings,
+		DefaultDistributedLockAdvisor advisor = new DefaultDistributedLockAdvisor(() -> locks, () -> settings,
 				(text) -> text.replace("${wait}", wait).replace("${permits}", permits).replace("${keepFor}", keepFor),
 				() -> false, List::of);
 		return new Beans(proxy(new Locked(), advisor), proxy(new SuspendingCalls(), advisor));

@@ -6,6 +6,9 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,8 +74,8 @@ class NestedLossInterruptTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Work());
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (Work) factory.getProxy();
 	}
 

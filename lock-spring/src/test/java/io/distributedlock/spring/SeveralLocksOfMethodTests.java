@@ -12,6 +12,9 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -43,8 +46,8 @@ class SeveralLocksOfMethodTests {
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(object);
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (T) factory.getProxy();
 	}
 

@@ -7,6 +7,9 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,8 +59,8 @@ class SkippedReasonTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS.withShed(shed),
 				(name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Jobs());
-		factory
-			.addAdvisor(new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(
+				new DefaultDistributedLockAdvisor(() -> locks, () -> settings, (text) -> text, () -> false, List::of));
 		return (Jobs) factory.getProxy();
 	}
 

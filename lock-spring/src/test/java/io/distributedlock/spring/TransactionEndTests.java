@@ -8,6 +8,9 @@ import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
@@ -108,8 +111,8 @@ class TransactionEndTests extends LockedProxies {
 			.ticker(() -> System.nanoTime() + pause.get().toNanos())
 			.build()) {
 			ProxyFactory factory = new ProxyFactory(new Shop());
-			factory.addAdvisor(
-					new DistributedLockAdvisor(() -> paused, () -> settings, (text) -> text, () -> false, List::of));
+			factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> paused, () -> settings, (text) -> text,
+					() -> false, List::of));
 			factory.addAdvice((MethodInterceptor) (call) -> TransactionalOperator.create(reactive)
 				.transactional((Mono<?>) call.proceed()));
 			Mono<Void> result = ((Shop) factory.getProxy()).run(() -> pause.set(Duration.ofHours(1)));

@@ -14,9 +14,13 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.DeferrableLease.Deferral;
+import io.distributedlock.hook.Executions;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.transaction.BlockingCall;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.spring.transaction.TransactionRule;
 import io.distributedlock.test.InMemoryLockServer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -149,7 +153,8 @@ abstract class TransactionFixture {
 	Advisor advisor(OnActiveTransaction mode) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode,
 				true, null);
-		return new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false, List::of);
+		return new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false,
+				List::of);
 	}
 
 	Shop shop(OnActiveTransaction mode) {
@@ -168,7 +173,7 @@ abstract class TransactionFixture {
 	}
 
 	/** Applies the transaction rule to leases, as the auto-configuration does. */
-	private static final class Leases implements LockEngine.Executions {
+	private static final class Leases implements Executions {
 
 		private final TransactionRule rule = TransactionRule.create(false, true, null);
 

@@ -13,6 +13,10 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,8 +135,8 @@ class UnusedLockTests extends LockedProxies {
 
 	private Job decorated(TaskDecorator decorator) {
 		ProxyFactory factory = new ProxyFactory(this.target);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> SETTINGS, (text) -> text, () -> false,
-				() -> List.of(decorator)));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> SETTINGS, (text) -> text,
+				() -> false, () -> List.of(decorator)));
 		return (Job) factory.getProxy();
 	}
 

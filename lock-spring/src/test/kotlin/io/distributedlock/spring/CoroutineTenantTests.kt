@@ -5,7 +5,10 @@ import io.distributedlock.LockKey
 import io.distributedlock.LockRequest
 import io.distributedlock.LockSettings
 import io.distributedlock.engine.LockEngine
+import io.distributedlock.spring.aop.AspectSettings
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor
 import io.distributedlock.spring.tenant.ReactiveLockTenantResolver
+import io.distributedlock.spring.transaction.OnActiveTransaction
 import io.distributedlock.test.InMemoryLockServer
 import java.util.concurrent.Executor
 import java.util.concurrent.atomic.AtomicInteger
@@ -53,7 +56,7 @@ internal class CoroutineTenantTests {
 	private val orders = ProxyFactory(Orders()).let {
 		val settings = AspectSettings(true, LockSettings.DEFAULTS, { LockSettings.NONE }, OnActiveTransaction.DEFER)
 		it.isProxyTargetClass = true
-		it.addAdvisor(DistributedLockAdvisor({ engine }, { settings }, { text -> text }))
+		it.addAdvisor(DefaultDistributedLockAdvisor({ engine }, { settings }, { text -> text }))
 		it.proxy as Orders
 	}
 

@@ -21,7 +21,7 @@ import io.distributedlock.test.contract.StoreClock;
  * may remember what it answered last; these tests are there for what it then takes for
  * granted. {@link LockStoreContractTests} includes this suite.
  */
-public interface ContentionContractTests extends ContractBench {
+interface ContentionContractTests extends ContractBench {
 
 	@SlowTest
 	default void whoeverAsksAgainGetsInWhenTheHolderHasGivenBackAndNoSooner() {

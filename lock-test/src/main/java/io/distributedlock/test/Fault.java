@@ -7,14 +7,15 @@ import io.distributedlock.spi.StoreException;
 /**
  * What happens to one command on its way to a store and back.
  */
-public sealed interface Fault {
+public sealed interface Fault permits FaultKinds.None, FaultKinds.DropRequest, FaultKinds.DropReply, FaultKinds.Delay,
+		FaultKinds.FailBefore, FaultKinds.FailAfter, FaultKinds.HoldBack {
 
 	/**
 	 * Nothing happens to it.
 	 * @return the fault that is none
 	 */
 	static Fault none() {
-		return new None();
+		return new FaultKinds.None();
 	}
 
 	/**
@@ -23,7 +24,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault dropRequest() {
-		return new DropRequest();
+		return new FaultKinds.DropRequest();
 	}
 
 	/**
@@ -32,7 +33,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault dropReply() {
-		return new DropReply();
+		return new FaultKinds.DropReply();
 	}
 
 	/**
@@ -42,7 +43,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault delay(Duration time) {
-		return new Delay(time);
+		return new FaultKinds.Delay(time);
 	}
 
 	/**
@@ -51,7 +52,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault failBefore(StoreException cause) {
-		return new FailBefore(cause);
+		return new FaultKinds.FailBefore(cause);
 	}
 
 	/**
@@ -60,7 +61,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault failAfter(StoreException cause) {
-		return new FailAfter(cause);
+		return new FaultKinds.FailAfter(cause);
 	}
 
 	/**
@@ -69,55 +70,7 @@ public sealed interface Fault {
 	 * @return the fault
 	 */
 	static Fault holdBack() {
-		return new HoldBack();
-	}
-
-	/**
-	 * See {@link Fault#none()}.
-	 */
-	record None() implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#dropRequest()}.
-	 */
-	record DropRequest() implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#dropReply()}.
-	 */
-	record DropReply() implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#delay(Duration)}.
-	 *
-	 * @param time how late
-	 */
-	record Delay(Duration time) implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#failBefore(StoreException)}.
-	 *
-	 * @param cause what the caller gets
-	 */
-	record FailBefore(StoreException cause) implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#failAfter(StoreException)}.
-	 *
-	 * @param cause what the caller gets
-	 */
-	record FailAfter(StoreException cause) implements Fault {
-	}
-
-	/**
-	 * See {@link Fault#holdBack()}.
-	 */
-	record HoldBack() implements Fault {
+		return new FaultKinds.HoldBack();
 	}
 
 }

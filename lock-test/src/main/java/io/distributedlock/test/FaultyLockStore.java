@@ -290,26 +290,26 @@ public final class FaultyLockStore {
 	private CompletionStage<@Nullable Object> send(CommandKind kind, Duration timeout,
 			Supplier<CompletionStage<@Nullable Object>> command) {
 		Fault fault = fault(kind);
-		if (fault instanceof Fault.None) {
+		if (fault instanceof FaultKinds.None) {
 			return command.get();
 		}
-		if (fault instanceof Fault.FailBefore failure) {
+		if (fault instanceof FaultKinds.FailBefore failure) {
 			return CompletableFuture.failedFuture(failure.cause());
 		}
-		if (fault instanceof Fault.FailAfter failure) {
+		if (fault instanceof FaultKinds.FailAfter failure) {
 			CompletableFuture<@Nullable Object> reply = new CompletableFuture<>();
 			command.get().whenComplete((result, ignored) -> reply.completeExceptionally(failure.cause()));
 			return reply;
 		}
 		HeldRequest request = new HeldRequest(kind, timeout, command);
 		this.timer.accept(timeout, request::expire);
-		if (fault instanceof Fault.DropReply) {
+		if (fault instanceof FaultKinds.DropReply) {
 			command.get();
 		}
-		else if (fault instanceof Fault.Delay delay) {
+		else if (fault instanceof FaultKinds.Delay delay) {
 			this.timer.accept(delay.time(), request::deliver);
 		}
-		else if (fault instanceof Fault.HoldBack) {
+		else if (fault instanceof FaultKinds.HoldBack) {
 			this.heldBack.add(request);
 		}
 		return request.reply();

@@ -102,7 +102,7 @@ public final class StoreClient {
 	 * Returns the signals that came so far.
 	 * @return a snapshot, oldest first
 	 */
-	public List<Signal> signals() {
+	List<Signal> signals() {
 		return List.copyOf(this.signals);
 	}
 
@@ -390,7 +390,7 @@ public final class StoreClient {
 	 * @param keyId id of the lock
 	 * @param attempt what it was about
 	 */
-	public record Signal(String kind, String keyId, AttemptId attempt) {
+	record Signal(String kind, String keyId, AttemptId attempt) {
 
 		static Signal reserved(LockKey key, AttemptId attempt) {
 			return new Signal("reserved", key.id(), attempt);

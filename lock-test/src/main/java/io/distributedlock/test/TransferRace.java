@@ -32,7 +32,7 @@ import io.distributedlock.test.contract.Seeds;
  * is lost, or somebody complains, if all or nothing does not hold; and callers that wait
  * for each other show as a wait that does not end.
  */
-public final class TransferRace {
+final class TransferRace {
 
 	private static final int ACCOUNTS = 6;
 

@@ -18,7 +18,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
-import io.distributedlock.call.BatchLimit;
+import io.distributedlock.policy.BatchLimit;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Tag;

@@ -12,7 +12,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.engine.deadlock.LongWait;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;

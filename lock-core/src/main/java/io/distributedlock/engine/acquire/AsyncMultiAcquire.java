@@ -9,7 +9,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.MultiLease;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;

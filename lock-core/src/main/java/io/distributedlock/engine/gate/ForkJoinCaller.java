@@ -4,7 +4,7 @@ import java.util.concurrent.ForkJoinTask;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockOwner;
-import io.distributedlock.call.ForkJoinWaits;
+import io.distributedlock.concurrent.ForkJoinWaits;
 import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 

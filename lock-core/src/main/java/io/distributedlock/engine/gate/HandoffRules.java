@@ -1,7 +1,7 @@
 package io.distributedlock.engine.gate;
 
 import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.ttl.TtlDivisors;
+import io.distributedlock.policy.TtlDivisors;
 
 /**
  * How callers of one JVM may hand a lock to each other without the store (rules E7 and

@@ -11,13 +11,13 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LossReason;
 import io.distributedlock.engine.store.CommandBudget.Lane;
+import io.distributedlock.policy.TtlDivisors;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
-import io.distributedlock.ttl.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 
 /**

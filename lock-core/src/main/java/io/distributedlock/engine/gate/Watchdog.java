@@ -9,18 +9,18 @@ import java.util.concurrent.Executor;
 
 import io.distributedlock.LockOwner;
 import io.distributedlock.LossReason;
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.EngineLog;
 import io.distributedlock.engine.time.TimerWheel;
+import io.distributedlock.policy.TtlDivisors;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DaemonThreads;
-import io.distributedlock.ttl.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.distributedlock.engine.settings;
 
 import io.distributedlock.engine.time.Clock;
-import io.distributedlock.ttl.TtlDivisors;
+import io.distributedlock.policy.TtlDivisors;
 
 /**
  * How the engine works, in nanoseconds where it is a time.

@@ -3,8 +3,8 @@ package io.distributedlock.engine.stats;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 
-import io.distributedlock.AdaptiveTtl;
-import io.distributedlock.LockInspector.ObservedHoldTime;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.policy.AdaptiveTtl;
 
 /**
  * The ttl of one lock name, from its hold times.

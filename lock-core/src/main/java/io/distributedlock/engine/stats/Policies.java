@@ -8,18 +8,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
-import io.distributedlock.AdaptiveTtl;
 import io.distributedlock.Lease;
-import io.distributedlock.LockInspector.ObservedHoldTime;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockMode;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
-import io.distributedlock.OnOutage;
 import io.distributedlock.hook.Internals;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.policy.AdaptiveTtl;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 import io.distributedlock.LockStoreException;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 
 /**
  * Waits for answers that are certain to come within the command timeout.

@@ -3,7 +3,7 @@ package io.distributedlock.engine.time;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.locks.LockSupport;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.spi.internal.DaemonThreads;
 

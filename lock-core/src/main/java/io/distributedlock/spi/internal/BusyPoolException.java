@@ -1,6 +1,5 @@
 package io.distributedlock.spi.internal;
 
-import io.distributedlock.call.SharedPool;
 import io.distributedlock.spi.StoreException;
 
 /**

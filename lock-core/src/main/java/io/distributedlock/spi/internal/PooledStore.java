@@ -1,7 +1,5 @@
 package io.distributedlock.spi.internal;
 
-import io.distributedlock.call.SharedPool;
-
 /**
  * A store that borrows its connections from a pool, which the application may also use.
  */

@@ -1,6 +1,8 @@
 package io.distributedlock.boot.autoconfigure;
 
 import io.distributedlock.LockInspector;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

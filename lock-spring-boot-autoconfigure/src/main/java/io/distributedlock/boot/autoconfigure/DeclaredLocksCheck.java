@@ -10,20 +10,23 @@ import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
-import io.distributedlock.boot.autoconfigure.common.Elections;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
+import io.distributedlock.boot.autoconfigure.monitoring.Elections;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
 import io.distributedlock.hook.Internals;
-import io.distributedlock.spring.DeclaredLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.policy.TtlDivisors;
 import io.distributedlock.spring.InvalidDistributedLockException;
-import io.distributedlock.spring.LockedBeans;
+import io.distributedlock.spring.aop.DeclaredLock;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.aop.LockedBeans;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.text.Printable;
-import io.distributedlock.ttl.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +46,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
-	private final DistributedLockAdvisor advisor;
+	private final DefaultDistributedLockAdvisor advisor;
 
 	private final DistributedLockProperties properties;
 
@@ -57,7 +60,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	DeclaredLocksCheck(DistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
+	DeclaredLocksCheck(DefaultDistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
 			LockAuditProperties auditProperties, ObjectProvider<LockInspector> inspector,
 			ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) {
 		this.advisor = advisor;

@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure;
 
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.transaction.InheritedTransactionManagers;
 import io.distributedlock.boot.autoconfigure.transaction.RoutedViewCheck;
 import io.distributedlock.boot.autoconfigure.transaction.TransactionGuardPostProcessor;

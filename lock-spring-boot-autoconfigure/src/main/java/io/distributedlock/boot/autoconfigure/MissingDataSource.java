@@ -2,7 +2,8 @@ package io.distributedlock.boot.autoconfigure;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 
 import org.springframework.beans.factory.BeanFactoryUtils;

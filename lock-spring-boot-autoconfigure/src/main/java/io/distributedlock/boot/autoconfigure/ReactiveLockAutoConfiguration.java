@@ -2,8 +2,9 @@ package io.distributedlock.boot.autoconfigure;
 
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.engine.MockedLocks;
-import io.distributedlock.spring.DefaultReactiveLockTemplate;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.spring.ReactiveLockTemplate;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
 import reactor.core.publisher.Flux;
 
 import org.springframework.boot.autoconfigure.AutoConfiguration;

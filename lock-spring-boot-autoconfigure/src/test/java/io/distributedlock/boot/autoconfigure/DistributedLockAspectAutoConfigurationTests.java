@@ -10,9 +10,9 @@ import io.distributedlock.boot.autoconfigure.cache.CacheLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.FakeLocks;
 import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -107,12 +107,13 @@ class DistributedLockAspectAutoConfigurationTests {
 
 	@Test
 	void advisorBacksOff() {
-		this.runner.withBean("mine", DistributedLockAdvisor.class, () -> new DistributedLockAdvisor(() -> {
-			throw new IllegalStateException();
-		}, () -> {
-			throw new IllegalStateException();
-		}, (text) -> text, () -> false, List::of))
-			.run((context) -> assertThat(context).hasSingleBean(DistributedLockAdvisor.class));
+		this.runner
+			.withBean("mine", DefaultDistributedLockAdvisor.class, () -> new DefaultDistributedLockAdvisor(() -> {
+				throw new IllegalStateException();
+			}, () -> {
+				throw new IllegalStateException();
+			}, (text) -> text, () -> false, List::of))
+			.run((context) -> assertThat(context).hasSingleBean(DefaultDistributedLockAdvisor.class));
 	}
 
 	@Test

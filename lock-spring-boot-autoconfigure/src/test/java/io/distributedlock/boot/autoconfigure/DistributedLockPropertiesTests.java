@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-import io.distributedlock.AdaptiveTtl;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
-import io.distributedlock.OnOutage;
-import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.policy.AdaptiveTtl;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;

@@ -21,7 +21,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.boot.autoconfigure.audit.AuditedApplications;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.key.LockUserResolver;
 import jakarta.servlet.http.HttpServletRequest;
 import org.junit.jupiter.api.AfterEach;
@@ -79,7 +79,7 @@ class DoubleSubmitTests {
 			submit(forms, new Form(null), "file");
 			logIn("bob");
 			submit(forms, new Form("secret"), "file");
-			assertThat(context.getBean(DistributedLockAdvisor.class).declaredLocks())
+			assertThat(context.getBean(DefaultDistributedLockAdvisor.class).declaredLocks())
 				.allSatisfy((lock) -> assertThat(lock.settings().waitTime()).isZero());
 			Form cyclic = new Form("x");
 			cyclic.lines.add(cyclic);

@@ -13,7 +13,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.job.CancellableMinHold;
+import io.distributedlock.hook.CancellableMinHold;
 import io.distributedlock.spring.held.OptionalLock;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 /**
- * The locks that one call holds, how it gets them without blocking, and how it tells that
- * one was lost. Internal: not for applications.
+ * The locks that a running call holds, and how the call learns of their loss. Internal:
+ * not for applications.
  */
 @NullMarked
 package io.distributedlock.spring.held;

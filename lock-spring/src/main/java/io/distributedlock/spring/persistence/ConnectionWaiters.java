@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
+import io.distributedlock.hook.CancellableMinHold;
 import io.distributedlock.hook.Internals;
-import io.distributedlock.job.CancellableMinHold;
 
 /**
  * The callers that wait with a connection for the locks of one name, and the holders that

@@ -6,7 +6,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
-import io.distributedlock.call.BlockingWait;
+import io.distributedlock.hook.BlockingWait;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.transaction.support.TransactionSynchronizationManager;

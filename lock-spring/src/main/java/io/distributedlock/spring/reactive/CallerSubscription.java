@@ -3,7 +3,7 @@ package io.distributedlock.spring.reactive;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
-import io.distributedlock.spring.held.AbandonedWork;
+import io.distributedlock.spring.async.AbandonedWork;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;

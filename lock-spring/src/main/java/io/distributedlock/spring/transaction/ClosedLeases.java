@@ -16,8 +16,8 @@ import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.call.DeferrableLease;
-import io.distributedlock.call.DeferrableLease.Deferral;
+import io.distributedlock.hook.DeferrableLease;
+import io.distributedlock.hook.DeferrableLease.Deferral;
 import io.distributedlock.hook.Internals;
 import org.slf4j.LoggerFactory;
 

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.LockRequest;
-import io.distributedlock.call.DeferrableLease.Deferral;
+import io.distributedlock.hook.DeferrableLease.Deferral;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;

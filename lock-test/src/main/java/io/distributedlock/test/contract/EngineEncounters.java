@@ -13,7 +13,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
 import org.awaitility.Awaitility;

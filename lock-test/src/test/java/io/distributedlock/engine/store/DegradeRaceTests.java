@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockPolicy;
-import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;

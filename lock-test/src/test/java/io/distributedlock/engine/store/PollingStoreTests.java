@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockPolicy;
-import io.distributedlock.OnOutage;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;

@@ -6,10 +6,10 @@ import java.util.List;
 import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
-import io.distributedlock.OnOutage;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.test.CommandKind;
 
 /**

@@ -53,7 +53,7 @@ class SharedClassesTests {
 			.importPackages("io.distributedlock");
 		assertThat(classes).hasSizeGreaterThan(400)
 			.extracting(JavaClass::getName)
-			.contains("io.distributedlock.spring.DistributedLockInterceptor",
+			.contains("io.distributedlock.spring.aop.DistributedLockInterceptor",
 					"io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration",
 					"io.distributedlock.boot3.autoconfigure.LockHealthIndicator");
 		Set<String> missing = new TreeSet<>();

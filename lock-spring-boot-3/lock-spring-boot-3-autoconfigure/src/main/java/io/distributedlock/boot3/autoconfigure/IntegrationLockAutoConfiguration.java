@@ -1,9 +1,9 @@
 package io.distributedlock.boot3.autoconfigure;
 
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.adapter.AdapterChoice;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.integration6.DistributedLockRegistry;

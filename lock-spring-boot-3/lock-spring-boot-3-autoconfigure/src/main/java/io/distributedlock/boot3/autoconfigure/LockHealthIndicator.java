@@ -6,7 +6,7 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
-import io.distributedlock.boot.autoconfigure.common.LockHealth;
+import io.distributedlock.boot.autoconfigure.health.LockHealth;
 import io.distributedlock.spi.Ticker;
 
 import org.springframework.boot.actuate.health.AbstractHealthIndicator;

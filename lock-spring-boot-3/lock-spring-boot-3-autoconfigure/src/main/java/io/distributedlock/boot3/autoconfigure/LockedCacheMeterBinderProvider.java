@@ -3,7 +3,7 @@ package io.distributedlock.boot3.autoconfigure;
 import java.util.List;
 import java.util.function.Supplier;
 
-import io.distributedlock.boot.autoconfigure.common.LockedCacheMeters;
+import io.distributedlock.boot.autoconfigure.cache.LockedCacheMeters;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;

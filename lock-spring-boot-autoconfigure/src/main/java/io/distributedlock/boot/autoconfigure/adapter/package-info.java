@@ -1,6 +1,6 @@
 /**
- * Internal. The check that an application has chosen between an adapter and the bean of
- * another starter.
+ * The lock names of the adapters, and the choice between an adapter and another starter's
+ * bean. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.adapter;

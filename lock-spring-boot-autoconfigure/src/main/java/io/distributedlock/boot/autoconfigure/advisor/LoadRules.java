@@ -19,11 +19,11 @@ import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.ttl.TtlDivisors;
+import io.distributedlock.policy.TtlDivisors;
 
 /**
  * The rules about how a lock name is used, against its settings.

@@ -7,20 +7,20 @@ import java.util.Map;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
-import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockSettings;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.common.Background;
-import io.distributedlock.boot.autoconfigure.common.Elections;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
+import io.distributedlock.boot.autoconfigure.monitoring.Background;
+import io.distributedlock.boot.autoconfigure.monitoring.Elections;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.call.SharedPool;
+import io.distributedlock.hook.StoreActivity;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.internal.PooledStore;
 import io.distributedlock.spi.internal.SentinelStore;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spring.leader.LeaderElection;
 import org.jspecify.annotations.Nullable;
 

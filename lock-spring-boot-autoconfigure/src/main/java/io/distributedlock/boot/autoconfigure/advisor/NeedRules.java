@@ -6,12 +6,12 @@ import java.util.Objects;
 
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockSettings;
-import io.distributedlock.OnOutage;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties.StoreFailure;
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties.StoreFailure;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.policy.OnOutage;
 
 /**
  * Holds what is needed of one lock name against its settings and its store.

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 import io.distributedlock.Lease;
-import io.distributedlock.boot.autoconfigure.common.LeaseId;
+import io.distributedlock.boot.autoconfigure.monitoring.LeaseId;
 
 /**
  * Measures how long work continues after its lease has expired. Listeners are not

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.spring.DeclaredLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.aop.DeclaredLock;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.audit.ScheduledJobs;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -29,7 +29,7 @@ final class ScheduleRule {
 	}
 
 	static void check(BeanFactory beans, Findings findings) {
-		List<DeclaredLock> locks = beans.getBeanProvider(DistributedLockAdvisor.class)
+		List<DeclaredLock> locks = beans.getBeanProvider(DefaultDistributedLockAdvisor.class)
 			.stream()
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.toList();

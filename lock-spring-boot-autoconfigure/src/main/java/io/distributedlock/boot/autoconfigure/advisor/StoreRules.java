@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Objects;
 
 import io.distributedlock.LockInspector;
-import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
-import io.distributedlock.call.SharedPool;
+import io.distributedlock.boot.autoconfigure.properties.Times;
+import io.distributedlock.hook.StoreActivity;
+import io.distributedlock.spi.internal.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,8 +3,8 @@ package io.distributedlock.boot.autoconfigure.aop;
 import java.util.List;
 import java.util.concurrent.Future;
 
-import io.distributedlock.spring.DistributedLockAdvisor;
-import io.distributedlock.spring.held.CallerScope;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.async.CallerScope;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +67,7 @@ public final class AdviceAroundLocks implements SmartInstantiationAwareBeanPostP
 		if (bean instanceof Advised advised && !advised.isFrozen()) {
 			List<Advisor> advisors = List.of(advised.getAdvisors());
 			for (int i = 0; i < advisors.size(); i++) {
-				if (advisors.get(i) instanceof DistributedLockAdvisor lock) {
+				if (advisors.get(i) instanceof DefaultDistributedLockAdvisor lock) {
 					arrange(advised, lock, i, advisors.subList(i + 1, advisors.size()));
 					break;
 				}
@@ -82,7 +82,7 @@ public final class AdviceAroundLocks implements SmartInstantiationAwareBeanPostP
 		return bean;
 	}
 
-	private void arrange(Advised advised, DistributedLockAdvisor lock, int position, List<Advisor> behind) {
+	private void arrange(Advised advised, DefaultDistributedLockAdvisor lock, int position, List<Advisor> behind) {
 		int next = position;
 		for (Advisor advisor : behind) {
 			// Others may make their advice when they are asked, which would be too early.

@@ -1,12 +1,12 @@
 package io.distributedlock.boot.autoconfigure.cache;
 
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.common.VirtualThreads;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
+import io.distributedlock.boot.autoconfigure.properties.VirtualThreads;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
+import io.distributedlock.spring.async.MethodThreads;
 import io.distributedlock.spring.cache.LockingCaches;
-import io.distributedlock.spring.future.MethodThreads;
 import io.micrometer.core.instrument.binder.MeterBinder;
 
 import org.springframework.beans.factory.ObjectProvider;

@@ -3,7 +3,6 @@ package io.distributedlock.boot.autoconfigure.cache;
 import java.util.List;
 import java.util.function.Supplier;
 
-import io.distributedlock.boot.autoconfigure.common.LockedCacheMeters;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 /**
  * Loads values of shared caches once in the whole cluster, where the application wants
- * that.
+ * that. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.cache;

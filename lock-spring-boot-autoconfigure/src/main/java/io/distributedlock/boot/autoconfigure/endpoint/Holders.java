@@ -17,7 +17,7 @@ import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
-import io.distributedlock.ttl.TtlDivisors;
+import io.distributedlock.policy.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,11 +1,11 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.advisor.LockAdvisor;
 import io.distributedlock.boot.autoconfigure.advisor.Usage;
 import io.distributedlock.boot.autoconfigure.incident.LockIncidentAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.metrics.LockMetricsProperties;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;

@@ -10,7 +10,6 @@ import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.HotLock;
 import io.distributedlock.LockInspector.LockStatistics;
-import io.distributedlock.LockInspector.ObservedHoldTime;
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockInspector.WaitedLock;
 import io.distributedlock.LockKey;
@@ -31,6 +30,7 @@ import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.LockStatis
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.RejectionDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
+import io.distributedlock.hook.ObservedHoldTime;
 import io.distributedlock.spring.cron.CronJob;
 import io.distributedlock.spring.event.LockBreachEvent;
 import io.distributedlock.text.Printable;

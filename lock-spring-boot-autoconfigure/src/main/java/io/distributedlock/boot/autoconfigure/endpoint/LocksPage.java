@@ -8,9 +8,9 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 

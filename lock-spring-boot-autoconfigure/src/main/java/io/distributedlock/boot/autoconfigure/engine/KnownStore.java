@@ -4,7 +4,6 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.AotDetector;

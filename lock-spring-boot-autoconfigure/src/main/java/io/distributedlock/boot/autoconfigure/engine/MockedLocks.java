@@ -25,7 +25,7 @@ import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.spring.TestDoubles;
+import io.distributedlock.spring.aop.TestDoubles;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.support.AopUtils;

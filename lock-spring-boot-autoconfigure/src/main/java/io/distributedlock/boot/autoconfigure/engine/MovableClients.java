@@ -4,7 +4,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
 import io.distributedlock.spi.LockStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

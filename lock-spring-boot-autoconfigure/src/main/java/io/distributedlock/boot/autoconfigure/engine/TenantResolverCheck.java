@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
-import io.distributedlock.spring.TestDoubles;
+import io.distributedlock.spring.aop.TestDoubles;
 
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;

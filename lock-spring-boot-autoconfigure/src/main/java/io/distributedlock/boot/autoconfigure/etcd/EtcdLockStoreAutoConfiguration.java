@@ -2,11 +2,11 @@ package io.distributedlock.boot.autoconfigure.etcd;
 
 import java.net.URI;
 
-import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
-import io.distributedlock.boot.autoconfigure.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
 import io.distributedlock.store.etcd.EtcdLockStore;
 import io.etcd.jetcd.Client;
 

@@ -1,5 +1,6 @@
 /**
  * Publishes the events of {@link io.distributedlock.spring.event} when somebody listens.
+ * Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.event;

@@ -6,7 +6,6 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
-import io.distributedlock.boot.autoconfigure.common.LockHealth;
 import io.distributedlock.spi.Ticker;
 
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;

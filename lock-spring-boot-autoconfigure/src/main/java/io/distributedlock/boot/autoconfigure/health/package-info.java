@@ -1,6 +1,6 @@
 /**
  * Health of locking on this instance: whether leases are renewed, and whether any were
- * lost.
+ * lost. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.health;

@@ -5,8 +5,8 @@ import java.util.Objects;
 
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LossReason;
-import io.distributedlock.boot.autoconfigure.common.Times;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory.Reading;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.spring.event.LockBreachEvent.Cause;
 

@@ -1,7 +1,7 @@
 package io.distributedlock.boot.autoconfigure.incident;
 
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.event.LockEventsProperties;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 
 import org.springframework.beans.factory.BeanFactory;

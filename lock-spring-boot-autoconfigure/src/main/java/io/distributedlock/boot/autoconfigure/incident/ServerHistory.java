@@ -11,7 +11,7 @@ import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.common.Background;
+import io.distributedlock.boot.autoconfigure.monitoring.Background;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

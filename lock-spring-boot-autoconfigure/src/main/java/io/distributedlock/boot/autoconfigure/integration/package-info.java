@@ -1,6 +1,6 @@
 /**
  * Offers Spring Integration the stores of this library when it is there and has no lock
- * registry.
+ * registry. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.integration;

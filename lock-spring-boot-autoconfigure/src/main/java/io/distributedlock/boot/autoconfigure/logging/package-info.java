@@ -1,5 +1,5 @@
 /**
- * Log messages about locks that somebody should look at.
+ * Log messages about locks that somebody should look at. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.logging;

@@ -1,6 +1,6 @@
 /**
  * Auto-configuration of the in-memory store, for a single instance, development and
- * tests.
+ * tests. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.memory;

@@ -1,9 +1,9 @@
 package io.distributedlock.boot.autoconfigure.metrics;
 
 import io.distributedlock.LockSettings;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
-import io.distributedlock.boot.autoconfigure.common.Elections;
+import io.distributedlock.boot.autoconfigure.monitoring.Elections;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What is known of a lock while it is observed.
  */
-public abstract sealed class LockObservationContext extends Observation.Context
+abstract sealed class LockObservationContext extends Observation.Context
 		permits LockAcquireObservationContext, LockHoldObservationContext {
 
 	private final LockKey lockKey;
@@ -32,7 +32,7 @@ public abstract sealed class LockObservationContext extends Observation.Context
 	 * Returns which lock this is about.
 	 * @return the key
 	 */
-	public final LockKey getLockKey() {
+	public LockKey getLockKey() {
 		return this.lockKey;
 	}
 
@@ -40,7 +40,7 @@ public abstract sealed class LockObservationContext extends Observation.Context
 	 * Returns the name of the store.
 	 * @return the store
 	 */
-	public final String getStore() {
+	public String getStore() {
 		return this.store;
 	}
 
@@ -48,7 +48,7 @@ public abstract sealed class LockObservationContext extends Observation.Context
 	 * Returns when it began, which may be before the observation was started.
 	 * @return the start of the span
 	 */
-	public final Instant getStartTime() {
+	public Instant getStartTime() {
 		return this.startTime;
 	}
 
@@ -56,7 +56,7 @@ public abstract sealed class LockObservationContext extends Observation.Context
 	 * Returns how it ended, in lower case.
 	 * @return the outcome, or null as long as it has not ended
 	 */
-	public final @Nullable String getOutcome() {
+	public @Nullable String getOutcome() {
 		return this.outcome;
 	}
 
@@ -68,7 +68,7 @@ public abstract sealed class LockObservationContext extends Observation.Context
 	 * Returns the fencing token of the lease.
 	 * @return the token, zero if there is no lease
 	 */
-	public final long getFencingToken() {
+	public long getFencingToken() {
 		return this.fencingToken;
 	}
 

@@ -9,7 +9,7 @@ import io.micrometer.observation.docs.ObservationDocumentation;
  * The observations about locks. They only make spans: the meters of the same names are
  * recorded directly, and would be counted twice otherwise.
  */
-public enum LockObservationDocumentation implements ObservationDocumentation {
+enum LockObservationDocumentation implements ObservationDocumentation {
 
 	/** The attempt to get a lock, from the call to its outcome. */
 	ACQUIRE {

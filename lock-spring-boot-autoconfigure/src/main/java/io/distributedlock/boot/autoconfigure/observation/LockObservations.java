@@ -14,7 +14,7 @@ import io.distributedlock.LockListener;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.common.LeaseId;
+import io.distributedlock.boot.autoconfigure.monitoring.LeaseId;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The observations are not put into scope: a lease may be released on another thread than
  * it was acquired on. So what runs under the lock is shown beside its span, not below.
  */
-public final class LockObservations implements LockListener {
+final class LockObservations implements LockListener {
 
 	private final ObservationRegistry registry;
 
@@ -47,7 +47,7 @@ public final class LockObservations implements LockListener {
 	 * @param acquireConvention takes the place of the default one, or null
 	 * @param holdConvention takes the place of the default one, or null
 	 */
-	public LockObservations(ObservationRegistry registry, @Nullable LockAcquireObservationConvention acquireConvention,
+	LockObservations(ObservationRegistry registry, @Nullable LockAcquireObservationConvention acquireConvention,
 			@Nullable LockHoldObservationConvention holdConvention) {
 		this.registry = registry;
 		this.acquireConvention = acquireConvention;

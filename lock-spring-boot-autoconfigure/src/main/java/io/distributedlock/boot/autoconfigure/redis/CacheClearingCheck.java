@@ -6,8 +6,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockInspector;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.store.redis.startup.Transports;
 import org.jspecify.annotations.Nullable;
 

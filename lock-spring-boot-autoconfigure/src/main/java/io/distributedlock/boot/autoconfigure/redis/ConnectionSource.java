@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-import io.distributedlock.boot.autoconfigure.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.RedisLockStore;

@@ -2,8 +2,8 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.time.Duration;
 
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.server.RedisAddress;
 import io.distributedlock.boot.autoconfigure.server.RedisClients;
 import io.distributedlock.boot.autoconfigure.server.StoreClients;

@@ -2,13 +2,13 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.server.MarkedBeanCheck;
 import io.distributedlock.boot.autoconfigure.server.StoreClients;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
 import io.distributedlock.store.redis.RedisLockStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -3,7 +3,7 @@ package io.distributedlock.boot.autoconfigure.redlock;
 import java.util.HashSet;
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.server.RedisAddress;
 
 /**

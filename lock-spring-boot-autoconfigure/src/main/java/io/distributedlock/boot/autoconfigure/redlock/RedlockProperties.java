@@ -3,8 +3,8 @@ package io.distributedlock.boot.autoconfigure.redlock;
 import java.time.Duration;
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.RedisPrefix;
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.RedisPrefix;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;

@@ -1,10 +1,10 @@
 package io.distributedlock.boot.autoconfigure.redlock;
 
-import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
-import io.distributedlock.boot.autoconfigure.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
 import io.distributedlock.store.redis.RedlockLockStore;
 
 import org.springframework.beans.factory.ObjectProvider;

@@ -6,13 +6,13 @@ import java.util.Objects;
 import java.util.function.Function;
 
 import io.distributedlock.LockSettings;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.engine.LockEngine;
-import io.distributedlock.spring.DeclaredLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.spring.aop.DeclaredLock;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -37,7 +37,7 @@ public final class Remedies {
 	 * @param inForce the settings of its latest request
 	 */
 	public OfLock of(String name, LockSettings inForce) {
-		List<LockSettings> declared = this.beans.getBeanProvider(DistributedLockAdvisor.class)
+		List<LockSettings> declared = this.beans.getBeanProvider(DefaultDistributedLockAdvisor.class)
 			.stream()
 			.flatMap((advisor) -> advisor.declaredLocks().stream())
 			.filter((lock) -> lock.name().equals(name))

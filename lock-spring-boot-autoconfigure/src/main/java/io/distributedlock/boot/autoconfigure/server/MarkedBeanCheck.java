@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -4,7 +4,7 @@ import java.lang.annotation.Annotation;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.common.DedicatedClients;
+import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.scope.ScopedProxyUtils;

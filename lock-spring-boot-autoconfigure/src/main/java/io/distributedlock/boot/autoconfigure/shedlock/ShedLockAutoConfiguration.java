@@ -1,10 +1,10 @@
 package io.distributedlock.boot.autoconfigure.shedlock;
 
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.adapter.AdapterChoice;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockSwitches;
 import io.distributedlock.spring.shedlock.DistributedLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;

@@ -280,7 +280,8 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 	static PropertyTree known(Class<?> properties) {
 		PropertyTree tree = PropertyTree.of(properties);
 		for (Map.Entry<String, String> other : OTHERS.entrySet()) {
-			tree = tree.with(other.getKey(), below(properties.getPackageName() + "." + other.getValue()));
+			tree = tree.with(other.getKey(),
+					below(ClassUtils.getPackageName(properties.getPackageName()) + "." + other.getValue()));
 		}
 		return tree;
 	}

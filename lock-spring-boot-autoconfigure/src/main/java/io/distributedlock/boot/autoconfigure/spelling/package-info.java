@@ -1,5 +1,5 @@
 /**
- * Compares names of locks and properties as people write them, and finds what is
+ * Reads the names and values of properties as people write them, and finds what is
  * misspelt. Internal: not for applications.
  */
 @NullMarked

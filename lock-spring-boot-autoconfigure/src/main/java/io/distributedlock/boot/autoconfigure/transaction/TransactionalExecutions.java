@@ -8,8 +8,9 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.DeferrableLease.Deferral;
+import io.distributedlock.hook.Executions;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.CallScope;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Applies the {@link TransactionRule} of annotated methods to the callbacks and leases of
  * {@link LockTemplate}.
  */
-public final class TransactionalExecutions implements LockEngine.Executions {
+public final class TransactionalExecutions implements Executions {
 
 	private final TransactionRule rule;
 

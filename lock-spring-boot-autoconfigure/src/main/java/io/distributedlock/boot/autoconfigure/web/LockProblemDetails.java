@@ -7,7 +7,7 @@ import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.common.LogLimit;
+import io.distributedlock.boot.autoconfigure.monitoring.LogLimit;
 import io.distributedlock.spi.Ticker;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

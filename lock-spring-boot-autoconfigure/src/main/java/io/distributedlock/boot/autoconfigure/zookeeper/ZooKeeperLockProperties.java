@@ -3,7 +3,7 @@ package io.distributedlock.boot.autoconfigure.zookeeper;
 import java.time.Duration;
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.properties.Times;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;

@@ -3,11 +3,11 @@ package io.distributedlock.boot.autoconfigure.zookeeper;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
-import io.distributedlock.boot.autoconfigure.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreHelp;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.spelling.ConditionalOnLockStore;
 import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
 import org.jspecify.annotations.Nullable;
 

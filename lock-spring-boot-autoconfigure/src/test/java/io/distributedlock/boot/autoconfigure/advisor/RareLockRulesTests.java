@@ -8,7 +8,7 @@ import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.StubInspector;
 import org.junit.jupiter.api.Test;
 

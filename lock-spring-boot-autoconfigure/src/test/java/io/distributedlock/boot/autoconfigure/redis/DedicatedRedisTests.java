@@ -7,7 +7,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.store.redis.server.RedisCertificate;
 import io.distributedlock.store.redis.server.RedisServerProcess;

@@ -6,7 +6,7 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.common.LockHealth;
+import io.distributedlock.boot.autoconfigure.health.LockHealth;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.testsupport.TestTimes;

@@ -10,7 +10,7 @@ import io.distributedlock.LockInspector;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.incident.LockIncidentAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.logging.LockLoggingAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;

@@ -9,8 +9,8 @@ import java.util.Map;
 
 import io.distributedlock.LockTemplate;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;

@@ -2,10 +2,10 @@ package io.distributedlock.boot.autoconfigure.spelling;
 
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.cache.CacheLockProperties;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockProperties;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockProperties;
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.Test;

@@ -11,9 +11,9 @@ import io.distributedlock.boot.autoconfigure.engine.TenantResolverCheck;
 import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Orders;
 import io.distributedlock.boot.autoconfigure.tenant.TenantApplication.Resolver;
 import io.distributedlock.engine.LockEngine;
-import io.distributedlock.spring.AspectSettings;
-import io.distributedlock.spring.DistributedLockAdvisor;
-import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +56,7 @@ class TenantTemplatesTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.NONE, (name) -> LockSettings.NONE,
 				OnActiveTransaction.REJECT, false, null);
 		ProxyFactory factory = new ProxyFactory(new Orders());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> MockedLocks.orStandIn(locks), () -> settings,
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> MockedLocks.orStandIn(locks), () -> settings,
 				(text) -> text, () -> virtual, List::of));
 		return (Orders) factory.getProxy();
 	}

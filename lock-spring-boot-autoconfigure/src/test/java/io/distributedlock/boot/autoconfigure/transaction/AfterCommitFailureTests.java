@@ -5,11 +5,11 @@ import java.util.List;
 
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
-import io.distributedlock.spring.AspectSettings;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.LockTransactionGuard;
-import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -86,8 +86,8 @@ class AfterCommitFailureTests {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
 				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Shop());
-		factory.addAdvisor(
-				new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false, List::of));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (Shop) factory.getProxy();
 	}
 

@@ -15,8 +15,8 @@ import io.distributedlock.boot.autoconfigure.jdbc.JdbcLockStoreAutoConfiguration
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.redlock.RedlockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.zookeeper.ZooKeeperLockStoreAutoConfiguration;
-import io.distributedlock.spring.CronJobDetector;
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.aop.CronJobDetector;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-import io.distributedlock.spring.TestDoubles;
+import io.distributedlock.spring.aop.TestDoubles;
 import io.distributedlock.testsupport.ChildJvm;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;

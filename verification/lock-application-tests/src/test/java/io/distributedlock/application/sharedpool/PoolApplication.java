@@ -19,6 +19,7 @@ import io.distributedlock.application.Servers;
 import io.distributedlock.application.transactions.TransactionDatabase;
 import io.distributedlock.boot.autoconfigure.jdbc.LockDataSource;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.StoreActivity;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.EntityManager;
@@ -145,7 +146,7 @@ final class PoolApplication implements AutoCloseable {
 		this.occupied.clear();
 	}
 
-	LockInspector.StoreActivity store() {
+	StoreActivity store() {
 		return this.context.getBean(LockInspector.class)
 			.storeActivity()
 			.stream()

@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.LockRequest;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.KeyEvaluation;
+import io.distributedlock.spring.aop.KeyEvaluation;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-import io.distributedlock.call.SharedPool;
+import io.distributedlock.spi.internal.SharedPool;
 import org.jspecify.annotations.Nullable;
 
 /**

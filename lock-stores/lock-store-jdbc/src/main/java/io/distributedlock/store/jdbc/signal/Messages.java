@@ -13,7 +13,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;

@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;
 import org.slf4j.Logger;

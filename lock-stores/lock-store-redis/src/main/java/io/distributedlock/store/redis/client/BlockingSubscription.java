@@ -2,7 +2,7 @@ package io.distributedlock.store.redis.client;
 
 import java.time.Duration;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 
 /**

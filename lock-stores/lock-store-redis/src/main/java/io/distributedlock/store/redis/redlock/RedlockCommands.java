@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.distributedlock.LockInspector.StoredLock;
 import io.distributedlock.LockKey;
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;

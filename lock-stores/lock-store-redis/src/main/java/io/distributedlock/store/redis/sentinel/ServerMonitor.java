@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.sentinel.ServerStatus.Role;

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.spi.internal.StoreFailures;

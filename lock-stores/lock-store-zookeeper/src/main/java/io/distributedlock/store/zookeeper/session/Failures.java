@@ -1,6 +1,6 @@
 package io.distributedlock.store.zookeeper.session;
 
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.text.Printable;

@@ -3,7 +3,7 @@ package io.distributedlock.store.zookeeper.session;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
-import io.distributedlock.call.ThreadRecovery;
+import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.internal.DaemonThreads;
 import io.distributedlock.store.zookeeper.node.Layout;
 import org.apache.zookeeper.ZooDefs;

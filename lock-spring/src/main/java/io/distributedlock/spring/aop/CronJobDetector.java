@@ -1,0 +1,170 @@
+package io.distributedlock.spring.aop;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.audit.ScheduledJobs;
+import io.distributedlock.spring.cron.CronJob;
+import io.distributedlock.spring.cron.CronJobs;
+import io.distributedlock.spring.cron.TriggeredCall;
+
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the jobs that run once per cron trigger. For the auto-configuration, not for
+ * applications.
+ * <p>
+ * This post-processor has no order, so it sees a bean before Spring schedules its tasks,
+ * and again with its complete proxy.
+ */
+public final class CronJobDetector implements BeanPostProcessor, SmartInitializingSingleton {
+
+	private static final String CONFIGURER_BEAN_NAME = "distributedLockSchedulingConfigurer";
+
+	private final CronJobs jobs;
+
+	private final ConfigurableListableBeanFactory beanFactory;
+
+	private final Supplier<DefaultDistributedLockAdvisor> advisor;
+
+	private final Predicate<String> localDuringOutage;
+
+	/**
+	 * Creates a detector.
+	 * @param beanFactory the beans
+	 * @param application supplies what distinguishes the application from others
+	 * @param advisor supplies the advisor that locks the beans
+	 * @param localDuringOutage selects the lock names that have {@code on-outage=local}
+	 */
+	public CronJobDetector(ConfigurableListableBeanFactory beanFactory, Supplier<String> application,
+			Supplier<DefaultDistributedLockAdvisor> advisor, Predicate<String> localDuringOutage) {
+		this.jobs = new CronJobs(application);
+		this.beanFactory = beanFactory;
+		this.advisor = advisor;
+		this.localDuringOutage = localDuringOutage;
+	}
+
+	/**
+	 * Returns the jobs that have been found.
+	 * @return a snapshot
+	 */
+	public List<CronJob> jobs() {
+		return this.jobs.all();
+	}
+
+	@Override
+	public Object postProcessBeforeInitialization(Object bean, String beanName) {
+		List<MethodLock> locks = scheduledLocks(bean);
+		if (this.jobs.hasStarted()) {
+			// The audit would reject this bean only after its tasks have been scheduled.
+			List<Finding> findings = ScheduledJobs.check(locks, this.beanFactory);
+			if (!findings.isEmpty()) {
+				throw AuditFailures.of(findings);
+			}
+		}
+		find(bean, beanName, locks).forEach((job) -> this.jobs.add(job, TriggeredCall.withoutProxies(bean)));
+		return bean;
+	}
+
+	// The product of a FactoryBean and a spy arrive only here.
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String beanName) {
+		List<MethodLock> locks = scheduledLocks(bean);
+		List<CronJob> found = find(bean, beanName, locks);
+		for (CronJob job : found) {
+			if (this.jobs.add(job, TriggeredCall.withoutProxies(bean)) && this.jobs.hasStarted()) {
+				throw unmarked(job, "a FactoryBean has created the bean after the startup",
+						"Create the bean with a @Bean method.");
+			}
+		}
+		if (!found.isEmpty()) {
+			addFirstAdvice(bean, locks);
+		}
+		return bean;
+	}
+
+	private List<MethodLock> scheduledLocks(Object bean) {
+		Class<?> type = targetClass(bean);
+		if (bean instanceof ScopedObject || LockAnnotations.elements(type).isEmpty()) {
+			return List.of();
+		}
+		List<MethodLock> locks = this.advisor.get().source().inspect(type).locks();
+		return locks.stream().filter((lock) -> lock.operation().scheduled()).toList();
+	}
+
+	private static Class<?> targetClass(Object bean) {
+		return ClassUtils.getUserClass(TriggeredCall.withoutProxies(bean));
+	}
+
+	private List<CronJob> find(Object bean, String beanName, List<MethodLock> locks) {
+		if (locks.isEmpty() || !this.advisor.get().isEnabled()) {
+			return List.of();
+		}
+		return ScheduledJobs.oncePerTrigger(locks, this.beanFactory)
+			.map((job) -> new CronJob(beanName, targetClass(bean), job.operations(), job.schedules(),
+					job.operations().stream().anyMatch((lock) -> this.localDuringOutage.test(lock.name()))))
+			.toList();
+	}
+
+	// An advisor bean would not do, because @Async puts itself before all of those.
+	private static void addFirstAdvice(Object bean, List<MethodLock> locks) {
+		for (Object layer = bean; layer instanceof Advised proxy; layer = AopProxyUtils.getSingletonTarget(layer)) {
+			if (!proxy.isFrozen() && List.of(proxy.getAdvisors())
+				.stream()
+				.anyMatch(DefaultDistributedLockAdvisor.class::isInstance)) {
+				NameMatchMethodPointcutAdvisor first = new NameMatchMethodPointcutAdvisor(TriggeredCall.FIRST_ADVICE);
+				locks.forEach((lock) -> first.addMethodName(lock.operation().method().getName()));
+				proxy.addAdvisor(0, first);
+			}
+		}
+	}
+
+	// This configurer is defined last, so it follows those of the application and of
+	// other
+	// starters, which may set the scheduler. Injection by type does not see it.
+	@Override
+	public void afterSingletonsInstantiated() {
+		if (this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0) {
+			RootBeanDefinition configurer = new RootBeanDefinition(SchedulingConfigurer.class, () -> this::configure);
+			configurer.setAutowireCandidate(false);
+			configurer.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
+			((BeanDefinitionRegistry) this.beanFactory).registerBeanDefinition(CONFIGURER_BEAN_NAME, configurer);
+		}
+	}
+
+	private void configure(ScheduledTaskRegistrar registrar) {
+		this.jobs.findReplaced(registrar.getCronTaskList()).ifPresent((job) -> {
+			throw unmarked(job, "a SchedulingConfigurer has replaced or removed its task",
+					"Return the toString() of the original task from the Runnable that wraps it. To disable the job,"
+							+ " set cron = \"-\".");
+		});
+		this.jobs.findWithCustomTrigger(registrar.getTriggerTaskList()).ifPresent((job) -> {
+			throw unmarked(job, "a SchedulingConfigurer has replaced its trigger", "Use a CronTrigger.");
+		});
+		this.jobs.add(registrar);
+	}
+
+	private static InvalidDistributedLockException unmarked(CronJob job, String cause, String remedy) {
+		return new InvalidDistributedLockException(job.location(),
+				cause + ", so every instance would run each trigger.",
+				remedy + " If every instance should run the job, set waitTime = \"3s\".", null);
+	}
+
+}

@@ -1,0 +1,67 @@
+package io.distributedlock.spring.aop;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.stream.Collectors;
+
+import io.distributedlock.spring.async.CallerTenant.Propagation;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.method.LockOperation;
+import io.distributedlock.spring.method.MethodStyle;
+import io.distributedlock.spring.method.OuterAdvice;
+
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcessor;
+
+/**
+ * Rejects methods that the lock moves to another thread, unless the application has
+ * declared which thread-local values follow them. The library cannot know which values a
+ * method reads, and a tenant filter that finds no tenant may change all tenants' rows.
+ */
+final class FuturePropagation {
+
+	private static final String ACTION = "Declare a TaskDecorator bean that copies these values. For a"
+			+ " ThreadLocal<String> TENANT, write: " + Propagation.DECORATOR + " If there is nothing to propagate,"
+			+ " write: @Bean TaskDecorator noPropagation() { return (task) -> task; }";
+
+	private FuturePropagation() {
+	}
+
+	static List<Finding> check(Class<?> type, List<MethodLock> locks, DefaultDistributedLockAdvisor advisor,
+			ListableBeanFactory beans) {
+		List<LockOperation> moved = locks.stream()
+			.map(MethodLock::operation)
+			.filter((operation) -> operation.style() == MethodStyle.FUTURE)
+			.filter((operation) -> !runsOnAsyncExecutor(operation.method(), type, beans))
+			.toList();
+		if (moved.isEmpty() || !advisor.losesThreadLocals()) {
+			return List.of();
+		}
+		String methods = moved.stream()
+			.map((operation) -> operation.method().getName())
+			.distinct()
+			.sorted()
+			.collect(Collectors.joining(", "));
+		String problem = "a locked method that returns a future (" + methods + ") runs on another thread, without"
+				+ " the caller's thread-local values, such as the tenant, the user or the key of a data source.";
+		if (moved.stream().anyMatch((operation) -> hasAsync(operation.method(), type))) {
+			problem += " @Async prevents that only with @EnableAsync, and without Resilience4j's @Retry and"
+					+ " @TimeLimiter.";
+		}
+		return List.of(new Finding(type.getName(), problem, ACTION, true, null));
+	}
+
+	private static boolean runsOnAsyncExecutor(Method method, Class<?> type, ListableBeanFactory beans) {
+		return hasAsync(method, type) && !OuterAdvice.needsFutureImmediately(method, type)
+				&& beans.getBeanNamesForType(AsyncAnnotationBeanPostProcessor.class, true, false).length > 0;
+	}
+
+	private static boolean hasAsync(Method method, Class<?> type) {
+		return AnnotatedElementUtils.hasAnnotation(method, Async.class)
+				|| AnnotatedElementUtils.hasAnnotation(type, Async.class);
+	}
+
+}
