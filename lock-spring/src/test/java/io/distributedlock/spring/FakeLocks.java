@@ -64,7 +64,7 @@ public final class FakeLocks implements LockTemplate {
 			throw this.failure;
 		}
 		FakeLease lease = new FakeLease(request.key(), LockContext.owner(), this.tokens.incrementAndGet());
-		Internals.ACCESS.opened(lease.owner(), lease);
+		Internals.ACCESS.opened(lease.owner(), lease, false);
 		this.leases.add(lease);
 		this.journal.add("acquired " + lease.key());
 		return lease;

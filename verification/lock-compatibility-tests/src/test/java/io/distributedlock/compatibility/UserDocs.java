@@ -40,6 +40,10 @@ final class UserDocs {
 		return new UserDocs(markdown.toString());
 	}
 
+	String code() {
+		return this.code;
+	}
+
 	boolean shows(String name) {
 		return this.names.contains(name);
 	}

@@ -29,7 +29,6 @@ import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.ForceReleaseDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor;
 import io.distributedlock.boot.autoconfigure.metrics.LockMetricsAutoConfiguration;
-import io.distributedlock.boot.autoconfigure.observation.LockObservationDocumentation;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.LockEvents;
 import io.distributedlock.boot.autoconfigure.support.StubLease;
@@ -44,6 +43,7 @@ import io.micrometer.common.docs.KeyName;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.docs.ObservationDocumentation;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -59,6 +59,7 @@ import org.springframework.context.support.AbstractMessageSource;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.json.ProblemDetailJacksonMixin;
+import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -154,7 +155,9 @@ class ReleasedNamesTests {
 	@Test
 	void everyObservationExistsWithItsKeys() throws IOException {
 		Set<String> now = new TreeSet<>();
-		for (LockObservationDocumentation observation : LockObservationDocumentation.values()) {
+		Class<?> documentation = ClassUtils.resolveClassName(
+				"io.distributedlock.boot.autoconfigure.observation.LockObservationDocumentation", null);
+		for (ObservationDocumentation observation : (ObservationDocumentation[]) documentation.getEnumConstants()) {
 			String name = BeanUtils.instantiateClass(observation.getDefaultConvention()).getName();
 			for (KeyName key : observation.getLowCardinalityKeyNames()) {
 				now.add(name + " low " + key.asString());

@@ -244,7 +244,7 @@ final class ExampleProject {
 		assertThat(parser.parseMap(response)).containsAllEntriesOf(parser.parseMap(code("json").get(0)));
 	}
 
-	private Class<?> load(String className) {
+	Class<?> load(String className) {
 		return ClassUtils.resolveClassName(PACKAGE + "." + className, this.loader);
 	}
 

@@ -23,6 +23,8 @@ final class Page {
 
 	static final String GETTING_STARTED = "docs/guide/getting-started.md";
 
+	static final String API = "docs/reference/api.md";
+
 	static final String RECIPES = "docs/reference/recipes.md";
 
 	static final String RELEASED_RECIPES = "verification/lock-application-tests/src/test/resources/released-recipes.md";

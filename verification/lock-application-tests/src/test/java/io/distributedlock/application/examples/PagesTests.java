@@ -24,7 +24,7 @@ class PagesTests {
 
 	private static final List<Class<?>> EXAMPLE_TESTS = List.of(ReadmeTests.class, GettingStartedTests.class,
 			RecipesTests.class, CoordinationRecipesTests.class, LeaderRecipesTests.class, MigrationTests.class,
-			OperatorRecipesTests.class, RequestRecipesTests.class, GuideTests.class, MigrationFailureTests.class);
+			OperatorRecipesTests.class, RequestRecipesTests.class, GuideTests.class, MigrationFailureTests.class, ApiTests.class);
 
 	private static final Pattern MAVEN_DEPENDENCY = Pattern
 		.compile("<groupId>io\\.distributedlock</groupId>\\s*<artifactId>(.+)</artifactId>\\s*<version>(.+)</version>");
@@ -32,7 +32,7 @@ class PagesTests {
 	private static final Pattern GRADLE_DEPENDENCY = Pattern.compile("'io\\.distributedlock:(.+):(.+)'");
 
 	@ParameterizedTest
-	@ValueSource(strings = { Page.GETTING_STARTED, Page.RECIPES, Page.MIGRATION, Page.ROLLING_MIGRATION })
+	@ValueSource(strings = { Page.GETTING_STARTED, Page.RECIPES, Page.MIGRATION, Page.ROLLING_MIGRATION, Page.API })
 	void everyJavaBlockHasTest(String path) {
 		List<String> tested = EXAMPLE_TESTS.stream()
 			.flatMap((type) -> Arrays.stream(type.getDeclaredMethods()))
