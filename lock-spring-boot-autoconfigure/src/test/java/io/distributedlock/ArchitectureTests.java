@@ -64,7 +64,7 @@ class ArchitectureTests {
 				"io.distributedlock.spring.transaction")
 		.should()
 		.dependOnClassesThat()
-		.resideInAPackage("io.distributedlock.spring");
+		.resideInAnyPackage("io.distributedlock.spring", "io.distributedlock.spring.aop");
 
 	@ArchTest
 	static final ArchRule ofTheEngineOnlyItsEntryIsUsed = noClasses().that()

@@ -128,7 +128,7 @@ class DistributedLockInterceptorTests {
 
 	@Test
 	void entryOfTheNameSetsKeepFor() {
-		this.byName = (name) -> LockSettings.NONE.withKeepFor(Duration.ofMinutes(1));
+		this.byName = (name) -> LockSettings.NONE.withKeepFor(name.equals("stock") ? Duration.ofMinutes(1) : null);
 		shop().buy("42", "me");
 		assertThat(this.locks.journal).containsExactly("acquired stock:42", "kept stock:42", "released stock:42");
 	}

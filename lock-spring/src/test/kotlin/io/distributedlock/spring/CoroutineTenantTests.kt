@@ -54,9 +54,9 @@ internal class CoroutineTenantTests {
 		LockEngine.builder().store(InMemoryLockServer.create().connect("a")).tenantResolver(resolver).build()
 
 	private val orders = ProxyFactory(Orders()).let {
-		val settings = AspectSettings(true, LockSettings.DEFAULTS, { LockSettings.NONE }, OnActiveTransaction.DEFER)
+		val settings = AspectSettings(true, LockSettings.DEFAULTS, { LockSettings.NONE }, OnActiveTransaction.DEFER, true, null)
 		it.isProxyTargetClass = true
-		it.addAdvisor(DefaultDistributedLockAdvisor({ engine }, { settings }, { text -> text }))
+		it.addAdvisor(DefaultDistributedLockAdvisor({ engine }, { settings }, { text -> text }, { false }, { emptyList() }))
 		it.proxy as Orders
 	}
 

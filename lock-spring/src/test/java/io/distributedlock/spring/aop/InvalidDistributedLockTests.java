@@ -1,5 +1,7 @@
 package io.distributedlock.spring.aop;
 
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,27 @@ class InvalidDistributedLockTests {
 
 		@DistributedLock(key = "#prodId")
 		public void buy(String productId) {
+		}
+
+	}
+
+	@Test
+	void keepOfComposedAnnotationIsRejected() {
+		assertRefused(ComposedKeep.class, "pay(String)", "ignores the attribute 'keep' of @Once", "set keepFor");
+	}
+
+	@Retention(RetentionPolicy.RUNTIME)
+	@DistributedLock(name = "payment", key = "#id")
+	@interface Once {
+
+		String keep() default "true";
+
+	}
+
+	static class ComposedKeep {
+
+		@Once
+		public void pay(String id) {
 		}
 
 	}

@@ -155,8 +155,8 @@ class ReleasedNamesTests {
 	@Test
 	void everyObservationExistsWithItsKeys() throws IOException {
 		Set<String> now = new TreeSet<>();
-		Class<?> documentation = ClassUtils.resolveClassName(
-				"io.distributedlock.boot.autoconfigure.observation.LockObservationDocumentation", null);
+		Class<?> documentation = ClassUtils
+			.resolveClassName("io.distributedlock.boot.autoconfigure.observation.LockObservationDocumentation", null);
 		for (ObservationDocumentation observation : (ObservationDocumentation[]) documentation.getEnumConstants()) {
 			String name = BeanUtils.instantiateClass(observation.getDefaultConvention()).getName();
 			for (KeyName key : observation.getLowCardinalityKeyNames()) {

@@ -24,7 +24,8 @@ class PagesTests {
 
 	private static final List<Class<?>> EXAMPLE_TESTS = List.of(ReadmeTests.class, GettingStartedTests.class,
 			RecipesTests.class, CoordinationRecipesTests.class, LeaderRecipesTests.class, MigrationTests.class,
-			OperatorRecipesTests.class, RequestRecipesTests.class, GuideTests.class, MigrationFailureTests.class, ApiTests.class);
+			OperatorRecipesTests.class, RequestRecipesTests.class, GuideTests.class, MigrationFailureTests.class,
+			ApiTests.class);
 
 	private static final Pattern MAVEN_DEPENDENCY = Pattern
 		.compile("<groupId>io\\.distributedlock</groupId>\\s*<artifactId>(.+)</artifactId>\\s*<version>(.+)</version>");
