@@ -61,13 +61,15 @@ local function leave_trace(key, record, detached)
   return '\n' .. DETACHED
 end
 
--- Shares and the queue of a detached lock have no ttl, so they end with the copy of their record.
-local function end_related_keys(key, copy, record)
-  if sub(copy, 15, 15) == 's' and sub(record, 2, 2) ~= 's' then pcall('DEL', key_of('h:', key), key_of('o:', key)) end
-  if is_detached(copy) and not is_same_attempt(copy, record) then
-    pcall('ZREM', key_of('q:', key), DETACHED)
-    pcall('PEXPIRE', key_of('q:', key), tonumber(pcall('PTTL', key_of('e:', key))) or 0)
-  end
+-- The queue of a detached lock has no ttl. It gets that of its entries, or is deleted if there are none.
+local function remove_trace(key)
+  pcall('ZREM', key_of('q:', key), DETACHED)
+  pcall('PEXPIRE', key_of('q:', key), tonumber(pcall('PTTL', key_of('e:', key))) or 0)
+end
+
+-- Shares have no ttl, so they are deleted with the copy of their record.
+local function delete_shares(key, copy, record)
+  if sub(copy, 15, 15) == 's' and sub(record or '', 2, 2) ~= 's' then pcall('DEL', key_of('h:', key), key_of('o:', key)) end
 end
 
 -- The lock of an instance that keeps no copies gets none, because its release would not remove it.
@@ -79,7 +81,12 @@ end
 -- Returns whether it has written a copy.
 local function update(key, copy, detaching)
   local record = read('GET', key)
-  if copy then end_related_keys(key, copy, record or '') end
+  local detached = copy and is_detached(copy)
+  if detached and not is_same_attempt(copy, record or '') then
+    remove_trace(key)
+    detached = false
+  end
+  if copy then delete_shares(key, copy, record) end
   if not record or not needs_copy(record, copy) then
     if copy then
       pcall('HDEL', copies, key)
@@ -93,7 +100,7 @@ local function update(key, copy, detaching)
     pcall('PERSIST', key_of('h:', key))
     pcall('PERSIST', key_of('o:', key))
   end
-  local text = record .. leave_trace(key, record, detaching or copy and is_detached(copy) and is_same_attempt(copy, record))
+  local text = record .. leave_trace(key, record, detaching or detached)
   local expiry = millis + call('PTTL', key)
   -- TIME and PTTL do not read the clock at the same moment.
   if copy and sub(copy, 14) == text and math.abs(expiry - sub(copy, 1, 13)) <= 2 then return false end
@@ -101,6 +108,18 @@ local function update(key, copy, detaching)
   pcall('HSET', copies, key, expiry .. text)
   if may_create then pcall('ZADD', expiries, expiry, key) else pcall('ZADD', expiries, 'XX', expiry, key) end
   return true
+end
+
+-- The record can outlive its copy by a millisecond, or by a renewal of an instance that keeps no copies.
+local function discard_related_keys(key, copy)
+  if is_detached(copy) then remove_trace(key) end
+  local record = read('GET', key)
+  delete_shares(key, copy, record)
+  if sub(record or '', 2, 2) == 's' then
+    local left = call('PTTL', key) + 1000
+    pcall('PEXPIRE', key_of('h:', key), left)
+    pcall('PEXPIRE', key_of('o:', key), left)
+  end
 end
 
 local function discard_expired()
@@ -111,7 +130,7 @@ local function discard_expired()
     local copy = read('HGET', copies, key)
     pcall('ZREM', expiries, key)
     pcall('HDEL', copies, key)
-    if copy then end_related_keys(key, copy, read('GET', key) or '') end
+    if copy then discard_related_keys(key, copy) end
   end
 end
 

@@ -8,8 +8,7 @@ import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 
 /**
- * Marks the copy of a record as that of a detached lock (rule R19). No caller waits for
- * the result, because an unmarked copy still protects the lock.
+ * Marks the copy of a record as that of a detached lock (rule R19).
  */
 final class DetachOperation extends StoreOperation<Boolean> {
 

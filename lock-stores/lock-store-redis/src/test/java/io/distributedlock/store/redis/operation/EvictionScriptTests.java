@@ -25,7 +25,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Tests the copies of lock records on a server that evicts keys (rule R19).
@@ -276,6 +275,25 @@ class EvictionScriptTests {
 	}
 
 	@Test
+	void keysWithoutATtlDoNotOutliveARecordWhoseCopyHasExpiredFirst() {
+		acquireDetached();
+		discardOnlyTheCopy();
+		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
+		redis.command("DEL", RECORD);
+		acquirePermit(this.other);
+		discardOnlyTheCopy();
+		long record = Long.parseLong(redis.command("PTTL", RECORD).substring(1));
+		assertThat(List.of("lock:h:stock", "lock:o:stock"))
+			.allSatisfy((key) -> assertThat(Long.parseLong(redis.command("PTTL", key).substring(1)))
+				.isBetween(record - 5000, record + 1001));
+	}
+
+	private static void discardOnlyTheCopy() {
+		redis.command("ZADD", EXPIRIES, "1", RECORD);
+		store.acquire(LockKey.of("next", AttemptId.random().toString()), AttemptId.random());
+	}
+
+	@Test
 	void queueOfAnExpiredDetachedLockHasATtlAgain() {
 		acquireDetached();
 		store.enqueue(KEY, this.other);
@@ -301,7 +319,6 @@ class EvictionScriptTests {
 	private void acquireDetached() {
 		store.acquire(KEY, this.holder);
 		store.store().detach(this.holder);
-		await().until(() -> redis.command("EXISTS", QUEUE).equals(":1"));
 	}
 
 	private static void expireDetached() {
