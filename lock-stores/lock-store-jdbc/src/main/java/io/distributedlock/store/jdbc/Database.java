@@ -91,7 +91,8 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 			}
 			List<String> schemas = (names.isOpen() && dialect.sql().mayHaveLostItsSchema(connection))
 					? dialect.sql().schemasWithTable(connection, names.given()) : List.of();
-			boolean doubtful = found.mayBeInAnotherSchema(schemas, PoolSchema.of(source));
+			boolean doubtful = !schemas.isEmpty()
+					&& PoolSchema.maySelectAnother(source, schemas, found.tables.schema());
 			connection.commit();
 			// While this connection is not given back, the pool gives another one.
 			Database other = (doubtful && looks > 1)
@@ -102,11 +103,6 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 		catch (SQLException ex) {
 			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", null);
 		}
-	}
-
-	private boolean mayBeInAnotherSchema(List<String> schemas, PoolSchema pool) {
-		String found = this.tables.locks().replace("\"", "");
-		return schemas.stream().anyMatch((schema) -> !found.startsWith(schema + ".") && pool.selects(schema));
 	}
 
 	/** Rule D23: an instance that guessed would not see the locks of the others. */

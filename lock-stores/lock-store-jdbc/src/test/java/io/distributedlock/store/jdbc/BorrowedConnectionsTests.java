@@ -190,7 +190,7 @@ class BorrowedConnectionsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "SET TIME ZONE 'UTC'", "SELECT set_config('TimeZone', 'UTC', false)", "SET ROLE clerk",
-			"SET search_path TO public", "SET application_name = 'workshop'" })
+			"SET search_path TO public, shop", "SET application_name = 'shop'; SELECT current_database();" })
 	void ofAPoolWhoseStatementSelectsNoOtherSchemaStart(String statement) throws SQLException {
 		HikariDataSource pool = pool((settings) -> settings.setConnectionInitSql(statement));
 		forAll(pool, Connection::rollback);
@@ -200,7 +200,8 @@ class BorrowedConnectionsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "SET search_path TO SHOP, public", "SET SCHEMA 'shop'",
-			"SELECT set_config('search_path', 'shop', false)", "SELECT public.prepare_session()" })
+			"SELECT set_config('search_path', 'shop', false)", "SELECT * FROM public.prepare_session()",
+			"SET TIME ZONE 'UTC'; DO $$ BEGIN PERFORM prepare_session(); END $$" })
 	void thatHaveLostTheSchemaOfAStatementFailTheStartup(String statement) throws SQLException {
 		try (HikariDataSource plain = Databases.pool(this.url, 1)) {
 			Databases.execute(plain, "CREATE FUNCTION prepare_session() RETURNS TEXT LANGUAGE sql"
@@ -218,6 +219,20 @@ class BorrowedConnectionsTests {
 			.isInstanceOf(Granted.class);
 		DataSource lost = druidAfterRollbacks("SET search_path TO shop");
 		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.of(lost))
+			.withMessageContaining("distributed-lock.jdbc.table");
+	}
+
+	@Test
+	void ofAnUnknownPoolFailTheStartupIfTheyHaveNoSchema() throws SQLException {
+		HikariDataSource pool = pool((settings) -> settings.setSchema("shop"));
+		forAll(pool, Connection::rollback);
+		DataSource opaque = new DelegatingDataSource(pool) {
+			@Override
+			public boolean isWrapperFor(Class<?> type) {
+				return false;
+			}
+		};
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.of(opaque))
 			.withMessageContaining("distributed-lock.jdbc.table");
 	}
 

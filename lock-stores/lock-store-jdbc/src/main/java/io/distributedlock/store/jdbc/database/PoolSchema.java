@@ -1,51 +1,89 @@
 package io.distributedlock.store.jdbc.database;
 
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
 /**
- * The settings with which a pool can select a schema for a new connection. Without
- * auto-commit, PostgreSQL undoes them in the first rollback (rule D23).
- *
- * @param settings the schema and the initial statements of the pool
+ * Decides whether a pool may select a schema for a new connection. Without auto-commit,
+ * PostgreSQL undoes that in the first rollback (rule D23). An unknown pool or statement
+ * may select any schema.
  */
-public record PoolSchema(String settings) {
+public final class PoolSchema {
 
-	private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
+	private static final List<Pool> POOLS = List.of(
+			new Pool("com.zaxxer.hikari.HikariDataSource", "getSchema", "getConnectionInitSql"),
+			new Pool("org.apache.commons.dbcp2.BasicDataSource", "getDefaultSchema", "getConnectionInitSqls"),
+			new Pool("com.alibaba.druid.pool.DruidDataSource", "", "getConnectionInitSqls"),
+			new Pool("org.apache.tomcat.jdbc.pool.DataSource", "", "getInitSQL"));
 
-	private static final List<Setting> SETTINGS = List.of(new Setting(HIKARI, "getSchema"),
-			new Setting(HIKARI, "getConnectionInitSql"),
-			new Setting("com.alibaba.druid.pool.DruidDataSource", "getConnectionInitSqls"),
-			new Setting("org.apache.tomcat.jdbc.pool.DataSource", "getInitSQL"),
-			new Setting("org.apache.commons.dbcp2.BasicDataSource", "getConnectionInitSqls"),
-			new Setting("io.agroal.api.AgroalDataSource", "getConfiguration", "connectionPoolConfiguration",
-					"connectionFactoryConfiguration", "initialSql"));
+	/** The default search path begins with the schema that is named after the role. */
+	private static final Pattern SELECTION = Pattern
+		.compile("(?is)SET\\s+(?:SESSION\\s+)?(?:search_path|SCHEMA|ROLE|AUTHORIZATION)\\b\\s*(?:TO\\b|=)?(.*)");
 
-	/** A routine of the application can select any schema without naming it. */
-	private static final Pattern ROUTINE = Pattern
-		.compile("(?i)\\b(select|call)\\s+(?!(pg_catalog\\.)?(set_config|now|version)\\b)[\\w.\"]+\\s*\\(");
+	private static final Pattern HARMLESS = Pattern.compile("(?is)|SET\\s.*|SELECT\\s+(\\d+|(now|version|current_\\w+)"
+			+ "(\\(\\))?|set_config\\(\\s*'(?!search_path|role|session_authorization)[\\w.]+'[^()]*\\))");
 
-	public static PoolSchema of(DataSource source) {
-		return new PoolSchema(SETTINGS.stream()
-			.map((setting) -> Wrappers.get(Wrappers.unwrap(source, setting.pool()), setting.getters()))
-			.filter(Objects::nonNull)
-			.map(String::valueOf)
-			.collect(Collectors.joining(" ")));
+	private PoolSchema() {
 	}
 
 	/**
-	 * Returns whether the settings name a schema, or call a routine that may select it.
+	 * Returns whether a new connection may find a table in another schema.
+	 * @param source the pool
+	 * @param schemas the schemas that contain the table
+	 * @param found the schema in which a used connection has found it, or an empty string
 	 */
-	public boolean selects(String schema) {
-		Pattern name = Pattern.compile("(?iU)(?<!\\w)" + Pattern.quote(schema) + "(?!\\w)");
-		return name.matcher(this.settings).find() || ROUTINE.matcher(this.settings).find();
+	public static boolean maySelectAnother(DataSource source, List<String> schemas, String found) {
+		for (Pool pool : POOLS) {
+			Object unwrapped = Wrappers.unwrap(source, pool.type());
+			if (unwrapped != null) {
+				return pool.statements(unwrapped).stream().anyMatch((sql) -> maySelectAnother(sql, schemas, found));
+			}
+		}
+		return true;
 	}
 
-	private record Setting(String pool, String... getters) {
+	private static boolean maySelectAnother(String statement, List<String> schemas, String found) {
+		Matcher selection = SELECTION.matcher(statement);
+		if (!selection.matches()) {
+			return !HARMLESS.matcher(statement).matches();
+		}
+		for (String listed : selection.group(1).replaceAll("[\"']", "").split(",")) {
+			String name = listed.strip();
+			if (schemas.stream().anyMatch(name::equalsIgnoreCase)) {
+				return !name.equalsIgnoreCase(found);
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * The getters for the settings of a pool.
+	 *
+	 * @param type the class of the pool
+	 * @param schema the schema of its connections, if it has such a setting
+	 * @param initSql its initial statements
+	 */
+	private record Pool(String type, String schema, String initSql) {
+
+		List<String> statements(Object pool) {
+			List<String> statements = new ArrayList<>();
+			if (Wrappers.get(pool, this.schema) instanceof String name) {
+				statements.add("SET SCHEMA " + name);
+			}
+			Object configured = Wrappers.get(pool, this.initSql);
+			if (configured != null) {
+				for (Object script : (configured instanceof Collection<?> several) ? several : List.of(configured)) {
+					statements.addAll(List.of(script.toString().strip().split("\\s*;\\s*")));
+				}
+			}
+			return statements;
+		}
+
 	}
 
 }

@@ -39,6 +39,13 @@ public record TableNames(String given, String locks, String key) {
 	}
 
 	/**
+	 * Returns the schema without quotes, or an empty string if it is not known.
+	 */
+	public String schema() {
+		return this.locks.substring(0, Math.max(0, this.locks.lastIndexOf('.'))).replace("\"", "");
+	}
+
+	/**
 	 * Returns the same tables with their schema in front, so that they are found whatever
 	 * a connection was told in the meantime.
 	 * @param schema quoted as the database wants it
