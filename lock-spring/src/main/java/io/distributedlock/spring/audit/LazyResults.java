@@ -56,7 +56,7 @@ final class LazyResults {
 		String collected = (operation.returnType() == Stream.class) ? "stream.toList().stream()"
 				: "Arrays.stream(stream.toArray())";
 		return Optional.of(Finding.error(operation.location(),
-				"the method returns a stream that may compute its elements after the lock has been released.",
+				"the method returns a Stream that may compute its elements after the lock has been released.",
 				"Compute the elements that the caller needs inside the method: try (var stream = ...) { return "
 						+ collected + "; }"));
 	}

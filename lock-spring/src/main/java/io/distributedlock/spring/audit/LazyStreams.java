@@ -4,7 +4,9 @@ import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.BaseStream;
 
+import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 
 import io.distributedlock.spring.audit.ClassFiles.Body;
@@ -28,12 +30,19 @@ final class LazyStreams {
 	}
 
 	/**
-	 * Returns whether a method may return such a stream, provided that it has a body.
+	 * Returns whether a method may return such a stream, provided that it has a body and
+	 * no generic return type.
 	 */
 	static boolean mayReturnOne(Method method, Class<?> type) {
-		Body body = new ClassFiles(type.getClassLoader()).resolve(Type.getInternalName(type),
-				BeanMethods.signature(method));
-		if (body == null) {
+		ClassFiles files = new ClassFiles(type.getClassLoader());
+		// A public class has a bridge for each method of a package-private superclass.
+		Body body = files.hierarchy(Type.getInternalName(type))
+			.stream()
+			.map((owner) -> files.methods(owner).get(BeanMethods.signature(method)))
+			.filter((each) -> each != null && !each.is(Opcodes.ACC_BRIDGE))
+			.findFirst()
+			.orElse(null);
+		if (body == null || !BaseStream.class.isAssignableFrom(method.getReturnType())) {
 			return false;
 		}
 		MethodInterpreter interpreter = new MethodInterpreter(List.of(), new HashMap<>());

@@ -130,6 +130,14 @@ class ReturnedStreamTests {
 	}
 
 	@Test
+	void inheritedAndGenericMethodsStart() {
+		AuditedApplications.runner().withBean(Inheriting.class).run((context) -> {
+			assertThat(context.getBean(Inheriting.class).names()).containsExactly("a");
+			assertThat(context.getBean(Inheriting.class).load()).containsExactly(1);
+		});
+	}
+
+	@Test
 	void otherLazyResultsFailStartup() {
 		AuditedApplications.runner()
 			.withBean(Lazily.class)
@@ -181,6 +189,31 @@ class ReturnedStreamTests {
 
 		public DoubleStream doubles() {
 			return DoubleStream.of(held());
+		}
+
+	}
+
+	abstract static class Base<T> {
+
+		@DistributedLock(name = "base")
+		public Stream<String> names() {
+			return List.of("a").stream();
+		}
+
+		@DistributedLock(name = "base")
+		public T load() {
+			return read();
+		}
+
+		abstract T read();
+
+	}
+
+	public static class Inheriting extends Base<Stream<Integer>> {
+
+		@Override
+		Stream<Integer> read() {
+			return Stream.of("a").map((each) -> held());
 		}
 
 	}
