@@ -1,0 +1,11 @@
+package io.distributedlock.boot.autoconfigure.cron.archive;
+
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+
+/**
+ * The main class of a second application, which differs only in its package.
+ */
+@EnableAutoConfiguration
+public class ArchiveApplication {
+
+}
