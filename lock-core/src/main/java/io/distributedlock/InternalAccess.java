@@ -29,11 +29,6 @@ final class InternalAccess implements Internals {
 	}
 
 	@Override
-	public @Nullable Thread thread(LockOwner owner) {
-		return owner.thread();
-	}
-
-	@Override
 	public boolean hasLeftThread(LockOwner owner) {
 		return owner.hasLeftThread();
 	}

@@ -10,6 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -188,14 +189,7 @@ public final class LockOwner {
 
 	/** Returns the leases that work is nested in if this owner starts it now. */
 	private List<EnclosingLease> scope() {
-		List<EnclosingLease> scope;
-		this.mutex.lock();
-		try {
-			scope = this.open.enclosing();
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		List<EnclosingLease> scope = query((leases, owner) -> leases.enclosing(), this);
 		scope.addAll(0, this.enclosing);
 		scope.removeIf(EnclosingLease::hasEnded);
 		return scope;
@@ -283,13 +277,7 @@ public final class LockOwner {
 		if (this.inRequest || !isThread() || isThread(Thread.currentThread())) {
 			return false;
 		}
-		this.mutex.lock();
-		try {
-			return this.open.isConfined(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		return query(OpenLeases::isConfined, lease);
 	}
 
 	/**
@@ -298,13 +286,7 @@ public final class LockOwner {
 	 * @return true if the application decides when the lease ends
 	 */
 	boolean holdsOutsideCall(Lease lease) {
-		this.mutex.lock();
-		try {
-			return this.open.isOutsideCall(lease);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		return query(OpenLeases::isOutsideCall, lease);
 	}
 
 	/**
@@ -326,7 +308,7 @@ public final class LockOwner {
 	 * @return the thread that this is the owner of, or that is
 	 * {@linkplain LockContext#bind bound} to this owner; null if none is known
 	 */
-	@Nullable Thread thread() {
+	public @Nullable Thread thread() {
 		WeakReference<Thread> own = this.thread;
 		return (own != null) ? own.get() : this.actingThread;
 	}
@@ -338,13 +320,7 @@ public final class LockOwner {
 	 * @return a snapshot
 	 */
 	public List<Lease> leases() {
-		this.mutex.lock();
-		try {
-			return this.open.all();
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		return query((leases, owner) -> leases.all(), this);
 	}
 
 	/**
@@ -354,13 +330,7 @@ public final class LockOwner {
 	 * @return a snapshot
 	 */
 	public List<Lease> leases(LockKey key) {
-		this.mutex.lock();
-		try {
-			return this.open.of(key);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		return query(OpenLeases::of, key);
 	}
 
 	/**
@@ -422,14 +392,7 @@ public final class LockOwner {
 	 * with it and have that name too.
 	 */
 	List<Lease> innermost(String name) {
-		List<Lease> own;
-		this.mutex.lock();
-		try {
-			own = this.open.innermost(name);
-		}
-		finally {
-			this.mutex.unlock();
-		}
+		List<Lease> own = query(OpenLeases::innermost, name);
 		return own.isEmpty() ? EnclosingLease.innermost(this.enclosing, name) : own;
 	}
 
@@ -476,6 +439,16 @@ public final class LockOwner {
 		update(OpenLeases::remove, lease);
 		if (this.call != null) {
 			this.keptInCall.remove(lease);
+		}
+	}
+
+	private <A, R> R query(BiFunction<OpenLeases, A, R> query, A argument) {
+		this.mutex.lock();
+		try {
+			return query.apply(this.open, argument);
+		}
+		finally {
+			this.mutex.unlock();
 		}
 	}
 

@@ -1,7 +1,6 @@
 package io.distributedlock;
 
 import java.time.Duration;
-import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 
@@ -159,7 +158,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withTtl(@Nullable Duration ttl) {
-		return with((settings) -> settings.ttl = ttl);
+		return new LockSettings(ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -169,7 +169,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withWaitTime(@Nullable Duration waitTime) {
-		return with((settings) -> settings.waitTime = waitTime);
+		return new LockSettings(this.ttl, waitTime, this.renew, this.minHold, this.maxHold, this.keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -179,7 +180,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withRenew(@Nullable Boolean renew) {
-		return with((settings) -> settings.renew = renew);
+		return new LockSettings(this.ttl, this.waitTime, renew, this.minHold, this.maxHold, this.keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -189,7 +191,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withMinHold(@Nullable Duration minHold) {
-		return with((settings) -> settings.minHold = minHold);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, minHold, this.maxHold, this.keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -199,7 +202,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withMaxHold(@Nullable Duration maxHold) {
-		return with((settings) -> settings.maxHold = maxHold);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, maxHold, this.keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -209,7 +213,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withKeepFor(@Nullable Duration keepFor) {
-		return with((settings) -> settings.keepFor = keepFor);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, keepFor, this.fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -219,7 +224,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withFair(@Nullable Boolean fair) {
-		return with((settings) -> settings.fair = fair);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor, fair,
+				this.permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -229,7 +235,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withPermits(@Nullable Integer permits) {
-		return with((settings) -> settings.permits = permits);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
+				this.fair, permits, this.shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -239,7 +246,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withShed(@Nullable Boolean shed) {
-		return with((settings) -> settings.shed = shed);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
+				this.fair, this.permits, shed, this.store, this.backgroundRelease);
 	}
 
 	/**
@@ -249,7 +257,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @throws IllegalArgumentException if it is out of range or contradicts the others
 	 */
 	public LockSettings withStore(@Nullable String store) {
-		return with((settings) -> settings.store = store);
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
+				this.fair, this.permits, this.shed, store, this.backgroundRelease);
 	}
 
 	/**
@@ -258,61 +267,8 @@ public record LockSettings(@Nullable Duration ttl, @Nullable Duration waitTime, 
 	 * @return the new settings
 	 */
 	public LockSettings withBackgroundRelease(@Nullable Boolean backgroundRelease) {
-		return with((settings) -> settings.backgroundRelease = backgroundRelease);
-	}
-
-	private LockSettings with(Consumer<Changed> change) {
-		Changed settings = new Changed(this);
-		change.accept(settings);
-		return settings.check();
-	}
-
-	/**
-	 * Settings of which one is being changed.
-	 */
-	private static final class Changed {
-
-		private @Nullable Duration ttl;
-
-		private @Nullable Duration waitTime;
-
-		private @Nullable Boolean renew;
-
-		private @Nullable Duration minHold;
-
-		private @Nullable Duration maxHold;
-
-		private @Nullable Duration keepFor;
-
-		private @Nullable Boolean fair;
-
-		private @Nullable Integer permits;
-
-		private @Nullable Boolean shed;
-
-		private @Nullable String store;
-
-		private @Nullable Boolean backgroundRelease;
-
-		Changed(LockSettings from) {
-			this.ttl = from.ttl;
-			this.waitTime = from.waitTime;
-			this.renew = from.renew;
-			this.minHold = from.minHold;
-			this.maxHold = from.maxHold;
-			this.keepFor = from.keepFor;
-			this.fair = from.fair;
-			this.permits = from.permits;
-			this.shed = from.shed;
-			this.store = from.store;
-			this.backgroundRelease = from.backgroundRelease;
-		}
-
-		LockSettings check() {
-			return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
-					this.fair, this.permits, this.shed, this.store, this.backgroundRelease);
-		}
-
+		return new LockSettings(this.ttl, this.waitTime, this.renew, this.minHold, this.maxHold, this.keepFor,
+				this.fair, this.permits, this.shed, this.store, backgroundRelease);
 	}
 
 }

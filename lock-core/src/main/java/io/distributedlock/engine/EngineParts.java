@@ -78,7 +78,7 @@ record EngineParts(EngineContext context, Map<String, StoreGates> stores, Target
 		for (LockStore store : configuration.stores()) {
 			stores.put(store.name(), new StoreGates(context, store));
 		}
-		Targets targets = new Targets(configuration.defaults(), locks, Targets.limited(configuration.locks()),
+		Targets targets = new Targets(configuration.defaults(), locks, configuration.locks(),
 				configuration.entryNames(), policies, stores, configuration.defaultStore());
 		EngineParts parts = new EngineParts(context, stores, targets, callers, statistics, hotKeys,
 				List.of(callbacks, losses));

@@ -119,14 +119,14 @@ final class LastWork {
 		if (this.ending.contains(hold.owner()) || hold.owner().isGone() || this.exiting.contains(hold.owner())) {
 			return false;
 		}
-		return Internals.ACCESS.thread(hold.owner()) != null || Internals.ACCESS.hasLeftThread(hold.owner())
-				|| hold.terms().work() || now < this.momentEnds;
+		return hold.owner().thread() != null || Internals.ACCESS.hasLeftThread(hold.owner()) || hold.terms().work()
+				|| now < this.momentEnds;
 	}
 
 	private static Set<LockOwner> exiting(Collection<StoreGates> stores) {
 		return holds(stores).map((hold) -> hold.owner())
 			.distinct()
-			.filter((owner) -> isInExit(Internals.ACCESS.thread(owner)))
+			.filter((owner) -> isInExit(owner.thread()))
 			.collect(Collectors.toSet());
 	}
 

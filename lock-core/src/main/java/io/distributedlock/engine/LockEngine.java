@@ -323,12 +323,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public CompletableFuture<Lease> acquireAsync(LockRequest given) {
-		LockRequest request = scope(given);
-		LockSettings settings = this.targets.settings(request);
-		StoreGates gates = gates(settings.store());
-		Profile profile = this.targets.profile(request, settings, gates);
+		Target target = this.targets.of(scope(given));
 		this.beforeAcquire.run();
-		return new AsyncAcquire(this.callers, gates, request, profile).start();
+		return new AsyncAcquire(this.callers, target.gates(), target.request(), target.profile()).start();
 	}
 
 	@Override

@@ -43,8 +43,6 @@ public interface Internals {
 
 	LockOwner forBody(LockOwner owner);
 
-	@Nullable Thread thread(LockOwner owner);
-
 	boolean hasLeftThread(LockOwner owner);
 
 	boolean isPassedOn(LockOwner owner, Lease lease);

@@ -6,9 +6,8 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
@@ -40,9 +39,7 @@ public final class Targets {
 
 	private final ConfiguredSettings configured;
 
-	private final Set<String> limited;
-
-	private final UnaryOperator<String> entryNames;
+	private final Function<String, LockSettings> entries;
 
 	private final Policies policies;
 
@@ -57,14 +54,13 @@ public final class Targets {
 	/**
 	 * Makes the targets of an context.
 	 * @param locks the {@linkplain #resolve resolved} settings of single names
-	 * @param limited the names that have a {@linkplain #limited max-hold} of their own
+	 * @param entries the same settings as they were configured
 	 */
-	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Set<String> limited,
+	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Map<String, LockSettings> entries,
 			UnaryOperator<String> entryNames, Policies policies, Map<String, StoreGates> stores, String defaultStore) {
 		this.configured = new ConfiguredSettings(defaults,
 				(name) -> locks.getOrDefault(entryNames.apply(name), LockSettings.NONE));
-		this.limited = limited;
-		this.entryNames = entryNames;
+		this.entries = (name) -> entries.getOrDefault(entryNames.apply(name), LockSettings.NONE);
 		this.policies = policies;
 		this.stores = stores;
 		this.defaultGates = gates(defaultStore);
@@ -91,17 +87,6 @@ public final class Targets {
 	}
 
 	/**
-	 * Returns the names for which a max-hold of their own is configured.
-	 */
-	public static Set<String> limited(Map<String, LockSettings> locks) {
-		return locks.entrySet()
-			.stream()
-			.filter((lock) -> lock.getValue().maxHold() != null)
-			.map(Map.Entry::getKey)
-			.collect(Collectors.toUnmodifiableSet());
-	}
-
-	/**
 	 * Returns what holds for a name.
 	 */
 	public LockSettings settings(String name) {
@@ -118,9 +103,8 @@ public final class Targets {
 	 * configuration of its name has does.
 	 */
 	public LockRequest untilUnlocked(LockRequest request) {
-		return (request.settings().maxHold() != null
-				|| this.limited.contains(this.entryNames.apply(request.key().name()))) ? request
-						: request.withMaxHold(LockSettings.MAX_DURATION);
+		return (request.settings().maxHold() != null || this.entries.apply(request.key().name()).maxHold() != null)
+				? request : request.withMaxHold(LockSettings.MAX_DURATION);
 	}
 
 	/**

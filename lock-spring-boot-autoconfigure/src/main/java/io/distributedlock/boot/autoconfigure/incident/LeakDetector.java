@@ -20,7 +20,6 @@ import io.distributedlock.boot.autoconfigure.monitoring.LogLimit;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.hook.Internals;
 import io.distributedlock.spi.Ticker;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
@@ -147,7 +146,7 @@ final class LeakDetector implements LockListener, AutoCloseable {
 			if (this.lease.owner().isGone()) {
 				return "The holder's thread has ended. ";
 			}
-			Thread thread = Internals.ACCESS.thread(this.lease.owner());
+			Thread thread = this.lease.owner().thread();
 			return (thread != null) ? "The holder's thread '" + Printable.of(thread.getName()) + "' is "
 					+ thread.getState() + lines(thread.getStackTrace())
 					: "The holder is not associated with a thread. ";

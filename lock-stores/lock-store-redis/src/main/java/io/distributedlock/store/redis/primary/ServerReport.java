@@ -17,13 +17,6 @@ import io.distributedlock.store.redis.protocol.Answer;
  */
 public record ServerReport(long time, long pauseEnd, String id, int replicas, String evictionPolicy, String node) {
 
-	/**
-	 * Creates the report of a server that is not a Cluster node.
-	 */
-	public ServerReport(long time, long pauseEnd, String id, int replicas, String evictionPolicy) {
-		this(time, pauseEnd, id, replicas, evictionPolicy, "");
-	}
-
 	public static ServerReport of(Answer answer) {
 		boolean hasNode = answer.textToEnd(4).contains(",");
 		return new ServerReport(answer.number(0), answer.number(1), answer.text(2), (int) answer.number(3),

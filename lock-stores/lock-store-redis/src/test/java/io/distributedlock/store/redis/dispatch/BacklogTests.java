@@ -41,7 +41,7 @@ class BacklogTests {
 				new Replication(ReplicaRule.NONE, transport, DIALECT, new PrimaryTracker(), null));
 		// A verification in the future is trusted for the whole test.
 		long later = System.nanoTime() + MINUTE.toNanos();
-		primaries.reported(0, new ServerReport(1_800_000_000_000_000L, 0, "a", 0, ""), later, later);
+		primaries.reported(0, new ServerReport(1_800_000_000_000_000L, 0, "a", 0, "", ""), later, later);
 		try (Dispatcher dispatcher = new Dispatcher(transport, primaries, new Heartbeat(transport, MINUTE))) {
 			for (int call = 1; call <= 40 * transport.maxCalls(); call++) {
 				dispatcher.sendAlone(new StubOperation(LockScript.LEASE, true));

@@ -54,7 +54,7 @@ class GrantsAwaitingReplicasTests {
 		this.primaries = new Primaries(DIALECT, "nowhere", "jvm-1",
 				new Replication(new ReplicaRule(replicas, TIMEOUT), this.transport, DIALECT, this.sentinels, null));
 		this.dispatcher = new Dispatcher(this.transport, this.primaries, new Heartbeat(this.transport, TIMEOUT));
-		this.primaries.reported(0, new ServerReport(1000, 0, "a", 2, ""), 0, 0);
+		this.primaries.reported(0, new ServerReport(1000, 0, "a", 2, "", ""), 0, 0);
 		if (replicas == ReplicaRule.ONLINE) {
 			this.transport.take().waiting().replicas(0);
 		}

@@ -55,8 +55,8 @@ class ReroutingTests {
 
 	@Test
 	void shardThatKeepsFailingIsNotAwaitedUntilItReplies() {
-		this.primaries.reported(0, new ServerReport(1, 0, "a", 0, ""), 0, 0);
-		this.primaries.reported(1, new ServerReport(1, 0, "b", 0, ""), 0, 0);
+		this.primaries.reported(0, new ServerReport(1, 0, "a", 0, "", ""), 0, 0);
+		this.primaries.reported(1, new ServerReport(1, 0, "b", 0, "", ""), 0, 0);
 		assertThat(repeatsAt(0)).isTrue();
 		assertThat(repeatsAt(SECOND)).isTrue();
 		this.rerouting.replied(1);

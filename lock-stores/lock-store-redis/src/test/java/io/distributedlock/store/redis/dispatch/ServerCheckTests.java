@@ -70,7 +70,7 @@ class ServerCheckTests {
 
 	@Test
 	void ordinaryReplyConfirmsTheView() {
-		this.primaries.reported(0, new ServerReport(1000, 0, "a", 0, ""), 0, 0);
+		this.primaries.reported(0, new ServerReport(1000, 0, "a", 0, "", ""), 0, 0);
 		assertThat(view().verifies()).isTrue();
 		assertThat(accepts("1000\nG\nF")).isTrue();
 		assertThat(view().verifies()).isFalse();
@@ -105,7 +105,7 @@ class ServerCheckTests {
 
 	@Test
 	void rejectedTrustRepeatsAllOperationsWithAVerification() {
-		this.primaries.reported(0, new ServerReport(1000, 0, "a", 0, ""), NOW, NOW);
+		this.primaries.reported(0, new ServerReport(1000, 0, "a", 0, "", ""), NOW, NOW);
 		assertThat(accepts("#2000")).isFalse();
 		assertThat(view().verifies()).isTrue();
 		assertAllResent();

@@ -83,7 +83,7 @@ abstract class KeeperFixture {
 	final void replicasOnline(int count) {
 		this.replicas = count;
 		long now = System.nanoTime();
-		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, this.primary, count, ""), now, now);
+		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, this.primary, count, "", ""), now, now);
 	}
 
 	final HeldRecord hold(String id) {

@@ -148,9 +148,9 @@ class RecordKeeperTests extends KeeperFixture {
 				store.records().add(record, (i == 7) ? "a" : "other", this.now, TTL);
 			}
 			int bucket = store.layout().bucket("stock:7");
-			cluster.reported(bucket, new ServerReport(TIME, 0, "a", 0, ""), this.now, this.now);
+			cluster.reported(bucket, new ServerReport(TIME, 0, "a", 0, "", ""), this.now, this.now);
 			cluster.started();
-			cluster.reported(bucket, new ServerReport(TIME, 0, "b", 0, ""), this.now, this.now);
+			cluster.reported(bucket, new ServerReport(TIME, 0, "b", 0, "", ""), this.now, this.now);
 			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
 			assertThat(this.transport.take().keys()).anyMatch((key) -> key.endsWith("stock:7"));
 		}
@@ -321,7 +321,7 @@ class RecordKeeperTests extends KeeperFixture {
 	void forcedReleaseIsRepeatedImmediatelyOnlyIfTheRecordHasACopy() {
 		this.keeper.revoked(hold("first").attempt);
 		assertThat(serve()).isEmpty();
-		this.primaries.reported(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru"), this.now, this.now);
+		this.primaries.reported(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru", ""), this.now, this.now);
 		this.keeper.revoked(AttemptId.random());
 		this.keeper.revoked(hold("second").attempt);
 		assertThat(serve()).containsExactly("LEASE second");

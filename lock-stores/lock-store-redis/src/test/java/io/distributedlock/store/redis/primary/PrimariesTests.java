@@ -28,7 +28,7 @@ class PrimariesTests extends PrimaryFixture {
 	}
 
 	private static ServerReport paused(String id) {
-		return new ServerReport(TIME, TIME + 1_500_000, id, 0, "");
+		return new ServerReport(TIME, TIME + 1_500_000, id, 0, "", "");
 	}
 
 	private View view(int bucket, long now) {
@@ -57,8 +57,8 @@ class PrimariesTests extends PrimaryFixture {
 
 	@Test
 	void verifyingViewContainsTheExpectedStateAndThePauseOfEachPrimary() {
-		meet(0, new ServerReport(TIME, 7, "a", 2, "volatile-lru"));
-		meet(1, new ServerReport(TIME, 9, "b", 0, ""));
+		meet(0, new ServerReport(TIME, 7, "a", 2, "volatile-lru", ""));
+		meet(1, new ServerReport(TIME, 9, "b", 0, "", ""));
 		assertThat(argument(0, LATER)).isEqualTo("0a,2,volatile-lru sa=7,b=9,");
 	}
 
@@ -153,8 +153,8 @@ class PrimariesTests extends PrimaryFixture {
 		assertThat(this.primaries.changes()).isOne();
 		meet(0, report("b", 0));
 		assertThat(this.primaries.changes()).isEqualTo(2);
-		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-lru"));
-		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-ttl"));
+		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-lru", ""));
+		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-ttl", ""));
 		assertThat(this.primaries.changes()).isEqualTo(3);
 	}
 
@@ -230,7 +230,7 @@ class PrimariesTests extends PrimaryFixture {
 	void scriptsKeepCopiesOnceAnyPrimaryCouldEvict() {
 		meet(0, report("a", 0));
 		assertThat(complete(LockScript.LEASE, null).keys()).isEmpty();
-		meet(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru"));
+		meet(0, new ServerReport(TIME, 0, "a", 0, "volatile-lru", ""));
 		meet(0, report("a", 0));
 		Parameters parameters = complete(LockScript.LEASE, null);
 		assertThat(parameters.text()).isSameAs(LockScript.LEASE.text(ScriptClock.TIME, false, true));

@@ -75,7 +75,7 @@ abstract class PrimaryFixture {
 	}
 
 	static ServerReport report(String id, int replicas) {
-		return new ServerReport(TIME, 0, id, replicas, "");
+		return new ServerReport(TIME, 0, id, replicas, "", "");
 	}
 
 	static Primary primary(int replicas) {

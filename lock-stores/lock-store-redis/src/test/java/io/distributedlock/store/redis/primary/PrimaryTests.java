@@ -59,8 +59,8 @@ class PrimaryTests extends PrimaryFixture {
 
 	@Test
 	void lateReportDoesNotShortenThePause() {
-		this.primary.reported(new ServerReport(TIME, TIME + 1500, "a", 0, ""), NOW, NOW);
-		this.primary.reported(new ServerReport(TIME, TIME + 500, "a", 0, ""), NOW, NOW);
+		this.primary.reported(new ServerReport(TIME, TIME + 1500, "a", 0, "", ""), NOW, NOW);
+		this.primary.reported(new ServerReport(TIME, TIME + 500, "a", 0, "", ""), NOW, NOW);
 		assertThat(this.primary.pauseEnd()).isEqualTo(TIME + 1500);
 	}
 
