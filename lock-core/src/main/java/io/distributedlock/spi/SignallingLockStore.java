@@ -32,6 +32,14 @@ public interface SignallingLockStore extends LockStore {
 		void revoked(String keyId, AttemptId attempt);
 
 		/**
+		 * The store no longer keeps a key, although its period has not elapsed. Without
+		 * this signal, an instance notices that within about a second.
+		 * @param keyId {@link io.distributedlock.LockKey#id()} of the lock
+		 */
+		default void cleared(String keyId) {
+		}
+
+		/**
 		 * Signals may have been lost: all that waits should ask again.
 		 */
 		void resumed();

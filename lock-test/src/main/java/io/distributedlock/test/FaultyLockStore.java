@@ -407,6 +407,13 @@ public final class FaultyLockStore {
 		}
 
 		@Override
+		public void cleared(String keyId) {
+			if (!FaultyLockStore.this.losesSignal.getAsBoolean()) {
+				this.receiver.cleared(keyId);
+			}
+		}
+
+		@Override
 		public void resumed() {
 			if (!FaultyLockStore.this.losesSignal.getAsBoolean()) {
 				this.receiver.resumed();

@@ -3,7 +3,9 @@ package io.distributedlock.test;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,6 +50,8 @@ public final class InMemoryLockServer {
 	private final AtomicInteger commands = new AtomicInteger();
 
 	private final Map<String, InMemoryLockStore> receivers = new ConcurrentHashMap<>();
+
+	private final Set<InMemoryLockStore> subscribers = ConcurrentHashMap.newKeySet();
 
 	private InMemoryLockServer(Builder builder) {
 		this.storeName = builder.storeName;
@@ -106,16 +110,32 @@ public final class InMemoryLockServer {
 		return Arrays.stream(this.shards).mapToInt(Shard::size).sum();
 	}
 
+	/**
+	 * Removes all locks and kept keys, so that a test does not affect the next one. The
+	 * connected engines are notified: they discard the keys that they remember, and their
+	 * open leases are lost. Fencing tokens continue to rise.
+	 */
+	public void reset() {
+		for (Shard shard : this.shards) {
+			List<String> removed = shard.clear();
+			this.subscribers.forEach((client) -> client.cleared(removed));
+		}
+	}
+
+	/**
+	 * Returns the clock by which locks and kept keys expire.
+	 * @return the clock
+	 */
+	public Ticker ticker() {
+		return this.ticker;
+	}
+
 	int remembered() {
 		return Arrays.stream(this.shards).mapToInt(Shard::remembered).sum();
 	}
 
 	String storeName() {
 		return this.storeName;
-	}
-
-	Ticker ticker() {
-		return this.ticker;
 	}
 
 	Duration reservation() {
@@ -127,7 +147,12 @@ public final class InMemoryLockServer {
 		this.receivers.put(client.instanceId(), client);
 	}
 
+	void subscribes(InMemoryLockStore client) {
+		this.subscribers.add(client);
+	}
+
 	void receivesNoMore(InMemoryLockStore client) {
+		this.subscribers.remove(client);
 		this.receivers.remove(client.instanceId(), client);
 	}
 

@@ -246,6 +246,11 @@ public final class InMemoryLockStore implements SharedLockStore, FairLockStore, 
 			throw new IllegalStateException("A notification receiver is already registered.");
 		}
 		this.receiver = receiver;
+		this.server.subscribes(this);
+	}
+
+	void cleared(List<String> keyIds) {
+		keyIds.forEach((keyId) -> signal((receiver) -> receiver.cleared(keyId)));
 	}
 
 	@Override

@@ -556,6 +556,16 @@ public final class StoreGates implements SignalReceiver {
 	}
 
 	@Override
+	public void cleared(String keyId) {
+		// A late signal may end a later period here, but the store still enforces it.
+		Gate gate = find(keyId);
+		KeptPeriod period = (gate != null) ? gate.currentPeriod() : null;
+		if (gate != null && period != null) {
+			gate.clearPeriod(period);
+		}
+	}
+
+	@Override
 	public void resumed() {
 		for (KeyGate gate : all()) {
 			gate.signalled(null);

@@ -365,6 +365,16 @@ public final class LockRecord {
 		return !sharers.isEmpty();
 	}
 
+	/**
+	 * Notifies all holders that they have lost the lock, because the record was removed.
+	 */
+	void revokeAll() {
+		if (this.state == State.HELD) {
+			tell(this.client, Client::revoked, this.attempt);
+		}
+		this.shares.forEachHolder((sharer, holder) -> tell(holder, Client::revoked, sharer));
+	}
+
 	public boolean clearKeptKey(String period) {
 		boolean matches = period.equals(this.period);
 		if (matches) {

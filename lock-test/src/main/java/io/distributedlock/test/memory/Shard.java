@@ -64,6 +64,29 @@ public final class Shard {
 		return reply;
 	}
 
+	/**
+	 * Removes all records, and notifies their holders.
+	 * @return the ids of the removed keys
+	 */
+	public List<String> clear() {
+		List<LockRecord> records;
+		this.mutex.lock();
+		try {
+			records = this.entries.values().stream().map((entry) -> entry.record).toList();
+			this.entries.clear();
+			this.timers.clear();
+		}
+		finally {
+			this.mutex.unlock();
+		}
+		// No command can reach these records any more.
+		for (LockRecord record : records) {
+			record.revokeAll();
+			record.takeSignals().forEach(Runnable::run);
+		}
+		return records.stream().map((record) -> record.keyId).toList();
+	}
+
 	private void store(@Nullable Entry entry, LockRecord record) {
 		if (record.isEmpty()) {
 			if (entry != null) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
 import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.LockInspector.StoredShare;
@@ -95,6 +96,14 @@ final class Shares {
 			}
 		});
 		return found;
+	}
+
+	void forEachHolder(BiConsumer<AttemptId, Client> action) {
+		this.parts.forEach((attempt, part) -> {
+			if (part.state == State.HELD) {
+				action.accept(attempt, part.client);
+			}
+		});
 	}
 
 	/** Returns who has the share that ends last, if nobody renews. */

@@ -93,7 +93,7 @@ class OldestSpringBootTests {
 	void disabledFeaturesCreateNoBeans() {
 		this.runner
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.shedlock.enabled=false",
-					"distributed-lock.integration.enabled=false")
+					"distributed-lock.integration.enabled=false", "distributed-lock.problem-details.enabled=false")
 			.run((context) -> assertThat(context).hasSingleBean(LockTemplate.class)
 				.doesNotHaveBean(LockProvider.class)
 				.doesNotHaveBean(LockRegistry.class)

@@ -22,7 +22,7 @@ import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.
 /**
  * Tests that a web slice has the HTTP responses that the application has enabled.
  */
-@WebMvcTest(properties = "distributed-lock.problem-details.enabled=true")
+@WebMvcTest
 @ContextConfiguration(classes = WebSliceTests.Rooms.class)
 @AutoConfigureDistributedLock
 @Tag("all")

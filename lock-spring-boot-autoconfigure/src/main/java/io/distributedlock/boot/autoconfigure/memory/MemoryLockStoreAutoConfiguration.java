@@ -1,20 +1,26 @@
 package io.distributedlock.boot.autoconfigure.memory;
 
+import java.util.List;
+
 import io.distributedlock.boot.autoconfigure.ConditionalOnLockStore;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.LockInstanceId;
+import io.distributedlock.spi.Ticker;
 import io.distributedlock.test.InMemoryLockServer;
 import io.distributedlock.test.InMemoryLockStore;
+import io.distributedlock.test.ManualTicker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.util.Assert;
 
 /**
  * Auto-configuration for locks within this JVM, if {@code distributed-lock.store} is
@@ -32,12 +38,33 @@ public final class MemoryLockStoreAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	InMemoryLockServer inMemoryLockServer(DistributedLockProperties properties) {
+	InMemoryLockServer inMemoryLockServer(DistributedLockProperties properties, ObjectProvider<ManualTicker> clocks) {
+		ManualTicker clock = clocks.getIfAvailable();
 		return InMemoryLockServer.builder()
 			.storeName("memory")
+			.ticker((clock != null) ? clock : Ticker.SYSTEM)
 			.reservation(properties.reservation())
 			.queueEntryTtl(properties.recheck().multipliedBy(3))
 			.build();
+	}
+
+	/**
+	 * The clock of the engine, which looks this bean up by name. It advances with a
+	 * {@link ManualTicker} and also in real time, so that a waiting caller and the
+	 * shutdown still time out. A clock that is faster than the store's is safe, because a
+	 * lease then ends before its record expires.
+	 */
+	@Bean(autowireCandidate = false)
+	@Lazy
+	Ticker lockEngineTicker(ObjectProvider<InMemoryLockServer> servers, ObjectProvider<ManualTicker> clocks) {
+		List<Ticker> inUse = servers.stream().map(InMemoryLockServer::ticker).toList();
+		ManualTicker declared = clocks.getIfAvailable();
+		Assert.state(declared == null || inUse.contains(declared),
+				"The ManualTicker bean has no effect, because the InMemoryLockServer bean uses another clock."
+						+ " Pass the ManualTicker to InMemoryLockServer.builder().ticker(...), or remove one of the beans.");
+		Ticker manual = (declared != null) ? declared
+				: inUse.stream().filter(ManualTicker.class::isInstance).findFirst().orElse(null);
+		return (manual != null) ? () -> System.nanoTime() + manual.nanoTime() : Ticker.SYSTEM;
 	}
 
 	// Lazy like the others: the warning is for those whose locks are there.

@@ -19,8 +19,8 @@ import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
 
 /**
- * Warns at startup if a handler of the application for all exceptions would make the
- * responses of {@link LockExceptionHandler} unreachable.
+ * Logs at startup if a handler of the application for all exceptions takes precedence
+ * over the responses of {@link LockProblemDetails}.
  */
 class CatchAllHandlerCheck implements SmartInitializingSingleton {
 
@@ -52,12 +52,10 @@ class CatchAllHandlerCheck implements SmartInitializingSingleton {
 		Method catchAll = handlers.resolveMethodByExceptionType(RuntimeException.class);
 		unhandled.removeIf((type) -> !Objects.equals(handlers.resolveMethodByExceptionType(type), catchAll));
 		if (catchAll != null && !unhandled.isEmpty()) {
-			logger
-				.warn("{}.{} also handles lock exceptions, so they do not receive the responses that {}.enabled=true provides. "
-						+ "To use those responses, inject LockProblemDetails into that class as 'problems', and add this method: "
-						+ "@ExceptionHandler(LockException.class) ResponseEntity<ProblemDetail> handleLock(LockException ex, Locale locale) "
-						+ "{ return problems.toResponse(ex, locale); }", advice.getName(), catchAll.getName(),
-						LockProblemDetailsProperties.PREFIX);
+			logger.info("{}.{} also handles lock exceptions, so they do not receive the built-in HTTP responses."
+					+ " To use those responses, inject LockProblemDetails into that class as 'problems', and add this method:"
+					+ " @ExceptionHandler(LockException.class) ResponseEntity<ProblemDetail> handleLock(LockException ex, Locale locale)"
+					+ " { return problems.toResponse(ex, locale); }", advice.getName(), catchAll.getName());
 		}
 	}
 

@@ -23,7 +23,7 @@ import org.springframework.http.ResponseEntity;
  * Converts lock exceptions to {@link ProblemDetail} responses. A response never contains
  * the exception's message, which names keys, hosts and holders.
  * <p>
- * The bean exists if {@code distributed-lock.problem-details.enabled} is true. An
+ * The bean exists unless {@code distributed-lock.problem-details.enabled} is false. An
  * exception handler of the application may delegate to it.
  */
 public final class LockProblemDetails {

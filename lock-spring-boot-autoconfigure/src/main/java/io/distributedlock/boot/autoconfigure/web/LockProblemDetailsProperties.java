@@ -20,7 +20,7 @@ import org.springframework.boot.convert.DurationUnit;
  * shutdown, and for contention with status 429 or 503. Rounded up to seconds.
  */
 @ConfigurationProperties(LockProblemDetailsProperties.PREFIX)
-public record LockProblemDetailsProperties(@DefaultValue("false") boolean enabled,
+public record LockProblemDetailsProperties(@DefaultValue("true") boolean enabled,
 		@DefaultValue("409") int contentionStatus, @DefaultValue("503") int unavailableStatus,
 		@DefaultValue("500") int lostStatus,
 		@DefaultValue("5s") @DurationUnit(ChronoUnit.SECONDS) Duration retryAfter) {

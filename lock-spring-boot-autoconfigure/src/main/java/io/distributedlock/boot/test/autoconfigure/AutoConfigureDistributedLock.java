@@ -16,9 +16,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
  * {@code @SpringBootTest} needs this only for its default store.
  * <p>
  * It brings the aspect, the engine, the guard of transactions and the stores in memory,
- * Redis and databases. A web slice also has the HTTP responses for lock exceptions, if
- * {@code distributed-lock.problem-details.enabled} is true. Caches, ShedLock, Spring
- * Integration, the endpoint, meters and events are left out.
+ * Redis and databases. A web slice also has the HTTP responses for lock exceptions.
+ * Caches, ShedLock, Spring Integration, the endpoint, meters and events are left out.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

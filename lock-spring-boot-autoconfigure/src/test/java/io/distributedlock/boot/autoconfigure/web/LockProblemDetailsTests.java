@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.web;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -18,11 +19,14 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfigurat
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.FakeLocks;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import reactor.core.publisher.Mono;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -44,10 +48,15 @@ import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.test.web.servlet.client.MockMvcWebTestClient;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.reactive.config.DelegatingWebFluxConfiguration;
 import org.springframework.web.server.ResponseStatusException;
+import org.springframework.web.server.ServerWebExchange;
+import org.springframework.web.server.WebExceptionHandler;
+import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.config.annotation.DelegatingWebMvcConfiguration;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -139,6 +148,25 @@ class LockProblemDetailsTests {
 
 	@ParameterizedTest
 	@EnumSource
+	void responseStatusOfAnExceptionTakesPrecedence(Stack stack) {
+		stack.run(List.of(), List.of(), (client) -> {
+			client.fail(new LockedException()).expectStatus().isEqualTo(423);
+			client.fail(new GoneException(rejection(Reason.BUSY))).expectStatus().isEqualTo(410);
+			client.fail(new GoneException(outage())).expectStatus().isEqualTo(410);
+		});
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void resolversAndWebExceptionHandlersOfTheApplicationTakePrecedence(Stack stack) {
+		stack.run(List.of(), List.of(ContentionResolver.class), (client) -> {
+			client.fail(rejection(Reason.BUSY)).expectStatus().isEqualTo(423).expectBody().isEmpty();
+			expect(client, outage(), 503, "5");
+		});
+	}
+
+	@ParameterizedTest
+	@EnumSource
 	void handlerForAllExceptionsIsReportedWithARemedyThatWorks(Stack stack, CapturedOutput output) {
 		stack.run(List.of(), List.of(CatchAllAdvice.class),
 				(client) -> client.fail(outage()).expectStatus().isEqualTo(400));
@@ -172,10 +200,9 @@ class LockProblemDetailsTests {
 	}
 
 	@Test
-	void disabledByDefault() {
-		new WebApplicationContextRunner()
-			.withConfiguration(AutoConfigurations.of(LockProblemDetailsAutoConfiguration.class))
-			.run((context) -> assertThat(context).doesNotHaveBean(LockExceptionHandler.class));
+	void canBeDisabled() {
+		Stack.configure(new WebApplicationContextRunner(), List.of("enabled=false"), List.of())
+			.run((context) -> assertThat(context).doesNotHaveBean(MvcLockExceptionHandler.class));
 	}
 
 	@Test
@@ -204,7 +231,7 @@ class LockProblemDetailsTests {
 	}
 
 	private static LockStoreException outage() {
-		return new LockStoreException(KEY, "secret-host", null);
+		return new LockStoreException(KEY, "secret-host", new IOException("Connection reset by peer"));
 	}
 
 	private static LockLostException loss() {
@@ -236,7 +263,6 @@ class LockProblemDetailsTests {
 				.withUserConfiguration(Shop.class)
 				.withBean(FakeLocks.class)
 				.withBean("messageSource", MessageSource.class, Stack::messages)
-				.withPropertyValues(PREFIX + "enabled=true")
 				.withPropertyValues(properties.stream().map(PREFIX::concat).toArray(String[]::new))
 				.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class,
 						DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
@@ -285,6 +311,49 @@ class LockProblemDetailsTests {
 		@DistributedLock(name = "secret-name", message = "order.duplicate")
 		String order() {
 			return "ordered";
+		}
+
+	}
+
+	@SuppressWarnings("serial")
+	@ResponseStatus(HttpStatus.LOCKED)
+	static class LockedException extends LockNotAcquiredException {
+
+		LockedException() {
+			super(KEY, Reason.BUSY, Duration.ZERO, "");
+		}
+
+	}
+
+	@SuppressWarnings("serial")
+	@ResponseStatus(HttpStatus.GONE)
+	static class GoneException extends RuntimeException {
+
+		GoneException(LockException cause) {
+			super(cause);
+		}
+
+	}
+
+	static class ContentionResolver implements HandlerExceptionResolver, WebExceptionHandler {
+
+		@Override
+		public ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response, Object handler,
+				Exception ex) {
+			if (!(ex instanceof LockNotAcquiredException)) {
+				return null;
+			}
+			response.setStatus(423);
+			return new ModelAndView();
+		}
+
+		@Override
+		public Mono<Void> handle(ServerWebExchange exchange, Throwable ex) {
+			if (!(ex instanceof LockNotAcquiredException)) {
+				return Mono.error(ex);
+			}
+			exchange.getResponse().setStatusCode(HttpStatus.LOCKED);
+			return exchange.getResponse().setComplete();
 		}
 
 	}

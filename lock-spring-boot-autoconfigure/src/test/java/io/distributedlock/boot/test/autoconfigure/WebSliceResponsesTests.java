@@ -20,10 +20,9 @@ import org.springframework.web.reactive.config.EnableWebFlux;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests for {@link AutoConfigureDistributedLock} if the HTTP responses are enabled.
- * {@link WebSliceTests} covers the default.
+ * Tests for the HTTP responses that {@link AutoConfigureDistributedLock} provides.
  */
-@WebMvcTest(properties = "distributed-lock.problem-details.enabled=true")
+@WebMvcTest
 @AutoConfigureDistributedLock
 @Import({ LockedSlices.ShopController.class, LockedSlices.Shop.class })
 @Tag("all")
@@ -44,7 +43,7 @@ class WebSliceResponsesTests {
 	@Test
 	void contentionIsAConflictInWebFlux() {
 		new ReactiveWebApplicationContextRunner().withUserConfiguration(ReactiveSlice.class)
-			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.problem-details.enabled=true")
+			.withPropertyValues("distributed-lock.store=memory")
 			.run((context) -> {
 				WebTestClient web = WebTestClient.bindToApplicationContext(context).build();
 				try (Lease lease = context.getBean(LockTemplate.class).acquire(OTHER_BUYER)) {

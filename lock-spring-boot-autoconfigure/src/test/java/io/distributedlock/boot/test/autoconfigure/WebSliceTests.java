@@ -1,7 +1,6 @@
 package io.distributedlock.boot.test.autoconfigure;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
@@ -40,9 +39,7 @@ class WebSliceTests {
 		LockRequest someoneElse = LockRequest.of("stock", "42").withOwner(LockOwner.create("another buyer"));
 		try (Lease lease = this.locks.acquire(someoneElse)) {
 			assertThat(lease.isHeld()).isTrue();
-			assertThat(this.web.get().uri("/buy/42")).hasFailed()
-				.failure()
-				.hasRootCauseInstanceOf(LockNotAcquiredException.class);
+			assertThat(this.web.get().uri("/buy/42")).hasStatus(409);
 			assertThat(this.web.get().uri("/buy/43")).hasStatusOk();
 		}
 		assertThat(this.web.get().uri("/buy/42")).hasStatusOk();

@@ -196,8 +196,7 @@ class CoordinationRecipesTests {
 	@Example(page = Page.RECIPES, section = "Limit calls to a partner", classes = "QuoteController")
 	void fourthConcurrentCallReceivesTooManyRequests(ExampleProject project) {
 		ExampleInstance other = start(project);
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET, TIMEOUT,
-				"--distributed-lock.problem-details.enabled=true");
+		ExampleInstance instance = project.start(WebApplicationType.SERVLET, TIMEOUT);
 		LockRequest permit = LockRequest.of("partner").withPermits(3);
 		other.whileHeld(permit, () -> other.whileHeld(permit, () -> {
 			other.whileHeld(permit, () -> {

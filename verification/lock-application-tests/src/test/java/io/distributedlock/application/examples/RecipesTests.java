@@ -160,8 +160,7 @@ class RecipesTests {
 	@Example(page = Page.RECIPES, section = "Per-tenant locks", classes = "TenantConfiguration")
 	void tenantsDoNotBlockEachOther(ExampleProject project) throws IOException {
 		project.add("InvoiceController", INVOICES);
-		ExampleInstance instance = project.start(WebApplicationType.SERVLET,
-				"--distributed-lock.problem-details.enabled=true");
+		ExampleInstance instance = project.start(WebApplicationType.SERVLET);
 		instance.whileHeld(LockRequest.of("invoice", "42").forTenant("acme"), () -> {
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "acme").statusCode()).isEqualTo(409);
 			assertThat(instance.postJson("/invoices/42", "", "X-Tenant", "globex").body()).isEqualTo("Sent invoice 42");
@@ -180,7 +179,7 @@ class RecipesTests {
 
 	@Test
 	@Example(page = Page.RECIPES, section = "HTTP responses", classes = {})
-	void propertyEnablesHttpResponses(ExampleProject project) throws IOException {
+	void httpResponsesNeedNoProperty(ExampleProject project) throws IOException {
 		assertConflictAndUnavailable(project);
 	}
 
