@@ -1,10 +1,12 @@
 package io.distributedlock.boot3;
 
 import java.lang.management.ManagementFactory;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 
 import javax.management.ObjectName;
 import javax.sql.DataSource;
@@ -73,6 +75,21 @@ class OldestSpringBootTests {
 			Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "42"));
 			assertThat(delete(context, "/stock/42?token=" + lease.fencingToken())).isEqualTo(200);
 			assertThat(lease.release()).isFalse();
+		}
+	}
+
+	@Test
+	@Tag("long")
+	void incidentPageFindsAKeyWithAPercentSign() throws Exception {
+		try (ConfigurableApplicationContext context = start("--spring.jmx.enabled=false");
+				Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "50%"));
+				Socket socket = new Socket("127.0.0.1",
+						context.getEnvironment().getRequiredProperty("local.server.port", Integer.class))) {
+			// The JDK's client rejects this address.
+			socket.getOutputStream()
+				.write("GET /actuator/locks/index.html?id=stock:50% HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+			assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8)
+				.contains("Lookup of stock:50%", Long.toString(lease.fencingToken()));
 		}
 	}
 

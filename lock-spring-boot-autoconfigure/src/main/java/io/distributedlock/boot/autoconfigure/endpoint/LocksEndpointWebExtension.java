@@ -2,10 +2,14 @@ package io.distributedlock.boot.autoconfigure.endpoint;
 
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.hint.annotation.RegisterReflectionForBinding;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -44,10 +48,11 @@ public final class LocksEndpointWebExtension {
 	 */
 	@ReadOperation
 	@RegisterReflectionForBinding({ LocksDescriptor.class, LockDescriptor.class })
-	WebEndpointResponse<?> readRoot(@org.springframework.lang.Nullable @Nullable Integer limit,
+	WebEndpointResponse<?> readRoot(@org.springframework.lang.Nullable @Nullable String limit,
 			@org.springframework.lang.Nullable @Nullable String id,
 			@org.springframework.lang.Nullable @Nullable String store) {
-		return (id != null) ? lock(id, new String[0], store, null) : locks(limit);
+		return explainingErrors(() -> (id != null) ? lock(id, new String[0], store, null)
+				: locks(parse("limit", limit, Integer::valueOf)));
 	}
 
 	/**
@@ -55,31 +60,38 @@ public final class LocksEndpointWebExtension {
 	 */
 	@DeleteOperation
 	@RegisterReflectionForBinding({ ForceReleaseDescriptor.class, ClearDescriptor.class })
-	WebEndpointResponse<?> deleteById(SecurityContext context, String id,
-			@org.springframework.lang.Nullable @Nullable Long token,
+	WebEndpointResponse<?> deleteById(SecurityContext context, @org.springframework.lang.Nullable @Nullable String id,
+			@org.springframework.lang.Nullable @Nullable String token,
 			@org.springframework.lang.Nullable @Nullable String period,
 			@org.springframework.lang.Nullable @Nullable String store) {
-		return delete(context, id, new String[0], token, period, store, null);
+		if (id == null) {
+			return badRequest("The parameter 'id' is missing. Specify the lock, as in ?id=stock:42.");
+		}
+		return explainingErrors(() -> delete(context, id, new String[0], token, period, store, null));
 	}
 
 	@DeleteOperation
 	WebEndpointResponse<?> deleteByPath(SecurityContext context, @Selector(match = Match.ALL_REMAINING) String[] path,
-			@org.springframework.lang.Nullable @Nullable Long token,
+			@org.springframework.lang.Nullable @Nullable String token,
 			@org.springframework.lang.Nullable @Nullable String period,
 			@org.springframework.lang.Nullable @Nullable String store,
 			@org.springframework.lang.Nullable @Nullable String key) {
-		return delete(context, LockPath.name(path), LockPath.parts(path), token, period, store, key);
+		return explainingErrors(
+				() -> delete(context, LockPath.name(path), LockPath.parts(path), token, period, store, key));
 	}
 
 	// Both operations use DELETE, so that a security rule for one also covers the other.
-	private WebEndpointResponse<?> delete(SecurityContext context, String name, String[] parts, @Nullable Long token,
+	private WebEndpointResponse<?> delete(SecurityContext context, String name, String[] parts, @Nullable String token,
 			@Nullable String period, @Nullable String store, @Nullable String key) {
-		if (token != null && period == null) {
-			return forceRelease(context, name, parts, token, store, key);
+		Long fencingToken = parse("token", token, Long::valueOf);
+		if (period == null || period.isBlank()) {
+			return (fencingToken != null) ? forceRelease(context, name, parts, fencingToken, store, key)
+					: badRequest("The parameter 'period' or 'token' is missing. Look up the lock with GET."
+							+ " To clear a kept key, pass the value of 'stored.period' as 'period'."
+							+ " To release a held lock, pass the value of 'stored.lastToken' as 'token'.");
 		}
-		if (token != null || period == null) {
-			throw LocksEndpoint
-				.invalid("Specify either 'token' to release a held lock, or 'period' to clear a kept key.");
+		if (fencingToken != null) {
+			return badRequest("Specify either 'token' to release a held lock, or 'period' to clear a kept key.");
 		}
 		ClearDescriptor clear = this.delegate.clearKeptKey(name, parts, period, store, key, user(context));
 		return new WebEndpointResponse<>(clear, switch (clear.result()) {
@@ -88,6 +100,29 @@ public final class LocksEndpointWebExtension {
 			case UNSUPPORTED -> WebEndpointResponse.STATUS_BAD_REQUEST;
 			case UNKNOWN -> WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE;
 		});
+	}
+
+	/** Spring Boot omits the reason for HTTP 400 from its error response by default. */
+	private static WebEndpointResponse<?> explainingErrors(Supplier<WebEndpointResponse<?>> operation) {
+		try {
+			return operation.get();
+		}
+		catch (InvalidEndpointRequestException ex) {
+			return badRequest(ex.getReason());
+		}
+	}
+
+	private static WebEndpointResponse<?> badRequest(String message) {
+		return new WebEndpointResponse<>(Map.of("message", message), WebEndpointResponse.STATUS_BAD_REQUEST);
+	}
+
+	private static <N> @Nullable N parse(String parameter, @Nullable String text, Function<String, N> parser) {
+		try {
+			return (text != null && !text.isBlank()) ? parser.apply(text.strip()) : null;
+		}
+		catch (NumberFormatException ex) {
+			throw LocksEndpoint.invalid("'" + parameter + "' is '" + text + "'. Specify a whole number.");
+		}
 	}
 
 	private static String user(SecurityContext context) {
@@ -115,15 +150,18 @@ public final class LocksEndpointWebExtension {
 	@RegisterReflectionForBinding(AdviceDescriptor.class)
 	WebEndpointResponse<?> read(@Selector(match = Match.ALL_REMAINING) String[] path,
 			@org.springframework.lang.Nullable @Nullable String store,
-			@org.springframework.lang.Nullable @Nullable String key) {
+			@org.springframework.lang.Nullable @Nullable String key,
+			@org.springframework.lang.Nullable @Nullable String id) {
 		boolean ofLock = path.length != 1 || store != null || key != null || this.delegate.hasLockNamed(path[0]);
 		if (!ofLock && path[0].equals("advice")) {
 			return new WebEndpointResponse<>(this.delegate.advice());
 		}
-		if (!ofLock && path[0].equals("index.html")) {
-			return new WebEndpointResponse<>(LocksPage.of(this.delegate.locks(null), this.delegate.advice()), HTML);
+		if (path.length == 1 && path[0].equals("index.html") && (!ofLock || id != null)) {
+			String page = new LocksPage(this.delegate.locks(null)).render(this.delegate.advice(),
+					(id != null) ? id : "", (text) -> this.delegate.lock(text, new String[0], store, null));
+			return new WebEndpointResponse<>(page, HTML);
 		}
-		return lock(path, store, key);
+		return explainingErrors(() -> lock(path, store, key));
 	}
 
 	/**

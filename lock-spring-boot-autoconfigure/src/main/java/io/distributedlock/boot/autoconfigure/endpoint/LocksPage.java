@@ -1,66 +1,92 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
-import java.time.Duration;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.common.Times;
+import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor.FindingDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.HtmlPage.Link;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.BreachDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HotLockDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.RejectionDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.web.util.HtmlUtils;
-
 /**
- * The answers of the endpoint as one page. It has no script and loads nothing; every
- * value goes through {@link #element}.
+ * The content of the incident page.
  */
 final class LocksPage {
 
-	private static final String HEAD = """
-			<!DOCTYPE html>
-			<html lang="en">
-			<meta charset="utf-8">
-			<meta name="viewport" content="width=device-width, initial-scale=1">
-			<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-			<title>Locks</title>
-			<style>
-			:root { color-scheme: light dark; font: 15px/1.4 system-ui, sans-serif; }
-			body { margin: 1.5rem; }
-			h2 { font-size: 1.1rem; margin: 1.6rem 0 .3rem; }
-			table { border-collapse: collapse; }
-			th, td { border-bottom: 1px solid #8885; padding: .3rem 1.2rem .3rem 0; text-align: left; vertical-align: top; }
-			td { max-width: 34rem; overflow-wrap: break-word; white-space: pre-line; }
-			</style>
-			""";
+	private final HtmlPage page = new HtmlPage();
 
-	private final StringBuilder html = new StringBuilder(HEAD);
+	private final LocksDescriptor locks;
 
-	private LocksPage() {
+	LocksPage(LocksDescriptor locks) {
+		this.locks = locks;
 	}
 
-	static String of(LocksDescriptor locks, AdviceDescriptor advice) {
-		LocksPage page = new LocksPage();
-		page.element("h1", "Locks of " + locks.instance());
-		page.element("p", "State of this instance at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
-		page.table("Findings", advice.findings(), advice.findings().size(),
+	/**
+	 * Returns the markup.
+	 * @param id the text to look up, or an empty string
+	 * @param search finds the lock for a text
+	 */
+	String render(AdviceDescriptor advice, String id, Function<String, LockDescriptor> search) {
+		this.page.element("h1", "Locks of " + this.locks.instance());
+		this.page.element("p", "State of this instance at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
+		this.page.lookupForm(id);
+		if (!id.isBlank()) {
+			new LookupSection(this.page, search).write(id);
+		}
+		incidents(this.locks);
+		table("Findings", advice.findings(), advice.findings().size(),
 				List.of("Rule", "Subject", "Observation", "Consequence", "Remedy"),
-				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding.subject(), locks),
-						finding.seen(), finding.consequence(), remedy(finding.remedy(), finding.subject())));
-		advice.unchecked().forEach((what) -> page.element("p", "Not checked: " + what));
-		page.locks(locks);
-		return page.html.append("</html>").toString();
+				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding), finding.seen(),
+						finding.consequence(), remedy(finding.remedy(), finding.subject())));
+		advice.unchecked().forEach((what) -> this.page.element("p", "Not checked: " + what));
+		activity(this.locks);
+		return this.page.finish();
 	}
 
-	/** The subject of a finding is an id or a name, and only an id is encoded. */
-	private static String subject(String subject, LocksDescriptor locks) {
-		boolean isName = locks.statistics().stream().anyMatch((name) -> name.name().equals(subject));
+	/** A subject is an id, a lock name or a server, and only an id is encoded. */
+	private Object subject(FindingDescriptor finding) {
+		String subject = finding.subject();
+		if (finding.remedy().contains("?id=<subject>") || shownIds().anyMatch(subject::equals)) {
+			return lock(subject, null);
+		}
+		boolean isName = this.locks.statistics().stream().anyMatch((name) -> name.name().equals(subject));
 		return isName ? Printable.of(subject) : Printable.ofId(subject);
+	}
+
+	private Stream<String> shownIds() {
+		return Stream
+			.of(this.locks.held().stream().map(HeldLockDescriptor::id),
+					this.locks.waiting().stream().map(WaitedLockDescriptor::id),
+					this.locks.hotKeys().stream().map(HotLockDescriptor::id),
+					this.locks.rejections().stream().map(RejectionDescriptor::id),
+					this.locks.breaches().stream().map(BreachDescriptor::id))
+			.flatMap(Function.identity());
+	}
+
+	/** Links an id to its lookup, unless it is masked and cannot identify a lock. */
+	private Object lock(String id, @Nullable String store) {
+		String query = "id=" + URLEncoder.encode(id, StandardCharsets.UTF_8);
+		String note = "";
+		if (store != null && this.locks.stores().size() > 1) {
+			query += "&store=" + URLEncoder.encode(store, StandardCharsets.UTF_8);
+			note = "\nin store " + store;
+		}
+		return id.contains("*") ? Printable.ofId(id) + note : new Link(Printable.ofId(id), query, note);
 	}
 
 	/** The page shows a subject decoded, but a URL requires the encoded id. */
@@ -68,39 +94,48 @@ final class LocksPage {
 		return remedy.replace("?id=<subject>", "?id=" + Printable.of(subject));
 	}
 
-	private void locks(LocksDescriptor locks) {
+	private void incidents(LocksDescriptor locks) {
 		table("Lock-loss reports", locks.breaches(), locks.breaches().size(),
 				List.of("Lock", "Detected at", "Owner", "Cause", "Other holders", "Minimum overlap"),
-				(breach) -> List.of(Printable.ofId(breach.id()), breach.noticedAt(),
+				(breach) -> List.of(lock(breach.id(), breach.store()), breach.noticedAt(),
 						breach.owner() + (breach.running() ? ", still running" : ""),
 						breach.cause() + ": " + breach.explanation(), String.join(", ", breach.otherHolders()),
 						breach.overlap()));
 		table("Waiting", locks.waiting(), locks.waitingCount(), List.of("Lock", "Waiters", "Longest wait", "Holders"),
-				(lock) -> List.of(Printable.ofId(lock.id()), lock.waiters(), lock.longestWait(),
+				(lock) -> List.of(lock(lock.id(), lock.store()), lock.waiters(), lock.longestWait(),
 						(lock.holders() != null)
 								? lock.holders().stream().map(LocksPage::holder).collect(Collectors.joining("\n"))
 								: "unknown"));
+	}
+
+	private void activity(LocksDescriptor locks) {
 		table("Held", locks.held(), locks.heldCount(), List.of("Lock", "Owner", "Held for", "Token", "Waiters"),
-				(lock) -> List.of(Printable.ofId(lock.id()), lock.owner(), lock.held(),
-						lock.degraded() ? "none (local to this instance)" : lock.token(), lock.waiters()));
+				(lock) -> List.of(lock(lock.id(), lock.store()), lock.owner(), lock.held(), token(lock),
+						lock.waiters()));
 		table("Latest rejections", locks.rejections(), locks.rejections().size(),
 				List.of("Lock", "Rejected at", "Reason", "Holder"),
-				(call) -> List.of(
-						Printable.ofId(call.id()) + ((locks.stores().size() > 1) ? "\nin store " + call.store() : ""),
-						call.rejectedAt(), call.reason(), Objects.requireNonNullElse(call.holder(),
+				(call) -> List.of(lock(call.id(), call.store()), call.rejectedAt(), call.reason(),
+						Objects.requireNonNullElse(call.holder(),
 								call.earlierCallCompleted() ? "none (kept after an earlier call)" : "unknown")));
 		table("Cron jobs", locks.jobs(), locks.jobs().size(),
 				List.of("Method", "Bean", "Latest trigger", "Latest run on this instance"),
 				(job) -> List.of(job.method(), job.bean(), Objects.toString(job.latestTrigger(), "none"),
 						Objects.toString(job.latestRun(), "none")));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
-				List.of("Lock", "Share of wait time", "Waits", "Longest wait"),
-				(lock) -> List.of(Printable.ofId(lock.id()), Math.round(lock.share() * 100) + " %", lock.waits(),
-						lock.longestWait()));
+				List.of("Lock", "Share of wait time", "Recent waits", "Longest wait"),
+				(lock) -> List.of(lock(lock.id(), lock.store()), Math.round(lock.share() * 100) + " %",
+						(lock.waits() > 0) ? lock.waits() : "fewer than 1", lock.longestWait()));
+		if (!locks.hotKeys().isEmpty()) {
+			this.page.element("p", "The count of recent waits halves every minute.");
+		}
 		table("Lock names", locks.statistics(), locks.statisticsCount(),
 				List.of("Name", "Acquired", "Rejected", "Failed", "Lost", "Mean wait", "Mean hold", "Settings"),
 				(name) -> List.of(Printable.of(name.name()), name.acquired(), name.refused(), name.failed(),
 						name.lost(), name.averageWait(), name.averageHold(), settings(name.settings())));
+	}
+
+	static String token(HeldLockDescriptor lease) {
+		return lease.degraded() ? "none (local to this instance)" : lease.token();
 	}
 
 	private static String holder(HolderDescriptor holder) {
@@ -119,23 +154,8 @@ final class LocksPage {
 	}
 
 	private <T> void table(String title, List<T> rows, int total, List<String> headings, Function<T, List<?>> cells) {
-		element("h2", title + ": " + ((total > rows.size()) ? rows.size() + " of " + total : total));
-		if (!rows.isEmpty()) {
-			this.html.append("<table>\n");
-			row("th", headings);
-			rows.forEach((row) -> row("td", cells.apply(row)));
-			this.html.append("</table>\n");
-		}
-	}
-
-	private void row(String tag, List<?> cells) {
-		this.html.append("<tr>");
-		cells.forEach((cell) -> element(tag, (cell instanceof Duration time) ? Times.text(time) : cell.toString()));
-		this.html.append("</tr>\n");
-	}
-
-	private void element(String tag, String text) {
-		this.html.append("<" + tag + ">" + HtmlUtils.htmlEscape(text, "UTF-8") + "</" + tag + ">");
+		this.page.element("h2", title + ": " + ((total > rows.size()) ? rows.size() + " of " + total : total));
+		this.page.table(rows, headings, cells);
 	}
 
 }

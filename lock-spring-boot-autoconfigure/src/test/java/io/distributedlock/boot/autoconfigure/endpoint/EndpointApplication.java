@@ -29,6 +29,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.http.converter.autoconfigure.HttpMessageConvertersAutoConfiguration;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
 import org.springframework.boot.servlet.autoconfigure.actuate.web.ServletManagementContextAutoConfiguration;
+import org.springframework.boot.tomcat.autoconfigure.actuate.web.server.TomcatServletManagementContextAutoConfiguration;
 import org.springframework.boot.tomcat.autoconfigure.servlet.TomcatServletWebServerAutoConfiguration;
 import org.springframework.boot.webmvc.autoconfigure.DispatcherServletAutoConfiguration;
 import org.springframework.boot.webmvc.autoconfigure.WebMvcAutoConfiguration;
@@ -110,8 +111,9 @@ final class EndpointApplication implements AutoCloseable {
 			WebMvcAutoConfiguration.class, ErrorMvcAutoConfiguration.class,
 			HttpMessageConvertersAutoConfiguration.class, JacksonAutoConfiguration.class,
 			EndpointAutoConfiguration.class, WebEndpointAutoConfiguration.class, JacksonEndpointAutoConfiguration.class,
-			ManagementContextAutoConfiguration.class, ServletManagementContextAutoConfiguration.class,
-			AuditAutoConfiguration.class, LocksEndpointAutoConfiguration.class })
+			TomcatServletManagementContextAutoConfiguration.class, ManagementContextAutoConfiguration.class,
+			ServletManagementContextAutoConfiguration.class, AuditAutoConfiguration.class,
+			LocksEndpointAutoConfiguration.class })
 	static class Web {
 
 		@Bean

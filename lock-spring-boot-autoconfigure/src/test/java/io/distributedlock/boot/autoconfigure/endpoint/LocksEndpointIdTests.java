@@ -92,8 +92,8 @@ class LocksEndpointIdTests {
 		LockKey key = LockKey.of("库存", "sku:1", "<b>");
 		application.locks().heldHere(key, 5);
 		application.locks().heldHere(LockKey.of("line", "a\nb"), 6);
-		assertThat(application.get(LOCKS + "/index.html").body()).contains("<td>库存:sku:1:&lt;b&gt;</td>",
-				"<td>line:a\\nb</td>");
+		assertThat(application.get(LOCKS + "/index.html").body()).contains(">库存:sku:1:&lt;b&gt;</a>",
+				">line:a\\nb</a>");
 		assertThat(application.get(LOCKS).body()).contains(key.id());
 		application.locks().clear();
 		application.locks().heldElsewhere(key);
@@ -105,9 +105,9 @@ class LocksEndpointIdTests {
 	void remedyOnThePageContainsTheEncodedId() {
 		FindingDescriptor finding = new FindingDescriptor("NOBODY_SERVED", "warning", LockKey.of("stock", "a&b").id(),
 				"", "", "/actuator/locks?id=<subject> names the holder.");
-		assertThat(LocksPage.of(application.bean(LocksEndpoint.class).locks(null),
-				new AdviceDescriptor("test", List.of(finding), List.of())))
-			.contains("<td>stock:a&amp;b</td>", "/actuator/locks?id=stock:a%26b names");
+		LocksPage page = new LocksPage(application.bean(LocksEndpoint.class).locks(null));
+		assertThat(page.render(new AdviceDescriptor("test", List.of(finding), List.of()), "", (id) -> null))
+			.contains("<a href=\"?id=stock%3Aa%2526b\">stock:a&amp;b</a>", "/actuator/locks?id=stock:a%26b names");
 	}
 
 	private static String text(Random random) {
