@@ -1,13 +1,18 @@
 // The page of the sample: tabs, each with a button and its results. No framework, no build step.
 
-import { awaitInstances, refreshCluster } from './cluster.js';
-import { $, call, number, repeat } from './common.js';
-import { follow } from './details.js';
-import { clear, drawChart, showFinding, showProgress, showReport } from './results.js';
+import { refreshCluster } from './cluster.js';
+import { $, call, element, number, repeat } from './common.js';
+import './details.js';
+import { clear, drawChart, showProgress, showReport, showSale } from './results.js';
+import { onRuns, refreshRuns, watchRuns } from './runs.js';
 
 const tabs = [...document.querySelectorAll('[role=tab]')];
 const panelOf = (tab) => $(tab.getAttribute('aria-controls'));
 const buttons = document.querySelectorAll('button.go');
+
+const displayed = new Map();   // what each panel displays, so that only changes are drawn and announced
+let current;                   // the name of the current run, null if there is none
+let starting = null;           // the panel whose request to start has no response yet
 
 function select(chosen) {
   for (const tab of tabs) {
@@ -27,81 +32,95 @@ function moveByKey(event) {
   }
 }
 
-async function sell(card, instances) {
-  const sale = { stock: 100, users: 400, clicks: 2, lock: card.dataset.variant === 'locked', targets: instances };
-  const { state, product, failure } = await follow(await call('POST', 'api/runs', sale),
-    (view) => view.product && showProgress(card, `${number.format(view.product.orders)} sold`));
-  if (state !== 'DONE' || !product) {
-    throw new Error(failure ?? 'The sale did not complete.');
-  }
-  const twice = product.buyersTwice ? `${number.format(product.buyersTwice)} buyers ordered twice.` : 'No buyer ordered twice.';
-  const oversold = product.oversold ? `${number.format(product.oversold)} orders cannot be delivered.` : 'Every order can be delivered.';
-  showFinding(card, {
-    holds: product.orders === sale.stock && !product.buyersTwice,
-    headline: `${number.format(product.orders)} sold of ${sale.stock}`,
-    figures: [],
-  }, `${oversold} ${twice}`);
+function setStatus(panel, text, error = false) {
+  const status = panel.querySelector('.status');
+  status.className = error ? 'status error' : 'status';
+  status.textContent = text;
 }
 
-async function prove(card, name) {
-  let running = true;
-  const watch = setInterval(async () => {
-    // If the instance is gone, the request below says so.
-    const progress = await call('GET', 'api/proofs/progress').catch(() => null);
-    if (running && progress?.done) {
-      showProgress(card, `${number.format(progress.done)} requests`);
+function showScenario(panel, { state, results, progress, failure } = { results: [] }) {
+  const cards = [...panel.querySelectorAll('.result')];
+  cards.forEach((card, index) => {
+    const result = results[index];
+    if (result) {
+      (result.sale ? showSale : showReport)(card, result.sale ?? result.report);
+    } else if (state === 'RUNNING' && index === results.length) {
+      showProgress(card, progress ? `${number.format(progress)} ${panel.id === 'start' ? 'sold' : 'requests'}` : '…');
+    } else {
+      clear(card);
     }
-  }, 400);
-  try {
-    const report = await call('POST', `api/proofs/${name}/${card.dataset.variant}`, {});
-    showReport(card, report);
-    return report;
-  } finally {
-    running = false;
-    clearInterval(watch);
+  });
+  const chart = panel.querySelector('.stages');
+  if (chart) {
+    drawChart(chart, cards, results.map((result) => result.report));
   }
+  setStatus(panel, failure ?? { RUNNING: 'Running …', DONE: 'Done.' }[state] ?? '', Boolean(failure));
 }
 
-function explainDisabled(button, runningPanel) {
-  const note = document.createElement('p');
+function explainDisabled(button, name) {
+  const running = $(`tab-${name}`) ? `the tab "${$(`tab-${name}`).textContent}"` : 'a load test';
+  const note = element('p', 'status reason',
+    `This button is disabled while ${running} is running, because two runs would distort each other's results.`);
   note.id = `${button.closest('[role=tabpanel]').id}-disabled`;
-  note.className = 'status';
-  note.textContent = `This button is disabled while the tab "${$(`tab-${runningPanel.id}`).textContent}" is running,`
-    + ' because two scenarios would distort each other\'s results.';
   button.nextElementSibling.after(note);
   button.setAttribute('aria-describedby', note.id);
-  return note;
 }
 
-// Buttons are not "disabled" meanwhile, which would take the keyboard's focus away.
-async function run(panel) {
-  const cards = [...panel.querySelectorAll('.result')];
-  const status = panel.querySelector('.status');
-  const chart = panel.querySelector('.stages');
-  const reports = [];
-  buttons.forEach((button) => button.setAttribute('aria-disabled', true));
-  const notes = [...buttons].filter((button) => !panel.contains(button)).map((button) => explainDisabled(button, panel));
-  cards.forEach(clear);
-  chart?.replaceChildren();
-  status.className = 'status';
-  status.textContent = 'Running …';
-  try {
-    const instances = await awaitInstances();
-    for (const card of cards) {
-      showProgress(card, '…');
-      reports.push(await (panel.id === 'start' ? sell(card, instances) : prove(card, panel.id)));
-      if (chart) {
-        drawChart(chart, cards, reports);
-      }
+// The buttons are not "disabled", which would take the keyboard's focus away.
+function showCurrent(name) {
+  if (name === current) {
+    return;
+  }
+  current = name;
+  document.querySelectorAll('.reason').forEach((note) => note.remove());
+  for (const button of buttons) {
+    ['aria-disabled', 'aria-describedby'].forEach((attribute) => button.removeAttribute(attribute));
+    if (name) {
+      button.setAttribute('aria-disabled', true);
     }
-    status.textContent = 'Done.';
-  } catch (error) {
-    cards.slice(reports.length).forEach(clear);
-    status.className = 'status error';
-    status.textContent = error.message;
-  } finally {
-    buttons.forEach((button) => ['aria-disabled', 'aria-describedby'].forEach((name) => button.removeAttribute(name)));
-    notes.forEach((note) => note.remove());
+    if (name && button.closest('[role=tabpanel]').id !== name) {
+      explainDisabled(button, name);
+    }
+  }
+}
+
+function show(overview) {
+  if (starting) {
+    return;
+  }
+  if (!overview) {
+    if (current && displayed.delete($(current))) {
+      setStatus($(current), 'This instance is not responding, so the state of the run is unknown.', true);
+    }
+    return;
+  }
+  if (current === undefined && $(`tab-${overview.current}`)) {
+    select($(`tab-${overview.current}`));
+  }
+  showCurrent(overview.current);
+  for (const panel of tabs.map(panelOf)) {
+    const run = overview.scenarios[panel.id];
+    const content = JSON.stringify(run ?? null);
+    if (displayed.get(panel) !== content) {
+      displayed.set(panel, content);
+      showScenario(panel, run);
+    }
+  }
+}
+
+async function run(panel) {
+  starting = panel;
+  showCurrent(panel.id);
+  setStatus(panel, 'Running …');
+  const failure = await call('POST', `api/scenarios/${panel.id}`, {}).then(() => null, (error) => error);
+  // This also discards the responses to earlier requests, which do not contain the new run.
+  await refreshRuns();
+  starting = null;
+  displayed.delete(panel);
+  showCurrent(failure ? null : panel.id);
+  await refreshRuns();
+  if (failure) {
+    setStatus(panel, failure.message, true);
   }
 }
 
@@ -115,3 +134,5 @@ for (const button of buttons) {
 document.querySelectorAll('.result').forEach(clear);
 select(tabs[0]);
 repeat(refreshCluster, 2000);
+onRuns(show);
+watchRuns();

@@ -17,6 +17,8 @@ export async function call(method, path, body) {
     method,
     headers: body ? { 'Content-Type': 'application/json', Accept: 'application/json' } : { Accept: 'application/json' },
     body: body ? JSON.stringify(body) : undefined,
+  }).catch(() => {
+    throw new Error('This instance is not responding. Check that the sample is still running.');
   });
   const answer = response.status === 204 ? null : await response.json().catch(() => null);
   if (!response.ok) {

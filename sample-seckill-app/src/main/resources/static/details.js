@@ -2,16 +2,33 @@
 
 import { awaitInstances } from './cluster.js';
 import { $, call, number, repeat } from './common.js';
+import { onRuns, refreshRuns } from './runs.js';
 
 let run = null;        // the run that is followed
 let points = [];       // [milliseconds, orders] of that run
 let store = null;      // where the lock of the stock is
-let finished = [];     // results, newest first
+let events = null;     // the stream of that run
+let followed;          // its id, null if the server has no load test
+let current = null;    // the name of the server's current run
+let starting = false;  // whether a request to start a load test has no response yet
+
+const PRODUCT_FORMAT = /^(?!\.)[A-Za-z0-9._-]{1,64}$/;
+const PRODUCT_HINT = 'A product has 1 to 64 letters, digits, dots, dashes or underscores, and does not start with a dot.';
+
+const isRunning = () => run?.state === 'RUNNING';
+
+// The product whose figures and lock are displayed, or null if the field is invalid. A running test takes precedence.
+function shownProduct() {
+  if (isRunning()) {
+    return run.request.productId;
+  }
+  return PRODUCT_FORMAT.test($('product').value) ? $('product').value : null;
+}
 
 // When each source of figures was last heard. Those of a silent one are shown as old, and since when they are. Of a run
 // nothing is expected before it begins and after its end.
 const SILENT_AFTER = 3000;
-const opened = Date.now();
+let pollingSince = Date.now();
 const heardAt = { run: Infinity };
 const failing = new Set();
 
@@ -38,11 +55,18 @@ async function ask(source, path) {
   }
 }
 
+const isVisible = () => $('details').open && !$('start').hidden && !document.hidden;
+
 function showSilence() {
+  // Nothing is requested while the details are hidden.
+  if (!isVisible()) {
+    pollingSince = Date.now();
+  }
   for (const box of document.querySelectorAll('[data-source]')) {
     const source = box.dataset.source;
     const last = heardAt[source];
-    const silent = failing.has(source) || Date.now() - (last ?? opened) > SILENT_AFTER;
+    const polled = shownProduct() !== null || source === 'instance' || source === 'run';
+    const silent = polled && (failing.has(source) || Date.now() - Math.max(last ?? 0, pollingSince) > SILENT_AFTER);
     const note = box.querySelector('.silence');
     box.classList.toggle('old', silent);
     note.hidden = !silent;
@@ -59,6 +83,7 @@ function say(text, error = false) {
 }
 
 function sale() {
+  say('');
   if (!$('form').reportValidity()) {
     return null;
   }
@@ -80,7 +105,7 @@ async function setStock() {
   try {
     showProduct(await call('PUT', `api/products/${productId}`, { stock }));
     heard('sale');
-    say(`A new sale has started with ${number.format(stock)} items.`);
+    say(`The stock of product ${productId} was reset to ${number.format(stock)} items.`);
   } catch (error) {
     say(error.message, true);
   }
@@ -91,57 +116,84 @@ async function start(lock) {
   if (!wanted) {
     return;
   }
-  busy(true);
+  starting = true;
+  showButtons();
   try {
     const targets = wanted.targets.length ? wanted.targets : await awaitInstances();
-    follow(await call('POST', 'api/runs', { ...wanted, targets, lock }));
-    say(lock ? 'Every order acquires the lock first.' : 'Orders run concurrently without the lock, so they can exceed the stock.');
+    await call('POST', 'api/runs', { ...wanted, targets, lock });
+    await refreshRuns();
   } catch (error) {
-    busy(false);
     say(error.message, true);
+  } finally {
+    starting = false;
+    showButtons();
   }
 }
 
-// Shows a run while it lasts. The promise has its result.
-export function follow(started, onProgress = () => {}) {
-  if ($('product').value !== started.request.productId) {
-    $('product').value = started.request.productId;
-    forget();
+function showOverview(overview) {
+  if (!overview) {
+    return;
   }
+  const first = followed === undefined;
+  if (first && overview.current === 'load-test') {
+    $('details').open = true;
+  }
+  // A message belongs to the state in which it appeared.
+  if (overview.current !== current || (!first && overview.latestTest !== followed)) {
+    say('');
+  }
+  current = overview.current;
+  if (overview.latestTest !== followed) {
+    follow(overview.latestTest, !first);
+  }
+  showButtons();
+}
+
+// Displays the latest load test, regardless of the window that started it.
+function follow(id, isNew) {
+  events?.close();
+  followed = id;
+  run = null;
   points = [[0, 0]];
-  busy(true);
+  refreshHistory();
+  if (id === null) {
+    heard('run', Infinity);
+    return;
+  }
   heard('run');
-  showRun(started);
-  const events = new EventSource(`api/runs/${started.id}`);
+  events = new EventSource(`api/runs/${id}`);
+  const receive = (event) => {
+    const view = JSON.parse(event.data);
+    if (!run && (isNew || view.state === 'RUNNING')) {
+      $('product').value = view.request.productId;
+    }
+    showRun(view);
+  };
   events.addEventListener('progress', (event) => {
     heard('run');
-    showRun(JSON.parse(event.data));
-    onProgress(run);
+    receive(event);
   });
-  return new Promise((resolve) => {
-    events.addEventListener('result', (event) => {
-      heard('run', Infinity);
-      showRun(JSON.parse(event.data));
-      remember(run);
-      resolve(run);
-    });
-    events.onerror = () => {
-      const failure = 'The connection to this instance was lost. Reload the page.';
-      failing.add('run');
-      say(failure, true);
-      resolve({ state: 'FAILED', failure });
-    };
-  }).finally(() => {
+  events.addEventListener('result', (event) => {
     events.close();
-    busy(false);
+    heard('run', Infinity);
+    receive(event);
+    refreshHistory();
   });
+  // The browser reconnects automatically.
+  events.onerror = () => failing.add('run');
 }
 
-function busy(running) {
+async function refreshHistory() {
+  const known = await call('GET', 'api/runs').catch(() => []);
+  showHistory(known.filter((view) => view.state !== 'RUNNING').slice(0, 8));
+}
+
+function showButtons() {
   for (const id of ['run-locked', 'run-unlocked', 'set-stock']) {
-    $(id).disabled = running;
+    $(id).disabled = starting || current !== null;
   }
-  $('cancel').disabled = !running;
+  $('cancel').disabled = !isRunning();
+  $('busy').hidden = current === null;
 }
 
 // --- showing ----------------------------------------------------------------------------
@@ -181,10 +233,12 @@ const milliseconds = (value) => (value >= 1000 ? `${(value / 1000).toFixed(2)} s
 
 function showRun(view) {
   run = view;
+  showLabels();
+  showButtons();
   const { request, buyers, outcomes } = view;
   const unserved = buyers.gaveUp + buyers.failed;
   const share = (count) => `${(100 * count) / request.users}%`;
-  $('run-title').textContent = `${view.id}, ${request.lock ? 'with the lock' : 'without the lock'}: `
+  $('run-title').textContent = `${view.id}, ${request.lock ? 'with the lock' : 'without the lock'}, product ${request.productId}: `
     + `${number.format(buyers.done)} of ${number.format(request.users)} buyers finished`;
   $('bar-ordered').style.width = share(buyers.bought);
   $('bar-refused').style.width = share(buyers.soldOut);
@@ -202,18 +256,35 @@ function showRun(view) {
   $('p99').textContent = milliseconds(view.latencyMillis.p99);
   $('max').textContent = milliseconds(view.latencyMillis.max);
   $('elapsed').textContent = `${(view.elapsedMillis / 1000).toFixed(1)} s`;
-  $('state').textContent = { RUNNING: 'running', DONE: 'done', CANCELLED: 'stopped', FAILED: 'failed' }[view.state];
-  $('state').className = `state ${view.state === 'RUNNING' ? 'running' : view.state === 'FAILED' ? 'bad' : ''}`;
+  const [result, tone] = resultOf(view);
+  $('state').textContent = result;
+  $('state').className = `state ${tone}`;
+  $('run-note').textContent = request.lock ? 'Every order acquires the lock first.'
+    : 'Orders run concurrently without the lock, so they can exceed the stock.';
   $('failure').hidden = !view.failure;
   $('failure').textContent = view.failure ?? '';
   if (view.product) {
-    heard('sale');
-    showProduct(view.product);
     points.push([view.elapsedMillis, view.product.orders]);
     draw(view.product.initialStock);
+  }
+  // After the end of the test, the product may have changed, so refreshProduct takes over.
+  if (!isRunning()) {
+    refreshProduct();
+  } else if (view.product) {
+    heard('sale');
+    showProduct(view.product);
   } else {
     failing.add('sale');
   }
+}
+
+// Returns the text and the style for the state of a load test.
+function resultOf({ state, buyers }) {
+  const unserved = buyers.gaveUp + buyers.failed;
+  if (state === 'DONE' && unserved) {
+    return [`${number.format(unserved)} not served`, 'bad'];
+  }
+  return { RUNNING: ['running', 'running'], DONE: ['done', ''], CANCELLED: ['stopped', 'warn'], FAILED: ['failed', 'bad'] }[state];
 }
 
 // Orders over time, and a line where the items end.
@@ -231,21 +302,19 @@ function draw(items) {
     + `<line x1="0" x2="${width}" y1="${y(items)}" y2="${y(items)}"/>`;
 }
 
-function remember(result) {
-  finished = [result, ...finished.filter((other) => other.id !== result.id)].slice(0, 8);
-  showHistory();
-}
-
-function showHistory() {
+function showHistory(finished) {
   if (!finished.length) {
     return;
   }
   $('history').replaceChildren(...finished.map((view) => {
     const row = document.createElement('tr');
+    const result = resultOf(view);
+    // A zero proves nothing unless the test has served all buyers.
+    const zero = result[0] === 'done' ? 'good' : '';
     // What the database has is unknown if it gave no answer at the end.
-    const fact = (value) => (view.product ? [number.format(value), value > 0 ? 'bad' : 'good'] : ['–']);
+    const fact = (value) => (view.product ? [number.format(value), value > 0 ? 'bad' : zero] : ['–']);
     const cells = [
-      [view.id], [view.request.lock ? 'with' : 'without'], [number.format(view.request.stock)],
+      [view.id], result, [view.request.lock ? 'with' : 'without'], [number.format(view.request.stock)],
       [view.product ? number.format(view.product.orders) : '–'], fact(view.product?.oversold),
       fact(view.product?.buyersTwice), [number.format(Math.round(view.perSecond))],
       [milliseconds(view.latencyMillis.p50)], [milliseconds(view.latencyMillis.p99)],
@@ -280,16 +349,32 @@ async function refreshInstance() {
 
 async function refreshLock() {
   store ??= (await call('GET', 'api/cluster').catch(() => null))?.store;
-  const product = $('product').value;
+  const product = shownProduct();
+  if (product === null) {
+    return;
+  }
   const lock = await ask('store', `actuator/locks/stock/${encodeURIComponent(product)}${store ? `?store=${store}` : ''}`);
-  if (lock !== undefined && product === $('product').value) {
+  if (lock !== undefined && product === shownProduct()) {
     showStored(lock?.stored);
   }
 }
 
-// Another product is looked at: what is known of the one before says nothing of it.
-function forget() {
-  $('lock-name').textContent = `stock:${$('product').value}`;
+let labeled;
+
+// If another product is displayed, the values of the previous one are removed.
+function showLabels() {
+  const valid = PRODUCT_FORMAT.test($('product').value);
+  $('product').setCustomValidity(valid ? '' : PRODUCT_HINT);
+  $('product-hint').textContent = valid ? '' : PRODUCT_HINT;
+  const product = shownProduct();
+  if (product === labeled) {
+    return;
+  }
+  labeled = product;
+  pollingSince = Date.now();
+  $('lock-name').textContent = product === null ? '' : `stock:${product}`;
+  $('lookup').search = product === null ? '' : new URLSearchParams({ id: `stock:${product}` });
+  $('sale-product').textContent = product ?? '–';
   for (const id of ['store-state', 'holder', 'token', 'queue']) {
     $(id).textContent = '–';
   }
@@ -297,7 +382,7 @@ function forget() {
 }
 
 function showInstance(here) {
-  const product = $('product').value;
+  const product = shownProduct();
   const isThisLock = (lock) => lock.name === 'stock' && lock.key.length === 1 && lock.key[0] === product;
   $('instance').textContent = `${here.instance} at ${location.host}`;
   const held = here.held.find(isThisLock);
@@ -323,38 +408,32 @@ function showStored(stored) {
 }
 
 async function refreshProduct() {
-  if (run?.state === 'RUNNING') {
+  const id = shownProduct();
+  if (isRunning() || id === null || !isVisible()) {
     return;
   }
-  const id = $('product').value;
   const product = await ask('sale', `api/products/${encodeURIComponent(id)}`);
-  if (product !== undefined && id === $('product').value && run?.state !== 'RUNNING') {
+  if (product !== undefined && id === shownProduct() && !isRunning()) {
     showProduct(product);
   }
 }
 
-async function begin() {
+function begin() {
   $('set-stock').addEventListener('click', setStock);
   $('run-locked').addEventListener('click', () => start(true));
   $('run-unlocked').addEventListener('click', () => start(false));
   $('cancel').addEventListener('click', () => run && call('DELETE', `api/runs/${run.id}`).catch((error) => say(error.message, true)));
-  $('product').addEventListener('input', forget);
+  $('product').addEventListener('input', () => {
+    say('');
+    showLabels();
+  });
   $('form').addEventListener('submit', (event) => event.preventDefault());
-  try {
-    const known = await call('GET', 'api/runs');
-    finished = known.filter((view) => view.state !== 'RUNNING').slice(0, 8);
-    showHistory();
-    const running = known.find((view) => view.state === 'RUNNING');
-    if (running) {
-      follow(running);
-    }
-  } catch (error) {
-    say(error.message, true);
-  }
-  const whileShown = (task) => () => $('details').open && !$('start').hidden && task();
+  showLabels();
+  onRuns(showOverview);
+  const whileShown = (task) => () => isVisible() && task();
   repeat(whileShown(refreshInstance), 400);
   repeat(whileShown(refreshLock), 400);
-  repeat(whileShown(refreshProduct), 1000);
+  repeat(refreshProduct, 1000);
   setInterval(showSilence, 250);
 }
 

@@ -34,7 +34,7 @@ function verdictOf(card, holds) {
   return card.previousElementSibling ? 'good' : 'inconclusive';
 }
 
-export function showFinding(card, { holds, headline, figures }, sentence, ranOnOneInstance = false) {
+function showFinding(card, { holds, headline, figures }, sentence, ranOnOneInstance = false) {
   const verdict = verdictOf(card, holds);
   const list = figures.flatMap(({ label, value, wrong }) => [
     element('dt', '', label), element('dd', wrong ? 'wrong' : '', number.format(value))]);
@@ -46,6 +46,16 @@ export function showFinding(card, { holds, headline, figures }, sentence, ranOnO
   }
 }
 
+export function showSale(card, { initialStock, orders, oversold, buyersTwice }) {
+  const twice = buyersTwice ? `${number.format(buyersTwice)} buyers ordered twice.` : 'No buyer ordered twice.';
+  const delivery = oversold ? `${number.format(oversold)} orders cannot be delivered.` : 'Every order can be delivered.';
+  showFinding(card, {
+    holds: orders === initialStock && !buyersTwice,
+    headline: `${number.format(orders)} sold of ${number.format(initialStock)}`,
+    figures: [],
+  }, `${delivery} ${twice}`);
+}
+
 export function showReport(card, { finding, instances, elapsedMillis, retries }) {
   const again = Object.entries(retries).map(([reason, count]) => `${number.format(count)} (${REASONS[reason] ?? reason})`).join(', ');
   showFinding(card, finding, `${instances} ${instances === 1 ? 'instance' : 'instances'}, ${(elapsedMillis / 1000).toFixed(1)} s.`
@@ -53,7 +63,7 @@ export function showReport(card, { finding, instances, elapsedMillis, retries })
 }
 
 export function drawChart(chart, cards, reports) {
-  chart.replaceChildren(...Object.entries(CHARTED).map(([label, title]) => {
+  chart.replaceChildren(...Object.entries(reports.length ? CHARTED : {}).map(([label, title]) => {
     const figures = reports.map((report) => report.finding.figures.find((figure) => figure.label === label));
     const most = Math.max(1, ...figures.map((figure) => figure.value));
     return element('div', '', element('h3', '', title), ...figures.flatMap((figure, stage) => {

@@ -1,14 +1,19 @@
 package io.distributedlock.sample;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+import org.openqa.selenium.OutputType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
@@ -20,6 +25,15 @@ final class Chromium {
 
 	private static final Optional<Path> DRIVER = find("chromedriver");
 
+	private static final long PHONE_WIDTH = 390;
+
+	private static final long DESKTOP_WIDTH = 1280;
+
+	private static final String OVERFLOWING_TEXT = """
+			return [...document.querySelectorAll('strong, td, dd, h1, h2, p')]
+				.filter((box) => box.clientWidth > 0 && box.scrollWidth > box.clientWidth + 1)
+				.map((box) => box.textContent);""";
+
 	private Chromium() {
 	}
 
@@ -28,13 +42,40 @@ final class Chromium {
 		ChromeOptions options = new ChromeOptions();
 		options.setBinary(BROWSER.orElseThrow().toFile());
 		// The browser knows of this machine only.
-		options.addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1280,1400",
+		options.addArguments("--headless=new", "--disable-dev-shm-usage", "--window-size=1280,1400",
 				"--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+		options.addArguments("--disable-background-networking", "--disable-component-update", "--hide-scrollbars");
+		// Chromium does not start as root with its sandbox.
+		if ("root".equals(System.getProperty("user.name"))) {
+			options.addArguments("--no-sandbox");
+		}
 		ChromeDriverService service = new ChromeDriverService.Builder()
 			.usingDriverExecutable(DRIVER.orElseThrow().toFile())
 			.usingAnyFreePort()
 			.build();
 		return new ChromeDriver(service, options);
+	}
+
+	/**
+	 * Checks that the page needs no horizontal scrolling on a phone or a desktop, and
+	 * writes a screenshot for each to {@code target/screenshots}.
+	 */
+	static void assertFitsPhoneAndDesktop(ChromeDriver browser, String name) throws IOException {
+		Path directory = Files.createDirectories(Path.of("target", "screenshots"));
+		for (long width : List.of(PHONE_WIDTH, DESKTOP_WIDTH)) {
+			resize(browser, width, 100);
+			resize(browser, width, (Long) browser.executeScript("return document.documentElement.scrollHeight"));
+			Files.write(directory.resolve(name + "-" + width + ".png"), browser.getScreenshotAs(OutputType.BYTES));
+			assertThat((Long) browser.executeScript("return document.documentElement.scrollWidth")).as(name)
+				.isLessThanOrEqualTo(width);
+			assertThat(browser.executeScript(OVERFLOWING_TEXT)).as(name).isEqualTo(List.of());
+		}
+		browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+	}
+
+	private static void resize(ChromeDriver browser, long width, long height) {
+		browser.executeCdpCommand("Emulation.setDeviceMetricsOverride",
+				Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
 	}
 
 	private static Optional<Path> find(String... programs) {

@@ -80,7 +80,7 @@ class PageTests {
 		fill("clicks", "2");
 		browser.findElement(By.id("run-locked")).click();
 		awaitResult("with the lock");
-		assertThat(text("orders")).isEqualTo("20");
+		awaitText("orders", "20");
 		assertThat(text("stock-left")).isEqualTo("0");
 		assertThat(text("oversold")).isEqualTo("0");
 		assertThat(text("twice")).isEqualTo("0");
@@ -92,8 +92,11 @@ class PageTests {
 			.sum()).isEqualTo(count("requests")).isGreaterThanOrEqualTo(600);
 		screenshot("page-with-lock.png");
 
+		new WebDriverWait(browser, Duration.ofSeconds(30))
+			.until((driver) -> driver.findElement(By.id("run-unlocked")).isEnabled());
 		browser.findElement(By.id("run-unlocked")).click();
 		awaitResult("without the lock");
+		awaitText("orders", text("n-ordered"));
 		assertThat(Integer.parseInt(text("oversold"))).isPositive();
 		assertThat(browser.findElement(By.id("oversold-figure")).getDomAttribute("class")).contains("bad");
 		List<WebElement> rows = browser.findElements(By.cssSelector("#history tr"));
@@ -133,8 +136,8 @@ class PageTests {
 	void figuresOfAServerThatStandsStillAreShownAsOldAndNoOthers(@TempDir Path temp) throws IOException {
 		Path directory = temp.toRealPath();
 		try (Instances instances = new Instances()) {
-			Client shop = Instances
-				.client(instances.start(new Class<?>[] { SeckillApplication.class }, directory.toString()));
+			Client shop = Instances.client(instances.start(new Class<?>[] { SeckillApplication.class },
+					directory.toString(), "seckill.pause=200ms"));
 			shop.openSale("42", 7);
 			openDetails(shop);
 			awaitText("stock-left", "7");
@@ -142,7 +145,22 @@ class PageTests {
 			assertThat(silent()).isEmpty();
 			whileFrozen(directory, "redis", "store");
 			whileFrozen(directory, "postgres", "sale");
+			runEndsWithTheCauseIfRedisIsPaused(directory);
 		}
+	}
+
+	/** Shares the servers of its caller, which take seconds to start. */
+	private static void runEndsWithTheCauseIfRedisIsPaused(Path directory) {
+		WebElement sell = browser.findElement(By.cssSelector("#start .go"));
+		WebElement status = browser.findElement(By.cssSelector("#start .status"));
+		WebDriverWait wait = new WebDriverWait(browser, Duration.ofSeconds(60));
+		sell.click();
+		// With the pause in each order, this sale takes at least 20 seconds.
+		wait.until((driver) -> text("run-title").contains("with the lock"));
+		Instances.whileFrozen(directory, List.of("redis"), () -> {
+			wait.until((driver) -> status.getText().contains("a lock store that is not responding"));
+			wait.until((driver) -> text("state").equals("failed"));
+		});
 	}
 
 	private static void whileFrozen(Path directory, String name, String source) throws IOException {

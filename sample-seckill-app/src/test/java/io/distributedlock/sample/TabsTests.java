@@ -1,11 +1,8 @@
 package io.distributedlock.sample;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.AfterAll;
@@ -16,7 +13,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
-import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.logging.LogType;
@@ -67,6 +63,8 @@ class TabsTests {
 			""")
 	void oneButtonShowsWhatGoesWrongAndThenWhatIsRight(int position, String tab, String headline) throws IOException {
 		browser.get(shop.base() + "/");
+		// The link to the incident page precedes the tabs.
+		press(Keys.TAB);
 		press(Keys.TAB);
 		IntStream.range(0, position).forEach((step) -> press(Keys.ARROW_RIGHT));
 		press(Keys.TAB);
@@ -80,8 +78,7 @@ class TabsTests {
 		assertThat(results.subList(1, results.size())).isNotEmpty()
 			.allSatisfy((result) -> assertThat(result).contains("✓ correct", headline));
 		assertThat(browser.manage().logs().get(LogType.BROWSER).getAll()).isEmpty();
-		fitsInto(390, tab + "-narrow.png");
-		fitsInto(1200, tab + ".png");
+		Chromium.assertFitsPhoneAndDesktop(browser, tab);
 	}
 
 	@Test
@@ -104,20 +101,6 @@ class TabsTests {
 
 	private static void press(Keys key) {
 		browser.switchTo().activeElement().sendKeys(key);
-	}
-
-	private static void fitsInto(long width, String screenshot) throws IOException {
-		resize(width, 3000);
-		resize(width, (Long) browser.executeScript("return document.body.offsetHeight + 1"));
-		assertThat((Long) browser.executeScript("return document.documentElement.scrollWidth"))
-			.isLessThanOrEqualTo(width);
-		Files.write(Files.createDirectories(Path.of("target", "screenshots")).resolve(screenshot),
-				browser.getScreenshotAs(OutputType.BYTES));
-	}
-
-	private static void resize(long width, long height) {
-		browser.executeCdpCommand("Emulation.setDeviceMetricsOverride",
-				Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
 	}
 
 }

@@ -99,8 +99,9 @@ final class LoadRun {
 	}
 
 	void fail(String reason) {
-		this.failure.compareAndSet(null, reason);
-		this.state.compareAndSet(State.RUNNING, State.FAILED);
+		if (this.state.compareAndSet(State.RUNNING, State.FAILED)) {
+			this.failure.set(reason);
+		}
 	}
 
 	/**
@@ -109,8 +110,13 @@ final class LoadRun {
 	 */
 	void end(@Nullable Product product) {
 		this.finalProduct = product;
-		this.state.compareAndSet(State.RUNNING, State.DONE);
+		boolean allFailed = count(Outcome.FAILED) == this.answered.get();
+		this.state.compareAndSet(State.RUNNING, allFailed ? State.FAILED : State.DONE);
 		this.ended.countDown();
+	}
+
+	int count(Outcome outcome) {
+		return this.outcomes.get(outcome.ordinal());
 	}
 
 	boolean hasEnded() {
@@ -133,7 +139,7 @@ final class LoadRun {
 		long elapsed = (hasEnded() ? this.lastAnswer : System.nanoTime()) - this.start;
 		Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
 		for (Outcome outcome : OUTCOMES) {
-			counts.put(outcome, this.outcomes.get(outcome.ordinal()));
+			counts.put(outcome, count(outcome));
 		}
 		double perSecond = (elapsed > 0) ? Math.round(done * 10e9 / elapsed) / 10.0 : 0;
 		return new RunView(this.id, hasEnded() ? this.state.get() : State.RUNNING, this.request, this.crowd.view(),

@@ -9,18 +9,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-import io.distributedlock.Lease;
-import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockRequest;
-import io.distributedlock.LockTemplate;
 import io.distributedlock.sample.load.Crowd.Click;
+import io.distributedlock.sample.run.CurrentRun;
+import io.distributedlock.sample.run.CurrentRun.Claim;
+import io.distributedlock.sample.run.RunInProgressException;
 import io.distributedlock.sample.shop.Product;
 import io.distributedlock.sample.shop.ShopService;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +33,6 @@ import org.springframework.stereotype.Service;
 
 /**
  * Carries out load runs. Every purchase goes through HTTP, as a customer's would.
- * <p>
- * A run sets the stock of its product, so only one at a time may storm a product: it
- * holds a lock of its own for as long as it lasts, taken with {@link LockTemplate} since
- * a run begins on one thread and ends on another.
  */
 @Service
 class LoadRunner implements SmartLifecycle, DisposableBean {
@@ -47,9 +43,11 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 
 	private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
+	private static final Pattern PROBLEM_DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
+
 	private final ShopService shop;
 
-	private final LockTemplate locks;
+	private final CurrentRun currentRun;
 
 	private final HttpClient http = HttpClient.newBuilder()
 		.version(HttpClient.Version.HTTP_1_1)
@@ -64,9 +62,9 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 
 	private final ExecutorService coordinators = Executors.newCachedThreadPool((task) -> daemon(task, "load-run"));
 
-	LoadRunner(ShopService shop, LockTemplate locks) {
+	LoadRunner(ShopService shop, CurrentRun currentRun) {
 		this.shop = shop;
-		this.locks = locks;
+		this.currentRun = currentRun;
 	}
 
 	private static Thread daemon(Runnable task, String name) {
@@ -79,44 +77,37 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 	 * Sets the stock and begins to storm.
 	 * @param request what to do
 	 * @return the run, under way
-	 * @throws RunInProgressException if a run of that product is under way on any
-	 * instance
+	 * @throws RunInProgressException if another run has not ended
 	 */
 	LoadRun start(RunRequest request) {
-		Lease lease = claim(request.productId());
+		Claim claim = this.currentRun.claim(CurrentRun.LOAD_TEST);
 		try {
-			this.shop.open(request.productId(), request.stock());
-			int number = this.sequence.incrementAndGet();
-			LoadRun run = new LoadRun(Integer.toString(number), request);
-			this.runs.put(number, run);
-			while (this.runs.size() > KEPT_RUNS) {
-				this.runs.pollFirstEntry();
-			}
-			this.coordinators.execute(() -> carryOut(run, lease));
-			return run;
+			return start(request, claim, claim::close);
 		}
 		catch (RuntimeException ex) {
-			lease.release();
+			claim.close();
 			throw ex;
 		}
 	}
 
-	private Lease claim(String productId) {
-		try {
-			return this.locks.acquireAsync(LockRequest.of("load-run", productId).withWaitTime(Duration.ZERO)).join();
+	/**
+	 * Starts a load test under an existing claim.
+	 * @param beforeResult called before the result is visible, so that a client that has
+	 * seen the result can start the next run
+	 */
+	LoadRun start(RunRequest request, Claim claim, Runnable beforeResult) {
+		this.shop.open(request.productId(), request.stock());
+		int number = this.sequence.incrementAndGet();
+		LoadRun run = new LoadRun(Integer.toString(number), request);
+		this.runs.put(number, run);
+		while (this.runs.size() > KEPT_RUNS) {
+			this.runs.pollFirstEntry();
 		}
-		catch (CompletionException ex) {
-			if (ex.getCause() instanceof LockNotAcquiredException) {
-				throw new RunInProgressException(productId);
-			}
-			if (ex.getCause() instanceof RuntimeException cause) {
-				throw cause;
-			}
-			throw ex;
-		}
+		this.coordinators.execute(() -> carryOut(run, claim, beforeResult));
+		return run;
 	}
 
-	private void carryOut(LoadRun run, Lease lease) {
+	private void carryOut(LoadRun run, Claim claim, Runnable beforeResult) {
 		RunRequest request = run.request();
 		ExecutorService users = Executors.newFixedThreadPool(request.concurrency(), (task) -> daemon(task, "user"));
 		try {
@@ -125,8 +116,8 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 			}
 			users.shutdown();
 			while (!users.awaitTermination(1, TimeUnit.SECONDS)) {
-				if (!lease.isHeld()) {
-					run.fail("The lock of this load test was lost. Another test may be using the same product.");
+				if (!claim.isHeld()) {
+					run.fail(CurrentRun.LOST);
 				}
 			}
 		}
@@ -136,8 +127,9 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 			Thread.currentThread().interrupt();
 		}
 		finally {
-			run.end(productOf(run));
-			lease.release();
+			Product product = productOf(run);
+			beforeResult.run();
+			run.end(product);
 			logger.info("Load test {} ended: {}", run.id(), view(run));
 		}
 	}
@@ -168,11 +160,17 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 		try {
 			HttpResponse<String> answer = this.http.send(order, HttpResponse.BodyHandlers.ofString());
 			run.answered(click, Outcome.of(answer.statusCode(), answer.body()), retryAfter(answer),
-					System.nanoTime() - start, target + " returned HTTP " + answer.statusCode() + ": " + answer.body());
+					System.nanoTime() - start,
+					target + " returned HTTP " + answer.statusCode() + ": " + detail(answer.body()));
 		}
 		catch (IOException ex) {
 			run.answered(click, Outcome.FAILED, null, System.nanoTime() - start, target + " did not respond: " + ex);
 		}
+	}
+
+	private static String detail(String body) {
+		Matcher detail = PROBLEM_DETAIL.matcher(body);
+		return detail.find() ? detail.group(1) : body;
 	}
 
 	private static @Nullable Duration retryAfter(HttpResponse<String> answer) {

@@ -77,11 +77,6 @@ class RunController implements ApplicationListener<WebServerInitializedEvent> {
 	}
 
 	@ExceptionHandler
-	ResponseEntity<ProblemDetail> inProgress(RunInProgressException ex) {
-		return problem(HttpStatus.CONFLICT, "run-in-progress", "Load test in progress", ex);
-	}
-
-	@ExceptionHandler
 	ResponseEntity<ProblemDetail> unknown(UnknownRunException ex) {
 		return problem(HttpStatus.NOT_FOUND, "unknown-run", "Unknown load test", ex);
 	}

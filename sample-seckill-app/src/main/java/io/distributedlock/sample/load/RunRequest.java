@@ -35,7 +35,7 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 
 	private static final int MAX_PORT = 65_535;
 
-	private static final Pattern PRODUCT_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+	private static final Pattern PRODUCT_ID = Pattern.compile("(?!\\.)[A-Za-z0-9._-]{1,64}");
 
 	// Literal loopback addresses: a name could point elsewhere a moment later.
 	private static final Pattern LOOPBACK = Pattern
@@ -44,7 +44,7 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 	RunRequest {
 		if (!PRODUCT_ID.matcher(productId).matches()) {
 			throw new InvalidRequestException(
-					"productId must be 1 to 64 letters, digits, dots, dashes or underscores.");
+					"productId must have 1 to 64 letters, digits, dots, dashes or underscores, and must not start with a dot.");
 		}
 		Checks.inRange("stock", stock, 0, MAX_STOCK);
 		Checks.inRange("users", users, 1, MAX_USERS);
@@ -52,15 +52,24 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 		Checks.inRange("clicks", clicks, 1, MAX_CLICKS);
 		Checks.inRange("number of targets", targets.size(), 1, MAX_TARGETS);
 		for (URI target : targets) {
-			if (!LOOPBACK.matcher(target.toString()).matches()) {
-				throw new InvalidRequestException("Target '" + target + "' is not on this machine. Use base URLs such"
-						+ " as http://127.0.0.1:8081. Load tests are limited to loopback addresses.");
-			}
+			checkAddress(target.toString());
 			if (target.getPort() != -1) {
 				Checks.inRange("port of a target", target.getPort(), 1, MAX_PORT);
 			}
 		}
 		targets = List.copyOf(targets);
+	}
+
+	private static String checkAddress(String target) {
+		if (!target.contains("://")) {
+			throw new InvalidRequestException("Target '" + target
+					+ "' does not start with http://. Use base URLs such as http://127.0.0.1:8081.");
+		}
+		if (!LOOPBACK.matcher(target).matches()) {
+			throw new InvalidRequestException("Target '" + target + "' is not on this machine, or is not a base URL"
+					+ " such as http://127.0.0.1:8081. Load tests are limited to HTTP on loopback addresses.");
+		}
+		return target;
 	}
 
 	/**
@@ -76,13 +85,17 @@ record RunRequest(String productId, int stock, int users, int concurrency, boole
 	 */
 	record Body(@Nullable String productId, @Nullable Integer stock, @Nullable Integer users,
 			@Nullable Integer concurrency, @Nullable Boolean lock, @Nullable Integer clicks,
-			@Nullable List<URI> targets) {
+			@Nullable List<@Nullable String> targets) {
 
 		RunRequest toRequest(URI self) {
 			return new RunRequest((this.productId != null) ? this.productId : "42", orElse(this.stock, 100),
 					orElse(this.users, 2000), orElse(this.concurrency, 64), this.lock == null || this.lock,
 					orElse(this.clicks, 1),
-					(this.targets != null && !this.targets.isEmpty()) ? this.targets : List.of(self));
+					(this.targets != null && !this.targets.isEmpty()) ? parse(this.targets) : List.of(self));
+		}
+
+		private static List<URI> parse(List<@Nullable String> targets) {
+			return targets.stream().map((target) -> URI.create(checkAddress(String.valueOf(target)))).toList();
 		}
 
 		private static int orElse(@Nullable Integer value, int defaultValue) {

@@ -38,7 +38,7 @@ record RunView(String id, State state, RunRequest request, Buyers buyers, int do
 		/** It was stopped before its end. */
 		CANCELLED,
 
-		/** It could not be carried out. */
+		/** It could not be carried out, or all its requests failed. */
 		FAILED
 
 	}

@@ -1,5 +1,6 @@
 package io.distributedlock.sample.proof;
 
+import java.net.URI;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -64,6 +65,11 @@ class Cluster {
 	/** Returns the ports of the instances that are alive, this one first. */
 	List<Integer> ports() {
 		return Stream.concat(Stream.of(ownPort()), members().map(Member::port)).distinct().toList();
+	}
+
+	/** Returns the base URLs of the instances that are alive, this one first. */
+	List<URI> addresses() {
+		return ports().stream().map((port) -> URI.create("http://127.0.0.1:" + port)).toList();
 	}
 
 	/** Returns whether this process has registered as an instance and is alive. */

@@ -1,10 +1,13 @@
 package io.distributedlock.sample.proof;
 
 import java.io.IOException;
+import java.net.URI;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 
+import io.distributedlock.sample.run.CurrentRun;
+import io.distributedlock.sample.run.CurrentRun.Claim;
 import io.distributedlock.sample.shop.Checks;
 import io.distributedlock.sample.shop.InvalidRequestException;
 import io.distributedlock.sample.shop.Problems;
@@ -32,23 +35,26 @@ class ProofController {
 
 	private final ProofRunner runner;
 
+	private final CurrentRun currentRun;
+
 	private final Cluster cluster;
 
 	private final SecondInstance secondInstance;
 
 	private final String store;
 
-	ProofController(List<Proof> proofs, ProofRunner runner, Cluster cluster, SecondInstance secondInstance,
-			@Value("${distributed-lock.store}") String store) {
+	ProofController(List<Proof> proofs, ProofRunner runner, CurrentRun currentRun, Cluster cluster,
+			SecondInstance secondInstance, @Value("${distributed-lock.store}") String store) {
 		this.proofs = proofs;
 		this.runner = runner;
+		this.currentRun = currentRun;
 		this.cluster = cluster;
 		this.secondInstance = secondInstance;
 		this.store = store;
 	}
 
 	@PostMapping("/api/proofs/{name}/{variant}")
-	ResponseEntity<?> run(@PathVariable String name, @PathVariable String variant, @RequestBody Request request)
+	ProofRunner.Report run(@PathVariable String name, @PathVariable String variant, @RequestBody Request request)
 			throws IOException, SQLException {
 		Proof proof = this.proofs.stream()
 			.filter((each) -> each.name().equals(name))
@@ -61,11 +67,9 @@ class ProofController {
 		}
 		int size = Objects.requireNonNullElse(request.size(), proof.defaultSize());
 		Checks.inRange("size", size, 1, MAX_SIZE);
-		try {
-			return this.runner.run(proof, variant, size)
-				.<ResponseEntity<?>>map(ResponseEntity::ok)
-				.orElseGet(() -> Problems.problem(HttpStatus.CONFLICT, "run-in-progress", "Scenario in progress",
-						"Another scenario is running. Wait until it completes."));
+		try (Claim claim = this.currentRun.claim(name)) {
+			return this.runner.run(claim, proof, variant, size, (progress) -> {
+			});
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -73,17 +77,11 @@ class ProofController {
 		}
 	}
 
-	@GetMapping("/api/proofs/progress")
-	Progress progress() {
-		return new Progress(this.runner.progress());
-	}
-
 	@GetMapping("/api/cluster")
 	ClusterView cluster() {
 		// The status is read first, so that RUNNING never comes with an older list.
 		SecondInstance.Status second = this.secondInstance.status();
-		return new ClusterView(this.store,
-				this.cluster.ports().stream().map((port) -> "http://127.0.0.1:" + port).toList(), second);
+		return new ClusterView(this.store, this.cluster.addresses(), second);
 	}
 
 	@ExceptionHandler
@@ -95,10 +93,7 @@ class ProofController {
 	record Request(@Nullable Integer size) {
 	}
 
-	record Progress(int done) {
-	}
-
-	record ClusterView(String store, List<String> instances, SecondInstance.Status secondInstance) {
+	record ClusterView(String store, List<URI> instances, SecondInstance.Status secondInstance) {
 	}
 
 }

@@ -7,6 +7,7 @@ import io.distributedlock.DeadlockDetectedException;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.sample.run.RunInProgressException;
 import org.jspecify.annotations.Nullable;
 import org.redisson.client.RedisException;
 import org.slf4j.Logger;
@@ -37,6 +38,14 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
 @RestControllerAdvice
 @Order(Ordered.HIGHEST_PRECEDENCE)
 public class Problems extends ResponseEntityExceptionHandler {
+
+	/** The explanation for an outage of the lock store. */
+	public static final String NO_LOCK_STORE = "The lock store is not responding, so nothing was changed."
+			+ " Check /actuator/health, and try again when the store is available.";
+
+	/** The explanation for an outage of the database. */
+	public static final String NO_DATABASE = "The database is not responding."
+			+ " Check /actuator/health, and try again when the database is available.";
 
 	private static final Logger log = LoggerFactory.getLogger(Problems.class);
 
@@ -78,6 +87,11 @@ public class Problems extends ResponseEntityExceptionHandler {
 		return problem(HttpStatus.BAD_REQUEST, "invalid-request", "Invalid request", ex.getMessage());
 	}
 
+	@ExceptionHandler
+	ResponseEntity<ProblemDetail> runInProgress(RunInProgressException ex) {
+		return problem(HttpStatus.CONFLICT, "run-in-progress", "Run in progress", ex.getMessage());
+	}
+
 	/**
 	 * Contention: the same request may succeed a moment later. Who could not have been
 	 * served in time was told so at once, and has cost next to nothing.
@@ -100,15 +114,15 @@ public class Problems extends ResponseEntityExceptionHandler {
 	@ExceptionHandler({ RedisConnectionFailureException.class, QueryTimeoutException.class, RedisException.class })
 	ResponseEntity<ProblemDetail> noRedis(RuntimeException ex) {
 		log.warn("Redis is unavailable", ex);
-		return retryable("redis-unavailable", "Redis is unavailable", "Try again later.", LATER);
+		return retryable("redis-unavailable", "Redis is unavailable",
+				"Redis is not responding. Check /actuator/health, and try again when Redis is available.", LATER);
 	}
 
 	/** Outage of the lock store: without the lock nothing was sold. */
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> outage(LockStoreException ex) {
 		log.warn("Rejected a request because the lock store is unavailable", ex);
-		return retryable("lock-store-unavailable", "The lock store is unavailable",
-				"Nothing was sold. Try again later.", LATER);
+		return retryable("lock-store-unavailable", "The lock store is unavailable", NO_LOCK_STORE, LATER);
 	}
 
 	/**
@@ -129,7 +143,7 @@ public class Problems extends ResponseEntityExceptionHandler {
 			TransactionSystemException.class })
 	ResponseEntity<ProblemDetail> noDatabase(RuntimeException ex) {
 		log.warn("The database is unavailable", ex);
-		return retryable("database-unavailable", "The database is unavailable", "Try again later.", LATER);
+		return retryable("database-unavailable", "The database is unavailable", NO_DATABASE, LATER);
 	}
 
 	@ExceptionHandler(RuntimeException.class)

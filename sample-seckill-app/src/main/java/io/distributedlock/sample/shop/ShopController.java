@@ -1,5 +1,6 @@
 package io.distributedlock.sample.shop;
 
+import io.distributedlock.sample.run.CurrentRun;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.http.HttpStatus;
@@ -24,8 +25,11 @@ class ShopController {
 
 	private final ShopService shop;
 
-	ShopController(ShopService shop) {
+	private final CurrentRun currentRun;
+
+	ShopController(ShopService shop, CurrentRun currentRun) {
 		this.shop = shop;
+		this.currentRun = currentRun;
 	}
 
 	@GetMapping
@@ -39,7 +43,8 @@ class ShopController {
 		if (sale.stock() == null || sale.stock() < 0 || sale.stock() > MAX_STOCK) {
 			throw new InvalidRequestException("stock must be a number from 0 to " + MAX_STOCK + ".");
 		}
-		return this.shop.open(id, sale.stock());
+		int stock = sale.stock();
+		return this.currentRun.betweenRuns(() -> this.shop.open(id, stock));
 	}
 
 	/**

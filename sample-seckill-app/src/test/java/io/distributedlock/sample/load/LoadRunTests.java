@@ -1,11 +1,9 @@
 package io.distributedlock.sample.load;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.List;
 
 import io.distributedlock.sample.Client;
+import io.distributedlock.sample.ClosingServer;
 import io.distributedlock.sample.SeckillTest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -99,6 +97,10 @@ class LoadRunTests {
 		JsonNode first = this.shop.post("/api/runs", """
 				{"productId": "run-one", "stock": 10, "users": 100000, "concurrency": 4}""").as(201);
 		this.shop.post("/api/runs", "{\"productId\": \"run-one\"}").asProblem(409, "run-in-progress");
+		this.shop.post("/api/runs", "{\"productId\": \"run-other\"}").asProblem(409, "run-in-progress");
+		this.shop.post("/api/scenarios/start", "{}").asProblem(409, "run-in-progress");
+		this.shop.post("/api/proofs/saga/locked", "{}").asProblem(409, "run-in-progress");
+		this.shop.put("/api/products/run-one", "{\"stock\": 1}").asProblem(409, "run-in-progress");
 		this.shop.delete("/api/runs/" + first.get("id").asString()).as(200);
 		List<Client.Event> events = this.shop.follow(first.get("id").asString());
 		JsonNode result = events.get(events.size() - 1).data();
@@ -122,26 +124,14 @@ class LoadRunTests {
 
 	@Test
 	void anInstanceThatDoesNotAnswerIsShownAsFailure() throws Exception {
-		try (ServerSocket dying = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-			Thread hangsUp = new Thread(() -> hangUpOnEverybody(dying), "hangs-up");
-			hangsUp.start();
-			String target = "http://127.0.0.1:" + dying.getLocalPort();
+		try (ClosingServer dying = new ClosingServer()) {
+			String target = dying.address();
 			JsonNode result = this.shop.run("""
 					{"productId": "run-down", "users": 4, "concurrency": 2, "targets": ["%s"]}""".formatted(target));
+			assertThat(result.get("state").asString()).isEqualTo("FAILED");
 			assertThat(result.get("outcomes").get("FAILED").asInt()).isEqualTo(4);
 			assertThat(result.get("buyers").get("failed").asInt()).isEqualTo(4);
 			assertThat(result.get("failure").asString()).contains(target + " did not respond");
-		}
-	}
-
-	private static void hangUpOnEverybody(ServerSocket server) {
-		try {
-			while (true) {
-				server.accept().close();
-			}
-		}
-		catch (IOException ex) {
-			// The test is over.
 		}
 	}
 

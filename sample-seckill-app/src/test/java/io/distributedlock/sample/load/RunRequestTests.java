@@ -34,8 +34,15 @@ class RunRequestTests {
 			.withMessage("port of a target is 65536. It must be from 1 to 65535.");
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "127.0.0.1:8080", "localhost:8080" })
+	void targetWithoutASchemeIsRejectedWithTheCause(String target) {
+		assertThatExceptionOfType(InvalidRequestException.class).isThrownBy(() -> to(target))
+			.withMessageContaining("does not start with http://");
+	}
+
 	private static RunRequest to(String target) {
-		return new RunRequest.Body(null, null, null, null, null, null, List.of(URI.create(target))).toRequest(SELF);
+		return new RunRequest.Body(null, null, null, null, null, null, List.of(target)).toRequest(SELF);
 	}
 
 }
