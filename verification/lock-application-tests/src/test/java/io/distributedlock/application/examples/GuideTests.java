@@ -105,24 +105,26 @@ class GuideTests {
 
 	@Test
 	@Example(page = TESTING, classes = {})
-	void paymentRunsAgainAfterItsKeptKeyIsCleared(ExampleProject project) throws IOException {
-		project.database().execute("CREATE TABLE payment (id text)");
-		project.add("Guide",
-				SERVICE.formatted(methods("void pay(", "jdbc.update(\"INSERT INTO payment VALUES (?)\", paymentId);")));
-		project.add("PaymentTest", """
-				import io.distributedlock.*;
-				import static org.awaitility.Awaitility.await;
+	void springTestsResetTheStoreAdvanceItsClockAndShareIt(ExampleProject project) throws IOException {
+		project.add("Payments", """
+				import io.distributedlock.spring.*;
+				import org.springframework.transaction.annotation.Transactional;
 
-				@org.springframework.stereotype.Component
-				public record PaymentTest(Guide payments, LockInspector inspector) {
-					public void run() { %s }
-				}
-				""".formatted(block(TESTING, "clearKeptKey(")));
-		ExampleInstance instance = project.start(WebApplicationType.NONE, "--distributed-lock.store=memory");
-		instance.call("Guide", "pay", "42");
-		assertNotAcquired(() -> instance.call("Guide", "pay", "42"));
-		instance.call("PaymentTest", "run");
-		assertThat(project.database().queryForList("SELECT id FROM payment", String.class)).containsExactly("42", "42");
+				@org.springframework.stereotype.Service
+				public class Payments { %s }
+				""".formatted(methods("void pay(", "")));
+		project.add("PaymentTests", """
+				import java.time.Duration;
+				import io.distributedlock.*;
+				import io.distributedlock.test.*;
+				import org.junit.jupiter.api.*;
+				import org.springframework.beans.factory.annotation.Autowired;
+				import org.springframework.boot.builder.SpringApplicationBuilder;
+				import org.springframework.boot.test.context.SpringBootTest;
+				import org.springframework.context.annotation.Import;
+				import static org.assertj.core.api.Assertions.*;
+				""" + block(TESTING, "class PaymentTests"));
+		project.assertTestsPass("PaymentTests");
 	}
 
 	@Test
@@ -246,8 +248,7 @@ class GuideTests {
 		project.add("Guide", SERVICE
 			.formatted("@PostMapping(\"/orders\")" + methods("Order submit(", "return new Order(form.product());")));
 		ExampleInstance instance = project.start(WebApplicationType.SERVLET, List.of(RecipesTests.LoginFilter.class),
-				"--distributed-lock.problem-details.enabled=true", "--distributed-lock.locks.order.keep-for=5m",
-				TIMEOUT);
+				"--distributed-lock.locks.order.keep-for=5m", TIMEOUT);
 		assertThat(order(instance, "alice", "book")).isEqualTo(200);
 		assertThat(order(instance, "alice", "book")).isEqualTo(409);
 		assertThat(order(instance, "alice", "pen")).isEqualTo(200);
