@@ -60,8 +60,8 @@ class ArchitectureTests {
 	static final ArchRule whatStandsBehindTheAnnotationDoesNotKnowIt = noClasses().that()
 		.resideInAnyPackage("io.distributedlock.spring.expression", "io.distributedlock.spring.future",
 				"io.distributedlock.spring.held", "io.distributedlock.spring.method",
-				"io.distributedlock.spring.persistence", "io.distributedlock.spring.reactive",
-				"io.distributedlock.spring.transaction")
+				"io.distributedlock.spring.connection", "io.distributedlock.spring.persistence",
+				"io.distributedlock.spring.reactive", "io.distributedlock.spring.transaction")
 		.should()
 		.dependOnClassesThat()
 		.resideInAPackage("io.distributedlock.spring");

@@ -96,7 +96,7 @@ class CallbackCommitTests extends TransactionFixture {
 		};
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.buy(work)));
 		assertThat(this.events).containsExactly("commit", "work", "commit", "release");
-		assertThat(this.log.containing("callback of a read-only transaction")).hasSize(1);
+		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.look(work)));
 		assertThat(readOnly).containsExactly(false, true);
 	}

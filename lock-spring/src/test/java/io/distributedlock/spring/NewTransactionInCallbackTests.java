@@ -6,13 +6,16 @@ import java.util.List;
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -68,11 +71,30 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	void readOnlyOrPossiblyRoutedConnectionIsNotUsed(boolean readOnly) {
-		TransactionTemplate transactions = transactions(readOnly ? this.pool : new DelegatingDataSource(this.pool));
+	void methodWritesOnTheConnectionOfAReadOnlyTransaction(boolean requiresNew) {
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.setReadOnly(true);
+		ThrowingCallable write = () -> {
+			assertThat(DataSourceUtils.getConnection(this.pool).isReadOnly()).isFalse();
+			assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isOne();
+			work();
+		};
+		transactions.executeWithoutResult((status) -> afterCommit(
+				requiresNew ? () -> this.shop.paySeparately("a", write) : () -> this.shop.pay("a", write)));
+		assertThat(this.events).containsSequence("work", "commit", "release");
+		assertThat(isKept("a")).isTrue();
+		assertThat(this.log.containing("WARN")).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void connectionThatMayBelongToAReplicaOrARouterIsNotUsed(boolean readOnly) {
+		TransactionTemplate transactions = transactions(
+				readOnly ? new LazyConnectionDataSourceProxy(this.pool) : new DelegatingDataSource(this.pool));
 		transactions.setReadOnly(readOnly);
 		transactions.executeWithoutResult((status) -> afterCommit(() -> pay("a")));
-		assertThat(this.connectionsInUse).containsExactly(2);
+		// A lazy proxy fetches no connection without a statement.
+		assertThat(this.connectionsInUse).containsExactly(readOnly ? 0 : 2);
 		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
 	}
 

@@ -1,11 +1,13 @@
 package io.distributedlock.spring.persistence;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
+import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.held.OptionalLock;
+import org.jspecify.annotations.Nullable;
+import org.mybatis.spring.SqlSessionHolder;
 
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -22,56 +24,34 @@ import org.springframework.util.ClassUtils;
  */
 public final class EarlierReads implements Consumer<Lease> {
 
-	static final boolean HIBERNATE = isPresent("org.springframework.orm.jpa.EntityManagerHolder")
-			&& isPresent("org.hibernate.Session");
+	private static final boolean MYBATIS = ClassUtils.isPresent("org.mybatis.spring.SqlSessionHolder",
+			EarlierReads.class.getClassLoader());
 
-	private final List<RememberedReads> kinds;
-
-	private EarlierReads(List<RememberedReads> kinds) {
-		this.kinds = kinds;
-	}
-
-	/**
-	 * Looks for libraries that remember what was read.
-	 * @return what forgets it; does nothing if there are none
-	 */
-	public static EarlierReads detect() {
-		List<RememberedReads> kinds = new ArrayList<>();
-		if (isPresent("org.springframework.transaction.support.TransactionSynchronizationManager")) {
-			if (HIBERNATE) {
-				HibernateObserver.startRecording();
-				kinds.add(new HibernateReads());
-			}
-			if (isPresent("org.mybatis.spring.SqlSessionHolder")) {
-				kinds.add(new MyBatisReads());
-			}
-		}
-		return new EarlierReads(List.copyOf(kinds));
-	}
+	private final @Nullable HibernateReads hibernate = Connections.HIBERNATE ? new HibernateReads() : null;
 
 	/**
 	 * Repeats the comparison if the application has selected another database for the
 	 * transaction that is about to begin.
 	 */
 	public static void beforeTransaction() {
-		if (HIBERNATE) {
+		if (Connections.HIBERNATE) {
 			RoutedSession.beforeTransaction();
 		}
 	}
 
-	private static boolean isPresent(String type) {
-		return ClassUtils.isPresent(type, EarlierReads.class.getClassLoader());
-	}
-
 	@Override
 	public void accept(Lease lease) {
-		if (this.kinds.isEmpty() || OptionalLock.isAcquiring()) {
+		if (this.hibernate == null && !MYBATIS || OptionalLock.isAcquiring()) {
 			return;
 		}
 		// A copy, since reading may bind resources.
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
-			for (RememberedReads kind : this.kinds) {
-				kind.forget(resource, lease.key());
+			if (this.hibernate != null) {
+				this.hibernate.forget(resource, lease.key());
+			}
+			// The local cache of MyBatis contains only results, and no changes.
+			if (MYBATIS && resource instanceof SqlSessionHolder holder) {
+				holder.getSqlSession().clearCache();
 			}
 		}
 	}

@@ -4,17 +4,21 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
+import io.distributedlock.spring.connection.HibernateSessions;
 import org.hibernate.SessionEventListener;
 import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
-import org.hibernate.event.spi.PostInsertEvent;
-import org.hibernate.event.spi.PostInsertEventListener;
+import org.hibernate.exception.SQLGrammarException;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +27,7 @@ import org.springframework.util.ConcurrentReferenceHashMap;
 /**
  * The schemas that entities came from, because PostgreSQL's {@code search_path} can
  * change on one connection. Reading the schema costs a query, so it is recorded only for
- * tables that exist in several schemas.
+ * entities that the tables of several schemas could contain.
  */
 @SuppressWarnings("serial")
 final class EntitySchemas implements SessionEventListener {
@@ -62,27 +66,48 @@ final class EntitySchemas implements SessionEventListener {
 		}
 	}
 
-	/** Rejects a session with an entity that its connection can no longer reach. */
-	static void verify(SessionImplementor session, ReloadReport report) {
+	/** Returns whether a comparison must also select the current schema. */
+	static boolean isRecorded(SessionImplementor session) {
+		return sessions.find(session) != null;
+	}
+
+	static void selected(SessionImplementor session, @Nullable Object schema) {
+		Objects.requireNonNull(sessions.find(session)).current = String.valueOf(schema);
+	}
+
+	/** Runs a comparison, and returns whether it has used the schema of all entities. */
+	static boolean verifyAfter(SessionImplementor session, ReloadReport report, Runnable comparison) {
 		EntitySchemas own = sessions.find(session);
-		if (own != null) {
-			String current = schema(session);
-			own.current = current;
-			own.origins.forEach((key, origin) -> {
-				if (!origin.equals(current) && session.getPersistenceContext().containsEntity(key)) {
-					throw report.otherSchema(key, origin, current);
-				}
-			});
+		if (own == null) {
+			comparison.run();
+			return true;
 		}
+		own.current = null;
+		try {
+			comparison.run();
+		}
+		catch (SQLGrammarException ex) {
+			// The current schema may lack the table. An aborted transaction cannot tell.
+			if (session.isTransactionInProgress() || own.verify(session, report)) {
+				throw ex;
+			}
+		}
+		return own.verify(session, report);
+	}
+
+	private boolean verify(SessionImplementor session, ReloadReport report) {
+		String now = (this.current != null) ? this.current : schema(session);
+		for (Map.Entry<EntityKey, String> origin : this.origins.entrySet()) {
+			if (!origin.getValue().equals(now) && session.getPersistenceContext().containsEntity(origin.getKey())) {
+				report.otherSchema(origin.getKey(), origin.getValue(), now);
+				return false;
+			}
+		}
+		return true;
 	}
 
 	private static String schema(SessionImplementor session) {
-		try {
-			return String.valueOf(connection(session).getSchema());
-		}
-		catch (SQLException ex) {
-			throw session.getJdbcServices().getSqlExceptionHelper().convert(ex, "Unable to read the current schema");
-		}
+		return HibernateSessions.inspect(session, (connection) -> String.valueOf(connection.getSchema()));
 	}
 
 	private static boolean isAmbiguous(SessionImplementor session, EntityPersister type) {
@@ -90,27 +115,32 @@ final class EntitySchemas implements SessionEventListener {
 		if ((count == null || !count.several() && System.nanoTime() - count.time() > RECOUNT.toNanos())
 				&& HibernateSessions.hasPhysicalConnection(session)) {
 			// With Hibernate's multi-tenancy, a session cannot change its tenant.
-			count = new Count(HibernateSessions.dataSource(session) != null && countTables(session, type) > 1,
+			count = new Count(
+					HibernateSessions.dataSource(session) != null
+							&& HibernateSessions.inspect(session, (connection) -> countTables(connection, type)) > 1,
 					System.nanoTime());
 			tables.put(type, count);
 		}
 		return count != null && count.several();
 	}
 
-	private static int countTables(SessionImplementor session, EntityPersister type) {
-		String mapped = type.getMappedTableDetails().getTableName();
-		String name = mapped.startsWith("\"") ? mapped.replace("\"", "") : mapped.toLowerCase(Locale.ROOT);
-		try (ResultSet rows = connection(session).getMetaData().getTables(null, null, name.replace("_", "\\_"), null)) {
-			return !rows.next() ? 0 : (rows.next() ? 2 : 1);
-		}
-		catch (SQLException ex) {
-			throw session.getJdbcServices().getSqlExceptionHelper().convert(ex, "Unable to look up the table " + name);
+	/** A table that lacks some of the entity's columns only happens to have its name. */
+	private static int countTables(Connection connection, EntityPersister type) throws SQLException {
+		Set<String> columns = new HashSet<>();
+		type.forEachSelectable((index, column) -> columns.add(unquoted(column.getSelectionExpression())));
+		String name = unquoted(type.getMappedTableDetails().getTableName());
+		Map<String, Integer> matches = new HashMap<>();
+		try (ResultSet rows = connection.getMetaData().getColumns(null, null, name.replace("_", "\\_"), null)) {
+			while (rows.next()) {
+				int match = columns.contains(rows.getString("COLUMN_NAME")) ? 1 : 0;
+				matches.merge(rows.getString("TABLE_SCHEM"), match, Integer::sum);
+			}
+			return matches.isEmpty() ? 0 : Collections.frequency(matches.values(), Collections.max(matches.values()));
 		}
 	}
 
-	// Unlike doWork, this cannot release the connection during a load.
-	private static Connection connection(SessionImplementor session) {
-		return session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+	private static String unquoted(String name) {
+		return name.startsWith("\"") ? name.replace("\"", "") : name.toLowerCase(Locale.ROOT);
 	}
 
 	@Override
@@ -124,26 +154,6 @@ final class EntitySchemas implements SessionEventListener {
 	}
 
 	private record Count(boolean several, long time) {
-	}
-
-	/** Records the schemas of new entities. */
-	static final class Inserts implements PostInsertEventListener {
-
-		@Override
-		public void onPostInsert(PostInsertEvent event) {
-			// The type of the event's session differs between Hibernate's versions.
-			if (HibernateObserver.isRecording()) {
-				SessionLocal.boundSessions()
-					.filter((session) -> session.getPersistenceContext().isEntryFor(event.getEntity()))
-					.forEach((session) -> record(session, event.getPersister(), event.getId()));
-			}
-		}
-
-		@Override
-		public boolean requiresPostCommitHandling(EntityPersister type) {
-			return false;
-		}
-
 	}
 
 }

@@ -3,6 +3,7 @@ package io.distributedlock.spring.persistence;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +15,9 @@ import org.hibernate.metamodel.mapping.EntityValuedModelPart;
 import org.hibernate.metamodel.mapping.PluralAttributeMapping;
 import org.hibernate.metamodel.mapping.SelectableConsumer;
 import org.hibernate.metamodel.mapping.internal.ToOneAttributeMapping;
+import org.hibernate.query.results.ResultSetMapping;
+import org.hibernate.service.spi.SessionFactoryServiceInitiator;
+import org.hibernate.service.spi.SessionFactoryServiceInitiatorContext;
 import org.hibernate.sql.ast.SqlAstJoinType;
 import org.hibernate.sql.ast.spi.AbstractSqlAstWalker;
 import org.hibernate.sql.ast.tree.SqlAstNode;
@@ -25,9 +29,9 @@ import org.hibernate.sql.ast.tree.from.TableReferenceJoin;
 import org.hibernate.sql.ast.tree.from.VirtualTableGroup;
 import org.hibernate.sql.ast.tree.select.QuerySpec;
 import org.hibernate.sql.ast.tree.select.SelectStatement;
-import org.hibernate.sql.results.jdbc.internal.JdbcValuesMappingProducerProviderStandard;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMapping;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducer;
+import org.hibernate.sql.results.jdbc.spi.JdbcValuesMappingProducerProvider;
 import org.hibernate.sql.results.jdbc.spi.JdbcValuesMetadata;
 import org.jspecify.annotations.Nullable;
 
@@ -35,13 +39,19 @@ import org.jspecify.annotations.Nullable;
  * Finds the queries that may fetch only a part of a collection, and reports their
  * executions to {@link PartialCollections}. Hibernate calls this service when it
  * translates a query. All other queries remain untouched.
+ *
+ * @param target the provider that the factory would otherwise use
  */
-@SuppressWarnings("serial")
-final class RestrictedFetches extends JdbcValuesMappingProducerProviderStandard {
+record RestrictedFetches(JdbcValuesMappingProducerProvider target) implements JdbcValuesMappingProducerProvider {
+
+	@Override
+	public ResultSetMapping buildResultSetMapping(String name, boolean dynamic, SessionFactoryImplementor factory) {
+		return this.target.buildResultSetMapping(name, dynamic, factory);
+	}
 
 	@Override
 	public JdbcValuesMappingProducer buildMappingProducer(SelectStatement select, SessionFactoryImplementor factory) {
-		JdbcValuesMappingProducer producer = super.buildMappingProducer(select, factory);
+		JdbcValuesMappingProducer producer = this.target.buildMappingProducer(select, factory);
 		try {
 			List<QuerySpec> queries = new ArrayList<>();
 			select.getQueryPart().visitQuerySpecs(queries::add);
@@ -123,6 +133,25 @@ final class RestrictedFetches extends JdbcValuesMappingProducerProviderStandard 
 			});
 		}
 		return columns;
+	}
+
+	static final class Initiator implements SessionFactoryServiceInitiator<JdbcValuesMappingProducerProvider> {
+
+		@Override
+		public Class<JdbcValuesMappingProducerProvider> getServiceInitiated() {
+			return JdbcValuesMappingProducerProvider.class;
+		}
+
+		@Override
+		public JdbcValuesMappingProducerProvider initiateService(SessionFactoryServiceInitiatorContext context) {
+			JdbcValuesMappingProducerProvider target = Objects
+				.requireNonNull(context.getServiceRegistry().getParentServiceRegistry())
+				.requireService(getServiceInitiated());
+			// Hibernate Reactive casts the producers to its own type.
+			return target.getClass().getName().startsWith("org.hibernate.reactive.") ? target
+					: new RestrictedFetches(target);
+		}
+
 	}
 
 	/** Hibernate resolves the mapping before each execution. */

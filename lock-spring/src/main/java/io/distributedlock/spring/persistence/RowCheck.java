@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import io.distributedlock.spring.connection.HibernateSessions;
 import io.distributedlock.spring.persistence.RowComparison.Loaded;
 import io.distributedlock.spring.persistence.ValueComparison.Match;
 import org.hibernate.CacheMode;

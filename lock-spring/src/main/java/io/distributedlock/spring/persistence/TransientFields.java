@@ -15,17 +15,10 @@ import java.util.stream.Stream;
 
 import jakarta.persistence.Entity;
 import jakarta.persistence.PostLoad;
-import jakarta.persistence.PostPersist;
-import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Transient;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
-import org.hibernate.event.spi.PostInsertEvent;
-import org.hibernate.event.spi.PostInsertEventListener;
-import org.hibernate.event.spi.PostUpdateEvent;
-import org.hibernate.event.spi.PostUpdateEventListener;
 import org.hibernate.jpa.event.spi.CallbackType;
-import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.BeanUtils;
@@ -69,11 +62,11 @@ final class TransientFields {
 	}
 
 	/** A callback that also runs after a write has not edited the fields that it sets. */
-	static void afterWrite(Object entity, Class<? extends Annotation> event) {
-		if (HibernateObserver.isRecording() && callbacks.computeIfAbsent(entity.getClass(), TransientFields::callbacks)
+	static void afterWrite(SessionImplementor session, Object entity, Class<? extends Annotation> event) {
+		if (callbacks.computeIfAbsent(entity.getClass(), TransientFields::callbacks)
 			.stream()
 			.anyMatch((method) -> method.isAnnotationPresent(event))) {
-			SessionLocal.boundSessions().forEach((session) -> record(session, entity));
+			record(session, entity);
 		}
 	}
 
@@ -143,30 +136,13 @@ final class TransientFields {
 				&& Stream.of("java.", "org.hibernate.").noneMatch(value.getClass().getName()::startsWith)) {
 			parts = fields(value).stream().map((field) -> ReflectionUtils.getField(field, value));
 		}
-		List<?> state = parts.map((part) -> (part == null || BeanUtils.isSimpleValueType(part.getClass()))
-				? String.valueOf(part) : System.identityHashCode(part))
-			.toList();
+		List<?> state = parts.map(TransientFields::identity).toList();
 		return (state.size() > MAX_PARTS) ? List.of(state.size(), state.hashCode()) : state;
 	}
 
-	/** Runs after the application's callbacks. */
-	static final class Writes implements PostInsertEventListener, PostUpdateEventListener {
-
-		@Override
-		public void onPostInsert(PostInsertEvent event) {
-			afterWrite(event.getEntity(), PostPersist.class);
-		}
-
-		@Override
-		public void onPostUpdate(PostUpdateEvent event) {
-			afterWrite(event.getEntity(), PostUpdate.class);
-		}
-
-		@Override
-		public boolean requiresPostCommitHandling(EntityPersister type) {
-			return false;
-		}
-
+	private static Object identity(@Nullable Object part) {
+		return (part == null || part instanceof String || BeanUtils.isSimpleValueType(part.getClass()))
+				? String.valueOf(part) : System.identityHashCode(part);
 	}
 
 	/**

@@ -1,6 +1,6 @@
 /**
- * What Hibernate and MyBatis remember from before a lock, and the connections that they
- * keep meanwhile. Internal: not for applications.
+ * Reloads what Hibernate and MyBatis have read before a lock. Internal: not for
+ * applications.
  */
 @NullMarked
 package io.distributedlock.spring.persistence;

@@ -3,6 +3,7 @@ package io.distributedlock.spring.transaction;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 import io.distributedlock.LockListener;
 import io.distributedlock.LockRequest;
@@ -29,6 +30,14 @@ public interface TransactionRule extends LockListener {
 	 */
 	default CallScope enter(BlockingCall call) {
 		return new CallScope(call);
+	}
+
+	/**
+	 * Runs the acquisition of an annotated method, whose declared transaction decides
+	 * which connection and which entities the method needs.
+	 */
+	default <T extends @Nullable Object> T acquire(BlockingCall call, Supplier<T> acquisition) {
+		return acquisition.get();
 	}
 
 	/**

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-import io.distributedlock.spring.persistence.HibernateSessions;
-import io.distributedlock.spring.persistence.IdleConnections;
+import io.distributedlock.spring.connection.Connections;
+import io.distributedlock.spring.connection.HibernateSessions;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,9 +38,6 @@ final class TransactionSnapshot {
 			Driver.of("org.mariadb.jdbc.Connection", List.of("getContext", "getServerStatus"),
 					(status) -> status instanceof Integer flags && (flags & 1) != 0));
 
-	private static final boolean HIBERNATE = DatabaseResources.JPA
-			&& ClassUtils.isPresent("org.hibernate.Session", TransactionSnapshot.class.getClassLoader());
-
 	// By cause, so that one broken connection does not hide an incompatible driver.
 	private static final Set<String> warned = ConcurrentHashMap.newKeySet();
 
@@ -68,7 +65,7 @@ final class TransactionSnapshot {
 
 	private static boolean isTaken(Connection connection, String lockName) {
 		try {
-			return IdleConnections.isFetched(connection) && hasBegun(connection, lockName)
+			return Connections.isFetched(connection) && hasBegun(connection, lockName)
 					&& isSnapshot(connection.getTransactionIsolation());
 		}
 		catch (SQLException | ReflectiveOperationException ex) {
@@ -81,10 +78,10 @@ final class TransactionSnapshot {
 	private static boolean testConnection(Object resource, Predicate<Connection> test) {
 		if (resource instanceof ConnectionHolder holder) {
 			ConnectionHandle handle = holder.getConnectionHandle();
-			return (handle instanceof SimpleConnectionHandle || handle != null && !HIBERNATE)
+			return (handle instanceof SimpleConnectionHandle || handle != null && !Connections.HIBERNATE)
 					&& test.test(holder.getConnection());
 		}
-		return HIBERNATE && HibernateSessions.testConnectionInTransaction(resource, test);
+		return Connections.HIBERNATE && HibernateSessions.testConnectionInTransaction(resource, test);
 	}
 
 	private static boolean hasBegun(Connection connection, String lockName)

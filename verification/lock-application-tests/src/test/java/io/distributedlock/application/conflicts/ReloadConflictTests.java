@@ -38,9 +38,12 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -68,7 +71,8 @@ class ReloadConflictTests {
 	static void start() {
 		server = new SingleConnectionDataSource(Servers.POSTGRES.url(), true);
 		new JdbcTemplate(server).execute("CREATE SCHEMA IF NOT EXISTS c_red;"
-				+ "CREATE TABLE IF NOT EXISTS c_red.c_user (id bigint, name varchar(255))");
+				+ "CREATE TABLE IF NOT EXISTS c_red.c_user (id bigint, name varchar(255));"
+				+ "CREATE TABLE IF NOT EXISTS c_red.c_product (id bigint, price int)");
 		context = new SpringApplicationBuilder(Application.class)
 			.run(Servers.arguments("--spring.main.web-application-type=none", "--distributed-lock.jdbc.enabled=false",
 					"--spring.jpa.hibernate.ddl-auto=create-drop"));
@@ -318,6 +322,55 @@ class ReloadConflictTests {
 		})).isEqualTo("theirs");
 	}
 
+	@Test
+	void unchangedEntityOfAnotherSchemaIsAConflict() {
+		this.other.execute("UPDATE c_red.c_user SET name = 'main'");
+		inRed(() -> find(User.class));
+		assertConflict("'c_red'", this.entities::flush);
+	}
+
+	@Test
+	void comparisonIsTheLastQueryOfALockWithTenantSchemas() {
+		find(User.class);
+		assertThat(lastQuery(() -> context.getBean(LockTemplate.class).acquire(LockRequest.of("shop")).close()))
+			.contains("current_schema()", "from c_user");
+	}
+
+	@Test
+	void unrelatedTableOfTheSameNameCausesNoQuery() {
+		find(Product.class);
+		assertThat(lastQuery(() -> this.entities.find(Product.class, 2L))).contains("from c_product");
+		assertThat(lastQuery(() -> context.getBean(LockTemplate.class).acquire(LockRequest.of("shop")).close()))
+			.contains("from c_product")
+			.doesNotContain("current_schema()");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void listenerWithASeparateContextIgnoresWhatItsCallerCannotReload(boolean readOnly) {
+		TransactionTemplate caller = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+		caller.setReadOnly(readOnly);
+		EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(factory);
+		Cart cart = caller.execute((status) -> {
+			Account passed = find(Account.class);
+			find(Product.class).ordered = 3;
+			Cart filtered = fetch("c.items i where i.shipped = false");
+			this.other.execute("UPDATE c_account SET balance = 5; UPDATE c_product SET stock = 50");
+			context.publishEvent(new Listener.Event(() -> shared.find(Product.class, 1L).stock -= passed.balance));
+			return filtered;
+		});
+		assertThat(stored("SELECT stock FROM c_product WHERE id = 1")).containsExactly("45");
+		assertThat(cart.items).hasSize(1);
+		assertThat(find(Product.class).ordered).isEqualTo(3);
+		assertConflict("fetch join", this.entities::flush);
+	}
+
+	private String lastQuery(Runnable request) {
+		Object process = this.entities.createNativeQuery("SELECT pg_backend_pid()").getSingleResult();
+		request.run();
+		return stored("SELECT query FROM pg_stat_activity WHERE pid = " + process).get(0);
+	}
+
 	private void assertNewItemIsSeen(Cart cart) {
 		assertThat(cart.items).hasSize(2);
 		this.other.execute("INSERT INTO c_item (id, cart_id, quantity, shipped) VALUES (3, 1, 1, false)");
@@ -373,6 +426,7 @@ class ReloadConflictTests {
 	@Configuration(proxyBeanMethods = false)
 	@EnableAutoConfiguration
 	@AutoConfigurationPackage
+	@Import(Listener.class)
 	static class Application {
 
 	}

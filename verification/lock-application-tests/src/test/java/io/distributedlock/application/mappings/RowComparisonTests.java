@@ -329,6 +329,20 @@ class RowComparisonTests {
 	}
 
 	@Test
+	void queryForOneEntityIsCachedLikeThatForSeveral() {
+		this.entities.find(Item.class, 1L);
+		long hits = planCacheHits();
+		this.entities.find(Item.class, 2L);
+		assertThat(planCacheHits()).isPositive().isEqualTo(hits);
+	}
+
+	private long planCacheHits() {
+		lock();
+		statements(this::lock);
+		return this.factory.unwrap(SessionFactory.class).getStatistics().getQueryPlanCacheHitCount();
+	}
+
+	@Test
 	void compositeIdsAreComparedInSmallerChunks() {
 		this.transaction.executeWithoutResult((status) -> LongStream.range(4, 304).forEach(this::addStock));
 		assertThat(statements(this::lock)).isEqualTo(2);

@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -84,6 +85,12 @@ class RoutedApplication implements DisposableBean {
 		@Transactional
 		@DistributedLock(name = "wallet")
 		public <T> T lockedTransaction(Supplier<T> body) {
+			return body.get();
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(name = "wallet")
+		public <T> T lockedNewTransaction(Supplier<T> body) {
 			return body.get();
 		}
 

@@ -11,6 +11,9 @@ import org.hibernate.stat.Statistics;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -34,6 +37,21 @@ abstract class RoutingRules extends RoutingFixture {
 	void changeOfThePreviousHolderIsAConflict() {
 		Database.DEFAULT.execute("UPDATE wallet SET balance = 5");
 		assertConflict(() -> this.service.locked(() -> this.earlier.balance));
+	}
+
+	@Test
+	void listenerWithANewTransactionIgnoresTheEntitiesOfItsCaller() {
+		Database.DEFAULT.execute("UPDATE wallet SET balance = 5");
+		transaction(false, () -> {
+			TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+				@Override
+				public void afterCommit() {
+					Database.SELECTED.select(() -> RoutingRules.this.service.lockedNewTransaction(() -> deposit()));
+				}
+			});
+			return 0;
+		});
+		assertBalances(5, 110);
 	}
 
 	@Test

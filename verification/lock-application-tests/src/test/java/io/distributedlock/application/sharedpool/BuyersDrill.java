@@ -43,7 +43,7 @@ class BuyersDrill {
 	@MethodSource("setups")
 	void noBuyerTimesOut(String setup) throws Exception {
 		List<Integer> failures = new ArrayList<>();
-		for (String store : List.of("redis", "jdbc")) {
+		for (String store : System.getProperty("lock.test.stores", "redis,jdbc").split(",")) {
 			try (PoolApplication application = new PoolApplication(SETUPS.get(setup), "distributed-lock.store=" + store,
 					"distributed-lock.jdbc.enabled=" + store.equals("jdbc"),
 					"distributed-lock.wait-time=" + LockSettings.DEFAULTS.waitTime())) {

@@ -1,4 +1,4 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
 import java.util.List;
 import java.util.Map;
@@ -7,8 +7,9 @@ import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.call.BlockingWait;
-import org.jspecify.annotations.Nullable;
+import io.distributedlock.text.Printable;
 
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
@@ -16,40 +17,26 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  * Prevents callers that wait with a connection from starving a holder that has none.
  * <p>
  * With open-in-view, a request that has read before the lock (a <em>reader</em>) waits
- * with its connection. A holder without one therefore takes it before its critical
- * section begins. If the pool has none, the holder releases the lock, and acquires it
- * again when it has a connection. From then on, and only while readers wait, callers take
- * their connection before the lock.
+ * with its connection. While readers wait, or if its transaction needs a connection in
+ * any case, a holder without one therefore takes it before its critical section begins.
+ * If the pool has none, the holder releases the lock, and acquires it again when it has a
+ * connection. From then on, and only while readers wait, callers take their connection
+ * before the lock.
  */
 public final class WaitingConnections implements BlockingWait {
 
 	private static final int MAX_RELEASES = 3;
 
-	private static final ThreadLocal<@Nullable Boolean> TRANSACTIONAL = new ThreadLocal<>();
-
 	private final Map<String, ConnectionWaiters> byName = new ConcurrentReferenceHashMap<>();
 
 	/** Returns whether the calling thread may have a Hibernate session. */
 	public static boolean isNeeded() {
-		return EarlierReads.HIBERNATE && !TransactionSynchronizationManager.getResourceMap().isEmpty();
-	}
-
-	/**
-	 * Records whether the thread's next acquisition is followed by a transaction of its
-	 * session, which needs the connection in any case.
-	 */
-	public static void expectTransaction(boolean expected) {
-		TRANSACTIONAL.set(expected);
+		return Connections.HIBERNATE && !TransactionSynchronizationManager.getResourceMap().isEmpty();
 	}
 
 	@Override
 	public <T> T run(String name, Supplier<T> acquisition, Function<T, List<Lease>> leases) {
-		if (!isNeeded()) {
-			return acquisition.get();
-		}
-		boolean transactional = Boolean.TRUE.equals(TRANSACTIONAL.get());
-		TRANSACTIONAL.set(false);
-		ViewConnection connection = ViewConnection.current();
+		ViewConnection connection = isNeeded() ? ViewConnection.current() : null;
 		if (connection == null || !connection.isTaken() && !connection.mayBeTakenEarly()) {
 			return acquisition.get();
 		}
@@ -57,12 +44,19 @@ public final class WaitingConnections implements BlockingWait {
 		if (connection.isTaken()) {
 			return waiters.await(true, acquisition);
 		}
+		boolean transactional = NextTransaction.current() == NextTransaction.SAME_SESSION;
 		for (int releases = 0; releases < MAX_RELEASES && !takesFirst(connection, waiters); releases++) {
 			T held = acquisition.get();
-			if (!transactional && !waiters.areExpected()) {
+			if (!transactional && !waiters.areWaiting()) {
 				return held;
 			}
 			if (waiters.holdsWhile(leases.apply(held), connection::take)) {
+				if (transactional && !connection.isTaken()) {
+					// The transaction would wait for the pool a second time.
+					ConnectionWaiters.releaseAll(leases.apply(held)).join();
+					throw new CannotCreateTransactionException("The transaction under the lock '" + Printable.of(name)
+							+ "' could not obtain a database connection", connection.failure());
+				}
 				// The critical section may need no connection, or another one.
 				if (!transactional && !waiters.areWaiting()) {
 					connection.giveBack();

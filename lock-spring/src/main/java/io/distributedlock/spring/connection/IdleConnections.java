@@ -1,11 +1,7 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
-import java.sql.Connection;
 import java.util.List;
 
-import javax.sql.DataSource;
-
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,36 +22,10 @@ public final class IdleConnections implements Runnable {
 
 	private static final Logger logger = LoggerFactory.getLogger(IdleConnections.class);
 
-	/**
-	 * Returns whether the connection is not a placeholder of
-	 * {@code LazyConnectionDataSourceProxy}. Unwrapping one would fetch its connection,
-	 * and a routing data source would choose the database too early. Only
-	 * {@code toString()} reveals that state.
-	 */
-	public static boolean isFetched(Connection connection) {
-		return !connection.toString().contains("Lazy Connection proxy");
-	}
-
-	/**
-	 * Returns whether a data source is a known pool, whose writable connections all lead
-	 * to one database.
-	 */
-	public static boolean isSinglePool(@Nullable Object dataSource) {
-		return dataSource instanceof DataSource pool && Database.isSingle(pool, true);
-	}
-
-	/**
-	 * Returns the holder of a new persistence context on the connection of a finished
-	 * transaction, or {@code null} for another JPA provider. The caller closes it.
-	 */
-	public static @Nullable Object lend(Object holder) {
-		return EarlierReads.HIBERNATE ? HibernateSessions.openOnSameConnection(holder) : null;
-	}
-
 	@Override
 	public void run() {
 		// While a transaction completes, its connection is not as the pool wants it yet.
-		if (!EarlierReads.HIBERNATE || TransactionSynchronizationManager.isActualTransactionActive()) {
+		if (!Connections.HIBERNATE || TransactionSynchronizationManager.isActualTransactionActive()) {
 			return;
 		}
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {

@@ -1,8 +1,7 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -12,25 +11,29 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.util.ClassUtils;
 
 /**
- * The database that a connection leads to.
- *
- * @param url the JDBC URL
- * @param catalog the catalog
- * @param schema the schema, if the driver reports it
+ * Recognizes pools and proxies. This class can be loaded without Hibernate.
  */
-record Database(@Nullable String url, @Nullable String catalog, @Nullable String schema) {
+public final class Connections {
 
-	static Database of(Connection connection) throws SQLException {
-		String url = connection.getMetaData().getURL();
-		try {
-			return new Database(url, connection.getCatalog(), connection.getSchema());
-		}
-		catch (SQLFeatureNotSupportedException | AbstractMethodError ex) {
-			return new Database(url, connection.getCatalog(), null);
-		}
+	/** Whether Hibernate and Spring's JPA support are on the classpath. */
+	public static final boolean HIBERNATE = Stream
+		.of("org.springframework.orm.jpa.EntityManagerHolder", "org.hibernate.Session")
+		.allMatch((type) -> ClassUtils.isPresent(type, Connections.class.getClassLoader()));
+
+	private Connections() {
+	}
+
+	/**
+	 * Returns whether the connection is not a placeholder of
+	 * {@code LazyConnectionDataSourceProxy}. Unwrapping one would fetch its connection,
+	 * and a routing data source would choose the database too early. Only
+	 * {@code toString()} reveals that state.
+	 */
+	public static boolean isFetched(Connection connection) {
+		return !connection.toString().contains("Lazy Connection proxy");
 	}
 
 	/**
@@ -38,7 +41,7 @@ record Database(@Nullable String url, @Nullable String catalog, @Nullable String
 	 * Any other class, including a subclass in the application, may route.
 	 * @param mayBeLazy whether to accept a lazy proxy, which can have a replica
 	 */
-	static boolean isSingle(@Nullable DataSource dataSource, boolean mayBeLazy) {
+	public static boolean isSingle(@Nullable DataSource dataSource, boolean mayBeLazy) {
 		Class<?> type = (dataSource != null) ? dataSource.getClass() : Void.class;
 		if (dataSource instanceof DelegatingDataSource proxy && (type == TransactionAwareDataSourceProxy.class
 				|| mayBeLazy && type == LazyConnectionDataSourceProxy.class)) {
@@ -59,15 +62,6 @@ record Database(@Nullable String url, @Nullable String catalog, @Nullable String
 			.of("com.zaxxer.hikari.", "com.alibaba.druid.pool.Druid", "com.alibaba.druid.spring.", "com.atomikos.",
 					"com.mchange.", "io.agroal.", "oracle.ucp.", "org.apache.commons.dbcp2.", "org.apache.tomcat.")
 			.anyMatch(type.getName()::startsWith);
-	}
-
-	static boolean isSpringRouter(@Nullable DataSource dataSource) {
-		try {
-			return dataSource != null && dataSource.isWrapperFor(AbstractRoutingDataSource.class);
-		}
-		catch (SQLException ex) {
-			return false;
-		}
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,9 +24,6 @@ final class ConnectionWaiters {
 	/** A pool with a free connection responds much sooner. */
 	private static final Duration STARVATION = Duration.ofMillis(50);
 
-	/** For this time after a reader, others may have a connection and be on their way. */
-	private static final Duration MEMORY = Duration.ofSeconds(10);
-
 	private final Set<Holder> holders = new HashSet<>();
 
 	private int waiting;
@@ -34,17 +31,11 @@ final class ConnectionWaiters {
 	/** The waiting callers that have used their connection. */
 	private int readers;
 
-	private long lastReader = System.nanoTime() - MEMORY.toNanos();
-
 	/** Whether a holder has had to release its lock since there last was no reader. */
 	private boolean starving;
 
 	synchronized boolean areWaiting() {
 		return this.waiting > 0;
-	}
-
-	synchronized boolean areExpected() {
-		return this.waiting > 0 || System.nanoTime() - this.lastReader < MEMORY.toNanos();
 	}
 
 	synchronized boolean starveHolders() {
@@ -66,7 +57,6 @@ final class ConnectionWaiters {
 		this.waiting += change;
 		if (reader) {
 			this.readers += change;
-			this.lastReader = System.nanoTime();
 			this.starving &= this.readers > 0;
 		}
 		this.holders.forEach(this::watch);
@@ -110,10 +100,14 @@ final class ConnectionWaiters {
 			}
 			this.starving = this.readers > 0;
 		}
-		CompletableFuture.completedFuture(holder.leases)
+		releaseAll(holder.leases).whenComplete((done, failure) -> holder.released.complete(true));
+	}
+
+	/** Releases leases whose critical section has not begun. */
+	static CompletableFuture<Void> releaseAll(List<Lease> unused) {
+		return CompletableFuture.completedFuture(unused)
 			.thenCompose((leases) -> CompletableFuture
-				.allOf(leases.stream().map(ConnectionWaiters::release).toArray(CompletableFuture<?>[]::new)))
-			.whenComplete((done, failure) -> holder.released.complete(true));
+				.allOf(leases.stream().map(ConnectionWaiters::release).toArray(CompletableFuture<?>[]::new)));
 	}
 
 	private static CompletableFuture<Boolean> release(Lease unused) {

@@ -1,12 +1,14 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 import javax.sql.DataSource;
 
 import org.hibernate.ConnectionAcquisitionMode;
+import org.hibernate.ConnectionReleaseMode;
 import org.hibernate.SessionFactory;
 import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
@@ -23,6 +25,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class HibernateSessions {
 
+	/** The property of a session whose connection the library has returned. */
+	private static final String RETURNED = "io.distributedlock.connection-returned";
+
 	private HibernateSessions() {
 	}
 
@@ -31,7 +36,7 @@ public final class HibernateSessions {
 	 * @param resource what Spring has bound, of whatever kind
 	 * @return the session, or null if there is none that is open
 	 */
-	static @Nullable SessionImplementor find(Object resource) {
+	public static @Nullable SessionImplementor find(Object resource) {
 		if (!(resource instanceof EntityManagerHolder holder)) {
 			return null;
 		}
@@ -60,20 +65,14 @@ public final class HibernateSessions {
 		}
 		// With JTA, the pool keeps the connection between the statements of a
 		// transaction.
-		return isJta(session) && inspect(session, test::test);
-	}
-
-	/**
-	 * Reads the state of a session's connection. Atomikos enlists a connection only for a
-	 * statement. Without one, MySQL's driver would report no transaction, and Atomikos
-	 * would continue the transaction on another connection.
-	 */
-	static <T> T inspect(SessionImplementor session, ReturningWork<T> inspection) {
-		return session.doReturningWork((connection) -> {
-			if (isJta(session) && TransactionSynchronizationManager.isActualTransactionActive()) {
-				connection.createStatement().close();
+		return isJta(session) && session.doReturningWork((pooled) -> {
+			// Atomikos enlists a connection only for a statement. Without one, MySQL's
+			// driver would report no transaction, and Atomikos would continue the
+			// transaction on another connection.
+			if (TransactionSynchronizationManager.isActualTransactionActive()) {
+				pooled.createStatement().close();
 			}
-			return inspection.execute(connection);
+			return test.test(pooled);
 		});
 	}
 
@@ -82,25 +81,56 @@ public final class HibernateSessions {
 	 * applies if it has filters, because the transaction manager may enable them for each
 	 * session that it opens, as for a tenant.
 	 */
-	static @Nullable Object openOnSameConnection(Object holder) {
+	public static @Nullable Connection lendableConnection(Object holder) {
 		SessionImplementor session = find(holder);
-		if (session == null || !session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-				|| session.getLoadQueryInfluencers().hasEnabledFilters()) {
-			return null;
-		}
-		Connection connection = session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+		return (session != null && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+				&& !session.getLoadQueryInfluencers().hasEnabledFilters()) ? connection(session) : null;
+	}
+
+	/** Returns the holder of a new session of the same factory. The caller closes it. */
+	public static Object openOn(Connection connection, Object holder) {
 		// The return types of the factory's subtype differ between Hibernate's versions.
-		SessionFactory factory = session.getFactory();
+		SessionFactory factory = Objects.requireNonNull(find(holder)).getFactory();
 		return new EntityManagerHolder(factory.withOptions().connection(connection).openSession());
 	}
 
-	static boolean isJta(SessionImplementor session) {
+	/** Unlike {@code doWork}, this cannot release a connection that is in use. */
+	public static Connection connection(SessionImplementor session) {
+		return session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+	}
+
+	/** Applies a function to the {@link #connection}, and converts its failure. */
+	public static <T> T inspect(SessionImplementor session, ReturningWork<T> inspection) {
+		try {
+			return inspection.execute(connection(session));
+		}
+		catch (SQLException ex) {
+			throw session.getJdbcServices().getSqlExceptionHelper().convert(ex, "Unable to inspect the connection");
+		}
+	}
+
+	/**
+	 * Returns whether the session has used one connection, and keeps it until its end.
+	 */
+	public static boolean hasOneConnection(SessionImplementor session) {
+		return keepsConnection(session) && hasPhysicalConnection(session)
+				&& !session.getProperties().containsKey(RETURNED);
+	}
+
+	static boolean keepsConnection(SessionImplementor session) {
+		return session.getJdbcCoordinator()
+			.getLogicalConnection()
+			.getConnectionHandlingMode()
+			.getReleaseMode() == ConnectionReleaseMode.ON_CLOSE;
+	}
+
+	public static boolean isJta(SessionImplementor session) {
 		return session.getTransactionCoordinator().getTransactionCoordinatorBuilder().isJta();
 	}
 
-	static boolean hasPhysicalConnection(SessionImplementor session) {
+	public static boolean hasPhysicalConnection(SessionImplementor session) {
 		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
-		return connection.isPhysicallyConnected() && IdleConnections.isFetched(connection.getPhysicalConnection());
+		return connection.isPhysicallyConnected() && Connections.isFetched(connection.getPhysicalConnection());
 	}
 
 	/**
@@ -110,7 +140,7 @@ public final class HibernateSessions {
 	 */
 	static void giveConnectionBack(@Nullable SessionImplementor session) {
 		if (session != null && isIdle(session)) {
-			RoutedSession.connectionMayChange(session);
+			session.setProperty(RETURNED, true);
 			try {
 				endReading(session);
 			}
@@ -128,7 +158,7 @@ public final class HibernateSessions {
 	}
 
 	/** Returns {@code null} with Hibernate's multi-tenancy. */
-	static @Nullable DataSource dataSource(SessionImplementor session) {
+	public static @Nullable DataSource dataSource(SessionImplementor session) {
 		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
 		return (provider != null && provider.isUnwrappableAs(DataSource.class)) ? provider.unwrap(DataSource.class)
 				: null;
@@ -140,9 +170,9 @@ public final class HibernateSessions {
 	 * have set something in it. If the application itself works with the connection, the
 	 * transaction is its own.
 	 */
-	static void endReading(SessionImplementor session) {
-		if (session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected() && !isAutoCommit(session)
-				&& !isWorking()) {
+	public static void endReading(SessionImplementor session) {
+		if (session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+				&& !inspect(session, Connection::getAutoCommit) && !isWorking()) {
 			boolean reading = isReading(session);
 			session.doWork((connection) -> endReading(connection, reading));
 		}
@@ -155,16 +185,6 @@ public final class HibernateSessions {
 	private static void endReading(Connection connection, boolean reading) throws SQLException {
 		if (!(reading && connection.getTransactionIsolation() <= Connection.TRANSACTION_READ_COMMITTED)) {
 			connection.commit();
-		}
-	}
-
-	// Unlike doWork, this cannot release a connection that the application is using.
-	private static boolean isAutoCommit(SessionImplementor session) {
-		try {
-			return session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection().getAutoCommit();
-		}
-		catch (SQLException ex) {
-			throw session.getJdbcServices().getSqlExceptionHelper().convert(ex, "Unable to read the auto-commit mode");
 		}
 	}
 

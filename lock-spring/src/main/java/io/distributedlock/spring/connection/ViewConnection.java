@@ -1,6 +1,5 @@
-package io.distributedlock.spring.persistence;
+package io.distributedlock.spring.connection;
 
-import org.hibernate.ConnectionReleaseMode;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +17,7 @@ final class ViewConnection {
 
 	private final LogicalConnectionImplementor connection;
 
-	private boolean failed;
+	private @Nullable RuntimeException failure;
 
 	private ViewConnection(SessionImplementor session) {
 		this.session = session;
@@ -37,11 +36,7 @@ final class ViewConnection {
 				found = new ViewConnection(session);
 			}
 		}
-		return (found != null && found.isKept()) ? found : null;
-	}
-
-	private boolean isKept() {
-		return this.connection.getConnectionHandlingMode().getReleaseMode() == ConnectionReleaseMode.ON_CLOSE;
+		return (found != null && HibernateSessions.keepsConnection(found.session)) ? found : null;
 	}
 
 	boolean isTaken() {
@@ -51,18 +46,22 @@ final class ViewConnection {
 	/** Behind a router, the moment of the request would select the database. */
 	boolean mayBeTakenEarly() {
 		return !TransactionSynchronizationManager.isActualTransactionActive()
-				&& Database.isSingle(HibernateSessions.dataSource(this.session), false);
+				&& Connections.isSingle(HibernateSessions.dataSource(this.session), false);
 	}
 
-	/** After a failure, the application's first statement reports the cause. */
+	@Nullable RuntimeException failure() {
+		return this.failure;
+	}
+
+	/** Makes no further attempt after a failure. */
 	void take() {
 		try {
-			if (!this.failed) {
+			if (this.failure == null) {
 				this.connection.getPhysicalConnection();
 			}
 		}
 		catch (RuntimeException ex) {
-			this.failed = true;
+			this.failure = ex;
 			LoggerFactory.getLogger(ViewConnection.class).debug("No connection was available for a locked call", ex);
 		}
 	}
