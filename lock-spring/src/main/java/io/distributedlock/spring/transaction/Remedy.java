@@ -16,9 +16,9 @@ enum Remedy {
 	LOCK_FIRST("To keep one transaction, also put the same lock on the method that"
 			+ " begins it, with the same name and key. " + MOVE_OUT.text),
 
-	REORDER("A method of this name has begun the transaction before the lock. Remove the"
-			+ " order of @EnableTransactionManagement, or set it above DistributedLockAdvisor.ORDER. If it has no order,"
-			+ " the caller is an overloaded or recursive method, which must acquire this lock before its transaction.");
+	REORDER("A method of this name has begun the transaction before the lock. Remove the order of"
+			+ " @EnableTransactionManagement, or set it above DistributedLockAdvisor.ORDER. If it has no order, the"
+			+ " caller is an overloaded or recursive method, which must acquire this lock before its transaction.");
 
 	private final String text;
 

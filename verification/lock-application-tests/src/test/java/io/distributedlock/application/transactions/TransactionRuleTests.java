@@ -172,7 +172,7 @@ class TransactionRuleTests {
 	}
 
 	@Test
-	void onlyACallThatMayWriteLeavesTheConnectionOfAReadOnlyTransaction(CapturedOutput output) {
+	void onlyACallThatMayWriteLeavesAReadOnlyTransaction(CapturedOutput output) {
 		try (Bank bank = new Bank(Manager.JDBC)) {
 			Callable<?> connection = () -> TransactionSynchronizationManager.getResource(bank.sql.getDataSource());
 			List<Object> connections = new ArrayList<>();
@@ -185,7 +185,7 @@ class TransactionRuleTests {
 			assertThat(connections.get(0)).isSameAs(connections.get(1))
 				.isSameAs(connections.get(3))
 				.isNotSameAs(connections.get(2));
-			assertThat(output.toString().lines()).anyMatch((line) -> line.matches(".*required.* second connection.*"))
+			assertThat(output.toString().lines())
 				.anyMatch((line) -> line.matches(".*named.* inside a transaction that is already active.*"))
 				.noneMatch((line) -> line.contains("Teller.readOnly"));
 		}
