@@ -1,10 +1,12 @@
 package io.distributedlock.boot3;
 
 import java.lang.management.ManagementFactory;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 
 import javax.management.ObjectName;
 import javax.sql.DataSource;
@@ -77,6 +79,21 @@ class OldestSpringBootTests {
 	}
 
 	@Test
+	@Tag("long")
+	void incidentPageFindsAKeyWithAPercentSign() throws Exception {
+		try (ConfigurableApplicationContext context = start("--spring.jmx.enabled=false");
+				Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "50%"));
+				Socket socket = new Socket("127.0.0.1",
+						context.getEnvironment().getRequiredProperty("local.server.port", Integer.class))) {
+			// The JDK's client rejects this address.
+			socket.getOutputStream()
+				.write("GET /actuator/locks/index.html?id=stock:50% HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+			assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8)
+				.contains("Lookup of stock:50%", Long.toString(lease.fencingToken()));
+		}
+	}
+
+	@Test
 	@ExtendWith(OutputCaptureExtension.class)
 	@Tag("long")
 	void accessLevelNoneIsReportedAsIneffective(CapturedOutput output) {
@@ -93,7 +110,7 @@ class OldestSpringBootTests {
 	void disabledFeaturesCreateNoBeans() {
 		this.runner
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.shedlock.enabled=false",
-					"distributed-lock.integration.enabled=false")
+					"distributed-lock.integration.enabled=false", "distributed-lock.problem-details.enabled=false")
 			.run((context) -> assertThat(context).hasSingleBean(LockTemplate.class)
 				.doesNotHaveBean(LockProvider.class)
 				.doesNotHaveBean(LockRegistry.class)
