@@ -89,7 +89,7 @@ class LocksPageTests {
 		HotLockDescriptor hot = new HotLockDescriptor("account:******", "account", List.of("******"), "redis", 1, 0,
 				Duration.ofSeconds(3));
 		LocksDescriptor locks = new LocksDescriptor("test", List.of("redis"), 0, List.of(), 0, List.of(), List.of(hot),
-				List.of(), List.of(), 0, List.of(), null);
+				List.of(), List.of(), 0, List.of(), null, List.of(), List.of());
 		assertThat(new LocksPage(locks).render(new AdviceDescriptor("test", List.of(), List.of()), "", (id) -> null))
 			.contains("\"Recent waits\">fewer than 1<", "halves every minute")
 			.doesNotContain("href");
