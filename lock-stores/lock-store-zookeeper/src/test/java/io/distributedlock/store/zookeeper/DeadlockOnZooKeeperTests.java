@@ -6,13 +6,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.data.Stat;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 import io.distributedlock.spi.LockStore;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.test.DeadlockContractTests;
 import io.distributedlock.testsupport.TcpProxy;
@@ -26,17 +24,8 @@ import static org.awaitility.Awaitility.await;
 @Tag("all")
 class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 
-	private static ZooKeeperServerProcess server;
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	@Override
 	protected LockStore createStore(String instance) {
@@ -82,9 +71,9 @@ class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 				sender.send("after", "1p;before");
 				return came.contains("1p;before");
 			});
-			server.kill();
+			server.process().kill();
 			sender.send("after", "1p;meanwhile");
-			server.restart();
+			server.process().restart();
 			await().atMost(Duration.ofSeconds(60)).until(() -> {
 				receiver.expectMessages();
 				sender.send("after", "1p;again");
@@ -97,7 +86,7 @@ class DeadlockOnZooKeeperTests extends DeadlockContractTests {
 	@Tag("timing")
 	void aMessageThatNobodyReadsIsDeletedAlsoIfItsSenderWasCutOffMeanwhile() throws Exception {
 		String mailbox = "/distributed-lock/jvm/dead!";
-		try (TcpProxy wire = new TcpProxy(server.port());
+		try (TcpProxy wire = new TcpProxy(server.process().port());
 				ZooKeeperLockStore other = store("other");
 				ZooKeeperLockStore sender = ZooKeeperLockStore.builder(wire.address())
 					.instanceId("cut-off")

@@ -12,17 +12,15 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.NodeText;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.testsupport.KeptKind;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.Ids;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -40,7 +38,8 @@ class KeptKeysTests {
 
 	private static final Duration DAY = Duration.ofHours(24);
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	private final Cluster cluster = new Cluster(server.connectString());
 
@@ -55,16 +54,6 @@ class KeptKeysTests {
 	private final Layout layout = this.other.context().layout();
 
 	private final Session session = this.other.sessions().main().current();
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@AfterEach
 	void close() throws Exception {
@@ -107,13 +96,13 @@ class KeptKeysTests {
 	@Tag("gate")
 	void attemptsThatAreRepeatedAfterAStallKeepTheirKeys() throws InterruptedException {
 		KeptKind.EXCLUSIVE.keep(this.keeper, this.key, DAY).join();
-		server.freeze();
+		server.process().freeze();
 		try {
 			// Longer than the two ticks by which the session outlasts the ttl.
 			Thread.sleep(2500);
 		}
 		finally {
-			server.thaw();
+			server.process().thaw();
 		}
 		KeptKind.forEach(0, 20,
 				(number) -> KeptKind.values()[number % 2].keep(this.keeper, LockKey.of("stalled", number), DAY));

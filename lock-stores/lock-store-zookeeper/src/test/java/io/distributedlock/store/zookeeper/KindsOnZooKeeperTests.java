@@ -11,10 +11,9 @@ import java.util.stream.IntStream;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooKeeper;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +23,6 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.LockStore;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.test.KindsContractTests;
 
 import static io.distributedlock.test.RealTimeBench.PERIOD;
@@ -39,19 +37,10 @@ class KindsOnZooKeeperTests extends KindsContractTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(KindsOnZooKeeperTests.class);
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	private ZooKeeperLockStore store;
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@Override
 	protected LockStore createStore(String instance) {

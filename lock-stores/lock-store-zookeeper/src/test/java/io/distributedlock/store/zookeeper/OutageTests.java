@@ -20,9 +20,7 @@ import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -50,10 +48,10 @@ import io.distributedlock.store.zookeeper.node.Layout;
 import io.distributedlock.store.zookeeper.node.LockKind;
 import io.distributedlock.store.zookeeper.node.ShareRecord;
 import io.distributedlock.store.zookeeper.node.WaitRecord;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -83,11 +81,12 @@ class OutageTests {
 
 	private static final List<ACL> ADMIN_ONLY = permissions(Perms.ADMIN);
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
-	private final TcpProxy wire = new TcpProxy(server.port());
+	private final TcpProxy wire = new TcpProxy(server.process().port());
 
-	private final TcpProxy second = new TcpProxy(server.port());
+	private final TcpProxy second = new TcpProxy(server.process().port());
 
 	private final Cluster direct = new Cluster(server.connectString());
 
@@ -101,16 +100,6 @@ class OutageTests {
 	private final LockKey key = LockKey.of("outage", AttemptId.random().toString());
 
 	private final AttemptId attempt = AttemptId.random();
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@AfterEach
 	void close() throws Exception {

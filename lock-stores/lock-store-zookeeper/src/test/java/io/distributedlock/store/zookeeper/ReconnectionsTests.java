@@ -7,11 +7,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 import io.distributedlock.test.contract.Seeds;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +19,6 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,19 +40,10 @@ class ReconnectionsTests {
 	private static final List<Duration> TTLS = List.of(Duration.ofSeconds(1), Duration.ofSeconds(2),
 			Duration.ofSeconds(4));
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	private final List<ZooKeeperLockStore> stores = new ArrayList<>();
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@AfterEach
 	void close() {
@@ -138,7 +127,7 @@ class ReconnectionsTests {
 		// The server keeps what belongs to an abandoned session until its timeout.
 		// It is read once, and before the collections, whose pauses may cost connections.
 		String metrics = await("one connection for each session, and one that asks").atMost(Duration.ofSeconds(20))
-			.until(() -> server.command("mntr"), (read) -> metric(read, "global_sessions") == sessions
+			.until(() -> server.process().command("mntr"), (read) -> metric(read, "global_sessions") == sessions
 					&& metric(read, "num_alive_connections") == sessions + 1);
 		int threads = Thread.getAllStackTraces().size();
 		for (int i = 0; i < 3; i++) {
@@ -151,7 +140,7 @@ class ReconnectionsTests {
 	}
 
 	private static long metric(String name) {
-		return metric(server.command("mntr"), name);
+		return metric(server.process().command("mntr"), name);
 	}
 
 	private static long metric(String metrics, String name) {

@@ -9,11 +9,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +26,6 @@ import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
 import io.distributedlock.test.outage.Freezer;
 
@@ -42,23 +40,14 @@ class SessionTests {
 
 	private static final Logger logger = LoggerFactory.getLogger(SessionTests.class);
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	private final Cluster cluster = new Cluster(server.connectString());
 
 	private final LockKey key = LockKey.of("session", AttemptId.random().toString());
 
 	private final AttemptId attempt = AttemptId.random();
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@AfterEach
 	void close() throws Exception {

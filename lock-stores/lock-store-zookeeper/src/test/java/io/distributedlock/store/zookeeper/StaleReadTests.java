@@ -16,13 +16,11 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
-import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import io.distributedlock.store.zookeeper.session.Session;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,23 +34,14 @@ class StaleReadTests {
 
 	private static final int HOLDS = 150;
 
-	private static ZooKeeperServerProcess server;
+	@RegisterExtension
+	static final StandaloneServer server = new StandaloneServer();
 
 	private final Cluster cluster = new Cluster(server.connectString());
 
 	private final AtomicInteger holders = new AtomicInteger();
 
 	private final AtomicInteger overlaps = new AtomicInteger();
-
-	@BeforeAll
-	static void start() {
-		server = ZooKeeperServerProcess.start();
-	}
-
-	@AfterAll
-	static void stop() {
-		server.close();
-	}
 
 	@AfterEach
 	void close() throws Exception {
