@@ -1,18 +1,23 @@
 package io.distributedlock.engine.gate;
 
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 
+import io.distributedlock.DetachedLock;
+import io.distributedlock.DetachedLocks;
 import io.distributedlock.Lease;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.HeldRequest;
@@ -75,10 +80,9 @@ class SlowReplyTests extends VirtualTimeFixture {
 
 	@Test
 	void fairLockThatAReleasePassesOn() throws Exception {
-		LockRequest fair = this.request.withFair(true).withWaitTime(Duration.ofMinutes(1));
+		LockRequest fair = this.request.withFair(true);
 		Lease first = this.locks.acquire(fair);
-		CompletableFuture<Lease> next = this.locks.acquireAsync(fair.withOwner(LockOwner.create("next")));
-		this.clock.sleep(Duration.ZERO);
+		CompletableFuture<Lease> next = nextCaller(fair);
 		withSlowReply(first::releaseAsync);
 		advanceUntil(next::isDone);
 		assertBeganWithTheRequest(next.join(), TTL);
@@ -92,9 +96,76 @@ class SlowReplyTests extends VirtualTimeFixture {
 		assertBeganWithTheRequest(reader, TTL);
 	}
 
+	@Test
+	void lockThatAReleaseAcquiresForTheNextCaller() throws Exception {
+		Lease first = this.locks.acquire(this.request.withTtl(TTL.multipliedBy(2)));
+		CompletableFuture<Lease> next = nextCaller(this.request);
+		withSlowReply(CommandKind.RELEASE_AND_ENQUEUE, first::releaseAsync);
+		advanceUntil(next::isDone);
+		assertBeganWithTheRequest(next.join(), TTL);
+	}
+
+	@Test
+	void renewalForTheNextCallerOfALocalHandoff() throws Exception {
+		Lease first = this.locks.acquire(this.request.withTtl(TTL.dividedBy(2)));
+		CompletableFuture<Lease> next = nextCaller(this.request);
+		withSlowReply(CommandKind.RENEW, first::releaseAsync);
+		advanceUntil(next::isDone);
+		assertBeganWithTheRequest(next.join(), TTL);
+	}
+
+	@Test
+	void requestForMoreTokens() throws Exception {
+		Lease lease = this.locks.acquire(this.request);
+		this.clock.sleep(Duration.ofSeconds(2));
+		withSlowReply(CommandKind.EXTEND, () -> nextCaller(this.request));
+		assertBeganWithTheRequest(lease, TTL);
+	}
+
+	@Test
+	void requestForAnotherTimeSliceOfReaders() throws Exception {
+		LockRequest read = this.request.withMode(LockMode.READ);
+		Lease lease = this.locks.acquire(read);
+		this.clock.sleep(Duration.ofSeconds(2));
+		withSlowReply(CommandKind.EXTEND_SHARED, () -> nextCaller(read));
+		assertBeganWithTheRequest(lease, TTL);
+	}
+
+	@Test
+	void acquisitionOfADetachedLock() throws Exception {
+		DetachedLock lock = withSlowReply(() -> this.locks.detachedLocks().acquire(stock().withTtl(TTL)));
+		assertBeganWithTheRequest(lock.remaining(), TTL);
+	}
+
+	/** The store reports the time that is left when the delayed command arrives. */
+	@Test
+	void renewalAndCheckOfADetachedLock() throws Exception {
+		DetachedLocks detached = this.locks.detachedLocks();
+		String token = detached.acquire(stock().withTtl(TTL)).token();
+		DetachedLock checked = withSlowReply(CommandKind.INSPECT, () -> detached.check(stock(), token)).orElseThrow();
+		assertBeganWithTheRequest(checked.remaining(), TTL.minus(DELAY));
+		DetachedLock renewed = withSlowReply(CommandKind.INSPECT, () -> detached.renew(stock(), token)).orElseThrow();
+		assertBeganWithTheRequest(renewed.remaining(), TTL.minus(DELAY));
+	}
+
+	private CompletableFuture<Lease> nextCaller(LockRequest request) {
+		CompletableFuture<Lease> next = this.locks
+			.acquireAsync(request.withWaitTime(Duration.ofMinutes(1)).withOwner(LockOwner.create("next")));
+		this.clock.sleep(Duration.ZERO);
+		return next;
+	}
+
 	/** Runs an action, and delays the next command that reaches the store. */
 	private <T> T withSlowReply(Callable<T> action) throws Exception {
-		this.store.otherwise((kind) -> Fault.holdBack());
+		return withSlowReply(EnumSet.allOf(CommandKind.class), action);
+	}
+
+	private <T> T withSlowReply(CommandKind kind, Callable<T> action) throws Exception {
+		return withSlowReply(EnumSet.of(kind), action);
+	}
+
+	private <T> T withSlowReply(Set<CommandKind> kinds, Callable<T> action) throws Exception {
+		this.store.otherwise((kind) -> kinds.contains(kind) ? Fault.holdBack() : Fault.none());
 		Future<T> result = onThread(action);
 		advanceUntil(() -> !this.store.heldBack().isEmpty());
 		this.store.otherwise((kind) -> Fault.none());
@@ -106,7 +177,11 @@ class SlowReplyTests extends VirtualTimeFixture {
 	}
 
 	private static void assertBeganWithTheRequest(Lease lease, Duration ttl) {
-		assertThat(lease.remaining()).isBetween(ttl.minusSeconds(1), ttl.minus(DELAY.dividedBy(2)));
+		assertBeganWithTheRequest(lease.remaining(), ttl);
+	}
+
+	private static void assertBeganWithTheRequest(Duration remaining, Duration ttl) {
+		assertThat(remaining).isBetween(ttl.minusSeconds(1), ttl.minus(DELAY.dividedBy(2)));
 	}
 
 	enum Kind {

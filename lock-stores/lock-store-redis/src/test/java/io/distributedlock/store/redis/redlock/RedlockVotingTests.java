@@ -89,6 +89,18 @@ class RedlockVotingTests {
 		assertThat(this.redlock.count(this.attempt)).isEqualTo((command != Command.ACQUIRE) ? 3 : 0);
 	}
 
+	@ParameterizedTest
+	@EnumSource(names = { "ACQUIRE", "EXTEND", "RENEW" })
+	void validityCountsFromTheRequest(Command command) throws InterruptedException {
+		hold(command, "YYY");
+		this.redlock.ttl = Duration.ofMillis(20);
+		CompletableFuture<?> result = send(command);
+		// The servers reply after the ttl.
+		Thread.sleep(this.redlock.ttl.toMillis());
+		this.redlock.settle();
+		assertThat(failure(result)).hasMessageContaining("too late");
+	}
+
 	@Test
 	void validityIsTheTtlWithoutOnePercentAndTwoMilliseconds() {
 		Duration ttl = Duration.ofHours(100);
