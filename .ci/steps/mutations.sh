@@ -8,8 +8,9 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 
 readonly MODULE=verification/lock-mutations
-readonly JAVA_OPTIONS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Djava.io.tmpdir=$work")
+readonly JAVA_OPTIONS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Djava.io.tmpdir=$work" -Dlock.test.timeout-millis=1000)
 source "$MODULE/parts.sh"
+source "$MODULE/survivors.sh"
 
 join() { local IFS=$1; shift; echo "$*"; }
 
@@ -41,6 +42,7 @@ build() {
 
 # Mutates the code in the first module, and runs the tests in the others. "timeout" is the time in milliseconds by which
 # a test may exceed its usual duration. It must cover the start of a new JVM, or a survivor appears to be detected.
+# "kept_calls" matches methods that only make progress or keep a cache. A mutation without such a call would only time out.
 mutate_java() {
   local classes each selection=()
   build "${@:2}"
@@ -49,15 +51,11 @@ mutate_java() {
     [[ $each == *.* ]] && selection+=("$each:.*") || selection+=("$each\..*")
   done
   java "${JAVA_OPTIONS[@]}" "-Dlock.mutations=${LOCK_MUTATIONS:-$(join '|' "${selection[@]}")}" \
-    -cp "$own$dependencies" org.pitest.mutationtest.commandline.MutationCoverageReport \
-    --reportDir "$work/pit" --outputFormats CSV --sourceDirs "$1/src/main/java" --mutableCodePaths "$PWD/$1/target/classes" \
+    "-Dlock.mutations.kept-calls=${kept_calls:-}" -cp "$own$dependencies" org.pitest.mutationtest.commandline.MutationCoverageReport \
+    --reportDir "$MODULE/target/pit" --outputFormats XML --sourceDirs "$1/src/main/java" --mutableCodePaths "$PWD/$1/target/classes" \
     --targetClasses "$classes,${classes//,/\$*,}\$*" --targetTests "$test_classes" --excludedGroups "${excluded:-all&!gate,long,slow,timing,release}" \
-    --threads 2 --timeoutConst "$timeout" "--jvmArgs=$(join , "${JAVA_OPTIONS[@]}")" || fail "PIT"
-  # The columns are file, class, kind, method, line, status and test.
-  awk -F , -v OFS='\t' '{
-    sub(/.*\./, "", $2); sub(/.*\./, "", $3); sub(/Mutator/, "", $3); sub(/\$[0-9]+$/, "", $4)
-    print ($6 ~ /^(KILLED|TIMED_OUT|MEMORY_ERROR)$/) ? "DETECTED" : "SURVIVED", $2 " " $4 ": " $3, $5, $7 " (" $6 ")"
-  }' "$work/pit/mutations.csv" >"$results"
+    ${mutators:+"--mutators=$mutators"} --threads 2 --timeoutConst "$timeout" "--jvmArgs=$(join , "${JAVA_OPTIONS[@]}")" || fail "PIT"
+  read_pit_report "$1/src/main/java" <"$MODULE/target/pit/mutations.xml" >"$results"
 }
 
 mutate_lua() {
@@ -72,16 +70,12 @@ mutate_sql() {
     io.distributedlock.mutations.SqlMutations "$results" "$MODULE/sql-faults.txt" || fail "the SQL mutations"
 }
 
-# Each line of the list explains one survivor, so that it cannot hide a second one with the same name.
-check() {
-  local total survivors unexplained
-  sed -n 's/^\([^#].*\) -- .*/\1/p' "$MODULE/$part-survivors.txt" | sort >"$work/listed"
-  awk -F '\t' '$1 == "SURVIVED" { print $2 }' "$results" | sort >"$work/survivors"
-  comm -13 "$work/listed" "$work/survivors" | sed 's/^/Unexplained survivor: /' | tee "$work/unexplained"
-  comm -23 "$work/listed" "$work/survivors" | sed 's/^/Listed, but not a survivor of this run: /'
-  total=$(wc -l <"$results") survivors=$(wc -l <"$work/survivors") unexplained=$(wc -l <"$work/unexplained")
-  report "Mutations $part: $total, of which $((total - survivors)) detected, $((survivors - unexplained)) listed, $unexplained unexplained"
-  ((total > 0 && unexplained == 0))
+# Seeds the faults of PART.txt in the first module, and runs the tests that this file names.
+seed_faults() {
+  local tests=()
+  build "$@"
+  java "${JAVA_OPTIONS[@]}" -cp "$own$dependencies" -Dlogback.configurationFile=$MODULE/logback.xml \
+    io.distributedlock.mutations.SourceFaults "$results" "$MODULE/$part.txt" "$@" || fail "the faults of $part"
 }
 
 main() {
@@ -90,7 +84,8 @@ main() {
   for part in ${1:-${PARTS[*]}}; do
     results=$MODULE/target/$part.tsv
     "part_$part"
-    check || status=1
+    number_duplicates "$results"
+    check_survivors "$part" "$results" "$MODULE/$part-survivors.txt" || status=1
   done
   ((status == 0)) || fail "add a test for each unexplained survivor; see \"Mutation tests\" in CONTRIBUTING.md"
 }

@@ -19,6 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         # A push or pull request runs the gate. The nightly and the manual run include all steps, in two jobs.
+        # "release" ends with the mutation tests.
         level: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["all", "release"]' || '[""]') }}
     env:
       LEVEL: ${{ matrix.level }}

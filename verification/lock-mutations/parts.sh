@@ -1,8 +1,12 @@
 # The code and the tests of each part, for .ci/steps/mutations.sh. Java code is a class, or Class.method with a regular
 # expression for the method. A survivor runs every test that covers it, so list only fast and deterministic tests.
 
-readonly PARTS=(engine handoff spring redlock recovery rows transactions sql lua lua-queues lua-redlock lua-recovery lua-eviction)
+readonly PARTS=(engine handoff queues engine-faults spring redlock recovery rows transactions sql zookeeper zookeeper-faults etcd etcd-faults
+  lua lua-queues lua-shares lua-redlock lua-recovery lua-eviction redis-faults)
 readonly JDBC=lock-stores/lock-store-jdbc MARIADB=verification/lock-store-jdbc-mariadb
+readonly ZOOKEEPER=lock-stores/lock-store-zookeeper ETCD=lock-stores/lock-store-etcd
+# A method that returns null instead of a future fails every test that reaches it, and reveals nothing.
+readonly WITHOUT_NULLS=NEGATE_CONDITIONALS,CONDITIONALS_BOUNDARY,MATH,INCREMENTS,VOID_METHOD_CALLS,TRUE_RETURNS,FALSE_RETURNS,PRIMITIVE_RETURNS,EMPTY_RETURNS
 
 part_engine() {
   local code=(Watchdog Grant HandoffRules)
@@ -22,6 +26,18 @@ part_handoff() {
     {LocalHandoff,LeaseEnd,WaitedFor,KeptKeys,OverloadedLockFirst,Shedding,ReportedLoss}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
+
+part_queues() {
+  local code=(SharedGrant Seat.suits LineGate.sendExtension
+    'CallerGate.(nestInHold|close|end|answered|answeredTooLate|granted|nestWaiting|passed|revoked|lost|stopHolding|lose)'
+    'ReaderGate.(expireIfDue|nestInHold|holdToReenter|join|close|leave|closeToNewcomers|openToNewcomers|drop|adopt|release)'
+    'ReaderGate.(sendExtend|extended|admit|answered|granted|revoked|lost|tend|loseReader|lose)')
+  local tests=({Fair,Permit,Reader,Downgrade,LateAnswer}RulesTests {SlowReply,LostHold,LostRecord,LeftoverRecord,DifferentTtls,LeaseEnd}Tests)
+  local kept_calls='deliver|dieIfIdle|contendIfSomebodyWaits|ask.*|refused|failed|sit|due|moveLimitTowards'
+  timeout=2500 excluded=gate,all mutate_java lock-core lock-test
+}
+
+part_engine-faults() { seed_faults lock-core lock-test; }
 
 part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
@@ -70,6 +86,28 @@ part_sql() {
   mutate_sql $JDBC $MARIADB
 }
 
+part_zookeeper() {
+  local code=('AcquireTask.(again|decide|granted)' 'ShareTask.(grant|nobodyHolds)' Renewals.answer HolderNodes EndedSessions
+    'Grant.(in|isRenewedByWriting|isAlive|isGoneWithSession|isNotOver|arm)' 'WaitRecord.(serve|hasRoom|heldShare)'
+    'Session.(isTooShortFor|keeps|ended)')
+  local tests=(ZooKeeperExclusionTests)
+  local kept_calls='seen|written|removePlace|ended|gone|set|move'
+  timeout=8000 mutators=$WITHOUT_NULLS mutate_java $ZOOKEEPER $ZOOKEEPER
+}
+
+part_zookeeper-faults() { seed_faults $ZOOKEEPER; }
+
+part_etcd() {
+  local code=(AcquireOperation.follow RenewBatch.renewed ShareRenewBatch.renewed 'ShareScripts.(acquire|ours)'
+    'Draft.(isFree|heldShare|hasRoom|serve)' 'DraftWriter.(anchors|compareRecord)' 'ShareRecord.(held|token|hasRoom)'
+    'LockRecord.(longer|written|isHeldBy|isReservedFor|firstToken|lastFirstToken)')
+  local tests=(EtcdExclusionTests)
+  local kept_calls='take|adopt|enqueue|refuse|meetShares|move|asking|finish'
+  timeout=8000 mutators=$WITHOUT_NULLS mutate_java $ETCD $ETCD
+}
+
+part_etcd-faults() { seed_faults $ETCD; }
+
 part_lua() {
   local code=({part-lease-start,part-lease-plain,lease,part-renew-plain,renew,extend,exchange,part-tokens,part-record}.lua)
   local tests=(ExclusiveScriptTests)
@@ -81,6 +119,15 @@ part_lua-queues() {
   local tests=(QueueScriptTests)
   mutate_lua
 }
+
+part_lua-shares() {
+  local code=({part-share,share,share-renew,share-extend,share-release,downgrade}.lua force-release.lua:end_shares
+    'part-next.lua:begin_sharing|drop_expired_shares|serve_sharers')
+  local tests=(ShareScriptTests)
+  mutate_lua
+}
+
+part_redis-faults() { seed_faults lock-stores/lock-store-redis; }
 
 part_lua-redlock() {
   local code=({raise,verify,restore}.lua)

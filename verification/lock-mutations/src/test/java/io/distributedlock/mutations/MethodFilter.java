@@ -15,15 +15,22 @@ import org.pitest.plugin.Feature;
 /**
  * Limits PIT, which selects only whole classes, to the code that the regular expression
  * in {@code lock.mutations} matches. The text to match is {@code Class.method:line}. A
- * lambda belongs to its enclosing method.
+ * lambda belongs to its enclosing method. Calls of the methods whose names match
+ * {@code lock.mutations.kept-calls} are never removed.
  */
 public final class MethodFilter implements MutationInterceptorFactory, MutationInterceptor {
 
 	private final Pattern selection = Pattern.compile(System.getProperty("lock.mutations", ".*"));
 
+	private final Pattern keptCall = Pattern
+		.compile("removed call to .*::(" + System.getProperty("lock.mutations.kept-calls", "") + ")");
+
 	@Override
 	public Collection<MutationDetails> intercept(Collection<MutationDetails> mutations, Mutater mutater) {
-		return mutations.stream().filter((mutation) -> this.selection.matcher(location(mutation)).matches()).toList();
+		return mutations.stream()
+			.filter((mutation) -> this.selection.matcher(location(mutation)).matches())
+			.filter((mutation) -> !this.keptCall.matcher(mutation.getDescription()).matches())
+			.toList();
 	}
 
 	private static String location(MutationDetails mutation) {

@@ -9,6 +9,7 @@ import java.util.logging.Logger;
 
 import org.awaitility.Awaitility;
 import org.junit.platform.engine.CancellationToken;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.Launcher;
@@ -37,8 +38,7 @@ final class TestRun {
 		FirstFailure listener = new FirstFailure(new AtomicReference<>(), CancellationToken.create());
 		for (int i = 0; i < classes.size() && listener.failure().get() == null; i++) {
 			this.launcher.execute(LauncherDiscoveryRequestBuilder.request()
-				.selectors(
-						DiscoverySelectors.selectClass(Thread.currentThread().getContextClassLoader(), classes.get(i)))
+				.selectors(select(classes.get(i)))
 				.configurationParameter("junit.jupiter.execution.parallel.enabled", "false")
 				.configurationParameter("junit.jupiter.execution.timeout.default", timeout)
 				.forExecution()
@@ -47,6 +47,14 @@ final class TestRun {
 				.build());
 		}
 		return Optional.ofNullable(listener.failure().get());
+	}
+
+	/** Selects a class, or the method of a name such as {@code Class#method}. */
+	private static DiscoverySelector select(String name) {
+		ClassLoader loader = Thread.currentThread().getContextClassLoader();
+		String[] parts = name.split("#");
+		return (parts.length > 1) ? DiscoverySelectors.selectMethod(loader, parts[0], parts[1])
+				: DiscoverySelectors.selectClass(loader, name);
 	}
 
 	/** A test that fails without a mutation would appear to detect all of them. */
