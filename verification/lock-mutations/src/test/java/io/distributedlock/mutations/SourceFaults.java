@@ -22,9 +22,10 @@ import io.distributedlock.mutations.TestRun.Failure;
  * Runs tests with each fault of a list. These are faults that the generated mutations do
  * not include, such as an exchanged argument or a missing condition of a transaction.
  * <p>
- * Each paragraph of the list begins with the name of a test class, and may add the names of the methods to run. Each further line has
- * the form {@code FILE: TEXT => REPLACEMENT}, where a space in the text matches any white
- * space. {@code LOCK_MUTATIONS} is a regular expression that selects lines.
+ * Each paragraph of the list begins with the name of a test class, and may add the names
+ * of the methods to run. Each further line has the form
+ * {@code FILE: TEXT => REPLACEMENT}, where a space in the text matches any white space.
+ * {@code LOCK_MUTATIONS} is a regular expression that selects lines.
  */
 public final class SourceFaults {
 

@@ -202,8 +202,8 @@ class EtcdExclusionTests extends ExclusionRules<EtcdLockStore> {
 	}
 
 	/**
-	 * A command other than a renewal that has nothing to write checks the etcd lease after
-	 * its read, so its ttl may begin then.
+	 * A command other than a renewal that has nothing to write checks the etcd lease
+	 * after its read, so its ttl may begin then.
 	 */
 	@Override
 	protected long lastRequestAt(Command command) {

@@ -68,6 +68,11 @@ class ZooKeeperExclusionTests extends ExclusionRules<ZooKeeperLockStore> {
 	}
 
 	@Test
+	void secondWriteOfAForcedReleaseDoesNotEndTheNextLock() {
+		assertForcedReleaseLosesTheRace(Kind.EXCLUSIVE, 1);
+	}
+
+	@Test
 	void longTtlCountsFromTheRequest() {
 		assertHolderSetsDeadlines(LASTING);
 		for (Kind kind : Kind.basic()) {

@@ -3,7 +3,9 @@ package io.distributedlock.testsupport.exclusion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
@@ -236,19 +238,20 @@ public abstract class ExclusionRules<S extends SharedLockStore & SignallingLockS
 
 	@Test
 	protected void delayedForcedReleaseDoesNotEndTheNextLock() {
-		for (Kind kind : List.of(Kind.EXCLUSIVE, Kind.PERMIT)) {
-			for (int earlierWrites : List.of(0, 1)) {
-				Caller holder = caller("one", newKey(), kind).acquired();
-				Caller next = caller("two", holder.key(), kind);
-				race(holder.key(), earlierWrites, () -> forceRelease(holder.key(), holder.firstToken()), () -> {
-					holder.released();
-					next.acquired();
-				}).ifPresent((reply) -> {
-					Assertions.assertThat(AbstractStoreFixture.get(reply)).isFalse();
-					assertHolds(next);
-				});
-			}
-		}
+		assertForcedReleaseLosesTheRace(Kind.EXCLUSIVE, 0);
+		assertForcedReleaseLosesTheRace(Kind.PERMIT, 0);
+	}
+
+	protected final void assertForcedReleaseLosesTheRace(Kind kind, int earlierWrites) {
+		Caller holder = caller("one", newKey(), kind).acquired();
+		Caller next = caller("two", holder.key(), kind);
+		Supplier<CompletableFuture<Boolean>> command = () -> forceRelease(holder.key(), holder.firstToken());
+		CompletableFuture<Boolean> reply = race(holder.key(), earlierWrites, command, () -> {
+			holder.released();
+			next.acquired();
+		}).orElseThrow();
+		Assertions.assertThat(AbstractStoreFixture.get(reply)).isFalse();
+		assertHolds(next);
 	}
 
 	@Test
