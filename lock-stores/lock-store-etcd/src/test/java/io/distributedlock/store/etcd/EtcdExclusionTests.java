@@ -124,6 +124,14 @@ class EtcdExclusionTests extends ExclusionRules<EtcdLockStore> {
 	}
 
 	@Test
+	void shareThatIsOlderThanItsRecordIsNotRenewed() {
+		Caller reader = caller("one", newKey(), Kind.READ).acquired();
+		removeSilently(reader.key());
+		rewrite(reader, LockRecord.shared("one", TTL), session(reader));
+		assertRejected(reader, Command.RENEW);
+	}
+
+	@Test
 	void recordOfSharesOutlivesAKeptPermit() {
 		Caller holder = caller("one", newKey(), Kind.ONE_OF_TWO).acquired();
 		Caller kept = caller("two", holder.key(), Kind.ONE_OF_TWO).acquired().withTtl(TTL.multipliedBy(2));

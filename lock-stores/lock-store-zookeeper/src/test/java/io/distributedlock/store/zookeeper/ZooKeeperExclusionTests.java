@@ -19,6 +19,7 @@ import io.distributedlock.testsupport.exclusion.Command;
 import io.distributedlock.testsupport.exclusion.DelayedWrite;
 import io.distributedlock.testsupport.exclusion.EmbeddedZooKeeper;
 import io.distributedlock.testsupport.exclusion.ExclusionRules;
+import io.distributedlock.testsupport.exclusion.Fields;
 import io.distributedlock.testsupport.exclusion.Kind;
 import io.distributedlock.testsupport.exclusion.Step;
 import org.apache.zookeeper.Op;
@@ -74,6 +75,9 @@ class ZooKeeperExclusionTests extends ExclusionRules<ZooKeeperLockStore> {
 
 	@Test
 	void longTtlCountsFromTheRequest() {
+		// This lock is already in the longest session, but would still end with it.
+		Caller holder = caller("one", newKey(), Kind.EXCLUSIVE).withTtl(Duration.ofSeconds(110)).acquired();
+		assertThat(setsDeadline(holder.withTtl(LASTING), Command.RENEW)).isTrue();
 		assertHolderSetsDeadlines(LASTING);
 		for (Kind kind : Kind.basic()) {
 			assertThat(setsDeadline(caller("one", newKey(), kind).withTtl(LASTING), Command.ACQUIRE)).isTrue();
@@ -138,6 +142,7 @@ class ZooKeeperExclusionTests extends ExclusionRules<ZooKeeperLockStore> {
 				long token = holder.firstToken();
 				instance("one").context().grants().gone(grant(holder));
 				assertThat(holder.acquired().firstToken()).isEqualTo(token);
+				assertThat(Fields.read(grant(holder), "quiet", Boolean.class)).isEqualTo(!kind.isShared());
 				assertHolds(holder);
 			}
 			Caller moved = caller("one", newKey(), kind).acquired();

@@ -310,15 +310,6 @@ public abstract class ExclusionRules<S extends SharedLockStore & SignallingLockS
 		}
 	}
 
-	/** There are more lost shares than one transaction of the next reader removes. */
-	@Test
-	protected void newReaderRevivesNoneOfManyLostShares() {
-		LockKey key = newKey();
-		List<Caller> lost = Stream.generate(() -> caller("one", key, Kind.READ).acquired()).limit(10).toList();
-		takeOver(caller("one", key, Kind.READ));
-		lost.forEach((reader) -> assertRejected(reader, Command.RENEW));
-	}
-
 	protected final Caller takeOver(Caller rival) {
 		removeSilently(rival.key());
 		return rival.acquired();

@@ -12,9 +12,9 @@ public final class SessionFixture {
 	private SessionFixture() {
 	}
 
-	/** Discards what is known of the session's heartbeats. */
+	/** Lets the last known heartbeat be half of the session's timeout ago. */
 	public static void stall(Session session) {
-		lifetime(session).connected(System.nanoTime() - Duration.ofDays(1).toNanos());
+		lifetime(session).connected(System.nanoTime() - session.timeout().toNanos() / 2);
 	}
 
 	/** Adds a heartbeat that counts only for writes that are sent from now on. */
