@@ -58,13 +58,13 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule whatStandsBehindTheAnnotationDoesNotKnowIt = noClasses().that()
-		.resideInAnyPackage("io.distributedlock.spring.expression", "io.distributedlock.spring.future",
+		.resideInAnyPackage("io.distributedlock.spring.expression", "io.distributedlock.spring.async",
 				"io.distributedlock.spring.held", "io.distributedlock.spring.method",
-				"io.distributedlock.spring.persistence", "io.distributedlock.spring.reactive",
-				"io.distributedlock.spring.transaction")
+				"io.distributedlock.spring.connection", "io.distributedlock.spring.persistence",
+				"io.distributedlock.spring.reactive", "io.distributedlock.spring.transaction")
 		.should()
 		.dependOnClassesThat()
-		.resideInAPackage("io.distributedlock.spring");
+		.resideInAnyPackage("io.distributedlock.spring", "io.distributedlock.spring.aop");
 
 	@ArchTest
 	static final ArchRule ofTheEngineOnlyItsEntryIsUsed = noClasses().that()

@@ -25,7 +25,6 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
-import io.distributedlock.LockInspector.StoreActivity;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
@@ -33,17 +32,12 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOutcome;
 import io.distributedlock.LockOwner;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.LockTenantResolver;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.TenantKeys;
-import io.distributedlock.call.BatchLimit;
-import io.distributedlock.call.BlockingWait;
-import io.distributedlock.call.DeferrableLease.Deferral;
 import io.distributedlock.engine.acquire.AcquireContext;
 import io.distributedlock.engine.acquire.AsyncAcquire;
 import io.distributedlock.engine.acquire.AsyncMultiAcquire;
@@ -62,7 +56,15 @@ import io.distributedlock.engine.settings.EngineOptions;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.Clock;
-import io.distributedlock.job.CancellableMinHold;
+import io.distributedlock.hook.BlockingWait;
+import io.distributedlock.hook.CancellableMinHold;
+import io.distributedlock.hook.DeferrableLease.Deferral;
+import io.distributedlock.hook.Executions;
+import io.distributedlock.hook.Internals;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.hook.StoreActivity;
+import io.distributedlock.policy.BatchLimit;
+import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SuspendableLockStore;
 import io.distributedlock.spi.Ticker;
@@ -218,13 +220,12 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private LockRequest scope(LockRequest request) {
-		return TenantKeys.scope(this.tenantResolver, request);
+		return Internals.ACCESS.scope(this.tenantResolver, request);
 	}
 
 	private Collection<LockRequest> scope(Collection<LockRequest> requests) {
 		BatchLimit.check(requests, LockRequest::key, () -> requests.iterator().next().key().name());
-		LockTenantResolver resolver = this.tenantResolver;
-		return (resolver != null) ? TenantKeys.scope(resolver, requests, resolver::currentTenant) : requests;
+		return Internals.ACCESS.scope(this.tenantResolver, requests);
 	}
 
 	@Override
@@ -234,7 +235,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		StoreGates gates = gates(settings.store());
 		Profile profile = this.targets.profile(request, settings, gates);
 		InterleavingThreads.check(request, this);
-		Deferral deferral = request.isManaged() ? null : enter(List.of(request));
+		Deferral deferral = Internals.ACCESS.isManaged(request) ? null : enter(List.of(request));
 		this.beforeAcquire.run();
 		Lease lease = (this.wait != null)
 				? this.wait.run(request.key().name(), () -> await(gates, request, profile), List::of)
@@ -262,7 +263,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private @Nullable Deferral enter(List<LockRequest> requests) {
-		return (this.executions == null || requests.stream().allMatch(LockRequest::isManaged)) ? null
+		return (this.executions == null || requests.stream().allMatch(Internals.ACCESS::isManaged)) ? null
 				: this.executions.acquiring(this, requests);
 	}
 
@@ -305,7 +306,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public Optional<Lease> current(LockRequest request) {
-		LockRequest scoped = TenantKeys.scopeLookup(this.tenantResolver, request);
+		LockRequest scoped = Internals.ACCESS.scopeLookup(this.tenantResolver, request);
 		List<LeaseHandle> open = (scoped != null) ? openLeases(scoped) : List.of();
 		return open.isEmpty() ? Optional.empty() : Optional.of(open.get(open.size() - 1));
 	}
@@ -322,19 +323,16 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public CompletableFuture<Lease> acquireAsync(LockRequest given) {
-		LockRequest request = scope(given);
-		LockSettings settings = this.targets.settings(request);
-		StoreGates gates = gates(settings.store());
-		Profile profile = this.targets.profile(request, settings, gates);
+		Target target = this.targets.of(scope(given));
 		this.beforeAcquire.run();
-		return new AsyncAcquire(this.callers, gates, request, profile).start();
+		return new AsyncAcquire(this.callers, target.gates(), target.request(), target.profile()).start();
 	}
 
 	@Override
 	public <T, E extends Exception> T execute(LockRequest given, LockCallback<T, E> work) throws E {
 		LockRequest request = scope(given);
 		if (this.executions != null) {
-			return this.executions.execute(this, request.asWork().asManaged(), keeps(request), work);
+			return this.executions.execute(this, Internals.ACCESS.asManaged(request.asWork()), keeps(request), work);
 		}
 		try (Lease lease = acquire(request.asWork())) {
 			T result = work.call(lease);
@@ -346,7 +344,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	}
 
 	private boolean keeps(LockRequest request) {
-		return Boolean.TRUE.equals(this.targets.settings(request).keep());
+		return this.targets.settings(request).keepFor() != null;
 	}
 
 	/**
@@ -387,7 +385,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public <T, E extends Exception> T executeAll(Collection<LockRequest> requests, MultiLockCallback<T, E> work)
 			throws E {
-		List<LockRequest> asked = scope(requests).stream().map((request) -> request.asWork().asManaged()).toList();
+		List<LockRequest> asked = scope(requests).stream()
+			.map((request) -> Internals.ACCESS.asManaged(request.asWork()))
+			.toList();
 		if (this.executions != null && !asked.isEmpty()) {
 			return this.executions.executeAll(this, asked, asked.stream().filter(this::keeps).toList(), work);
 		}
@@ -559,51 +559,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	DeadlockDetector deadlocks() {
 		return this.callers.deadlocks();
-	}
-
-	/**
-	 * Implements {@link #execute} and {@link #executeAll} in place of the engine, so that
-	 * a framework can extend the lock to the end of a transaction. An implementation
-	 * acquires the locks, calls the callback, keeps the keys and releases the locks.
-	 */
-	public interface Executions {
-
-		/**
-		 * Runs a callback under one lock.
-		 * @param <T> the type of the result
-		 * @param <E> the type of exception that the callback throws
-		 * @param locks the engine
-		 * @param request the lock
-		 * @param keep whether the request or the configuration specifies to keep the key
-		 * @param work the callback
-		 * @return the result of the callback
-		 * @throws E if the callback throws it
-		 */
-		<T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
-				LockCallback<T, E> work) throws E;
-
-		/**
-		 * Runs a callback under several locks.
-		 * @param <T> the type of the result
-		 * @param <E> the type of exception that the callback throws
-		 * @param locks the engine
-		 * @param requests the locks, at least one
-		 * @param kept the requests whose key is to be kept
-		 * @param work the callback
-		 * @return the result of the callback
-		 * @throws E if the callback throws it
-		 */
-		<T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
-				MultiLockCallback<T, E> work) throws E;
-
-		/**
-		 * Checks a blocking acquisition of leases that the application closes itself.
-		 * @param locks the engine
-		 * @param requests the locks, at least one
-		 * @return the rule for their release, or null to release them immediately
-		 */
-		@Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests);
-
 	}
 
 	/**
@@ -938,7 +893,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 					(this.defaultStore != null) ? this.defaultStore : this.stores.get(0).name(),
 					this.defaults.orElse(LockSettings.DEFAULTS), this.locks, this.entryNames, this.policies,
 					this.listeners, options, new HandoffRules(this.handoffLeases, this.handoffTime.toNanos()),
-					this.probeInterval, this.ticker);
+					this.probeInterval, this.ticker, this.tenantResolver);
 		}
 
 		private static Duration positive(String what, Duration value) {

@@ -14,7 +14,10 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
-import io.distributedlock.spring.held.AbandonedWork;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.async.AbandonedWork;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterEach;
@@ -183,10 +186,10 @@ class AbandonedWorkTests extends LockedProxies {
 
 	private Shop decoratedProxy(TaskDecorator decorator, MethodInterceptor inner) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(this.target);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text, () -> false,
-				() -> List.of(decorator)));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text,
+				() -> false, () -> List.of(decorator)));
 		factory.addAdvice(inner);
 		return (Shop) factory.getProxy();
 	}

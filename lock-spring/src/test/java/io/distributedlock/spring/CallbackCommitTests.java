@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 import io.distributedlock.LockLostException;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
@@ -96,7 +97,7 @@ class CallbackCommitTests extends TransactionFixture {
 		};
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.buy(work)));
 		assertThat(this.events).containsExactly("commit", "work", "commit", "release");
-		assertThat(this.log.containing("callback of a read-only transaction")).hasSize(1);
+		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.look(work)));
 		assertThat(readOnly).containsExactly(false, true);
 	}

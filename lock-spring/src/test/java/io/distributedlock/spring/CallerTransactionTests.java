@@ -11,6 +11,9 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.bson.BsonTimestamp;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -113,7 +116,7 @@ class CallerTransactionTests extends TransactionFixture {
 
 	private ReactiveLockTemplate template(OnActiveTransaction mode) {
 		return new DefaultReactiveLockTemplate(this.engine,
-				new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode));
+				new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, mode, true, null));
 	}
 
 	private Orders orders() {

@@ -1,6 +1,11 @@
 package io.distributedlock.spring;
 
+import java.util.List;
+
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,10 +37,11 @@ class KeepWithinTransactionTests {
 
 	private void complete(int status) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Payments());
 		factory.setProxyTargetClass(true);
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		((Payments) factory.getProxy()).pay();
 		assertThat(this.locks.journal).containsExactly("acquired payment");
 		TransactionSynchronizationUtils.invokeAfterCompletion(TransactionSynchronizationManager.getSynchronizations(),
@@ -62,7 +68,7 @@ class KeepWithinTransactionTests {
 
 	static class Payments {
 
-		@DistributedLock(name = "payment", keep = "true")
+		@DistributedLock(name = "payment", keepFor = "30s")
 		public void pay() {
 		}
 

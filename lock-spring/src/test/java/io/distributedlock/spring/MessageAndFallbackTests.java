@@ -2,6 +2,7 @@ package io.distributedlock.spring;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -16,8 +17,11 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.expression.AnnotationProblem;
 import io.distributedlock.spring.method.FallbackMethods;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -178,8 +182,9 @@ class MessageAndFallbackTests extends LockedProxies {
 	@SuppressWarnings("unchecked")
 	private <T> T locked(T target, LockTemplate locks) {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS,
-				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER);
-		DistributedLockAdvisor advisor = new DistributedLockAdvisor(() -> locks, () -> settings, (text) -> text);
+				(name) -> LockSettings.NONE.withWaitTime(Duration.ZERO), OnActiveTransaction.DEFER, true, null);
+		DefaultDistributedLockAdvisor advisor = new DefaultDistributedLockAdvisor(() -> locks, () -> settings,
+				(text) -> text, () -> false, List::of);
 		advisor.setBeanFactory(this.beans);
 		ProxyFactory factory = new ProxyFactory(target);
 		factory.addAdvisor(advisor);

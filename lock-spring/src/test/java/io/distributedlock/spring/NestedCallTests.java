@@ -11,6 +11,9 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,7 +90,7 @@ class NestedCallTests extends LockedProxies {
 	@Test
 	void parallelCallsInsideACallOfAnExplicitOwnerExcludeEachOther() {
 		ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine, new AspectSettings(true,
-				LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER));
+				LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null));
 		LockOwner explicit = LockOwner.create("import");
 		Mono<Lease> twice = Mono.usingWhen(locks.acquire(STOCK), (first) -> locks.acquire(STOCK),
 				(first) -> Mono.fromCompletionStage(first.releaseAsync()));

@@ -6,6 +6,9 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,9 +72,10 @@ class NestedLossInterruptTests {
 
 	private Work proxy() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Work());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.locks, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (Work) factory.getProxy();
 	}
 

@@ -1,11 +1,15 @@
 package io.distributedlock.spring;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AutoClose;
@@ -76,9 +80,10 @@ class ReactiveCommitTests {
 
 	private ProxyFactory withLock() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Payments());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return factory;
 	}
 

@@ -10,6 +10,9 @@ import io.distributedlock.LockLostException;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
@@ -29,8 +32,8 @@ class ReactiveLockTemplateTests extends LockedProxies {
 	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine,
 			new AspectSettings(
 					true, LockSettings.DEFAULTS, (name) -> name.equals("once")
-							? LockSettings.NONE.withKeep(true).withTtl(Duration.ofSeconds(5)) : LockSettings.NONE,
-					OnActiveTransaction.DEFER));
+							? LockSettings.NONE.withKeepFor(Duration.ofSeconds(5)) : LockSettings.NONE,
+					OnActiveTransaction.DEFER, true, null));
 
 	@Test
 	void acquiredLeaseIsHeldUntilItIsReleased() {

@@ -21,6 +21,9 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.MultiLease;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.template.DefaultReactiveLockTemplate;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,8 +49,8 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 
 	private final Bank bank = proxy(this.target);
 
-	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine,
-			new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER));
+	private final ReactiveLockTemplate locks = new DefaultReactiveLockTemplate(this.engine, new AspectSettings(true,
+			LockSettings.DEFAULTS, (name) -> LockSettings.NONE, OnActiveTransaction.DEFER, true, null));
 
 	enum Kind {
 
@@ -270,7 +273,7 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 
 	@Test
 	void templateKeepsThoseThatAskForIt() {
-		LockRequest kept = LockRequest.of("account", "a").withKeep(true).withTtl(Duration.ofSeconds(5));
+		LockRequest kept = LockRequest.of("account", "a").withKeepFor(Duration.ofSeconds(5));
 		LockRequest other = LockRequest.of("account", "b");
 		this.locks.executeAll(List.of(kept, other), (leases) -> Mono.just("done")).block(PATIENCE);
 		assertThat(this.engine.tryAcquire(kept.withWaitTime(Duration.ZERO))).isEmpty();
@@ -362,13 +365,13 @@ class SeveralLocksOfAsynchronousMethodTests extends LockedProxies {
 			return Mono.fromFuture(this::run).flux();
 		}
 
-		@DistributedLock(name = "once", lockAll = "#ids", keep = "true", waitTime = "0s", ttl = "10s")
+		@DistributedLock(name = "once", lockAll = "#ids", keepFor = "10s", waitTime = "0s", ttl = "10s")
 		public CompletableFuture<String> futureOnce(List<String> ids) {
 			look();
 			return run();
 		}
 
-		@DistributedLock(name = "once", lockAll = "#ids", keep = "true", waitTime = "0s", ttl = "10s")
+		@DistributedLock(name = "once", lockAll = "#ids", keepFor = "10s", waitTime = "0s", ttl = "10s")
 		public Mono<String> monoOnce(List<String> ids) {
 			look();
 			return Mono.fromFuture(this::run);

@@ -5,7 +5,10 @@ import io.distributedlock.LockKey
 import io.distributedlock.LockRequest
 import io.distributedlock.LockSettings
 import io.distributedlock.engine.LockEngine
+import io.distributedlock.spring.aop.AspectSettings
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor
 import io.distributedlock.spring.tenant.ReactiveLockTenantResolver
+import io.distributedlock.spring.transaction.OnActiveTransaction
 import io.distributedlock.test.InMemoryLockServer
 import java.util.concurrent.Executor
 import java.util.concurrent.atomic.AtomicInteger
@@ -51,9 +54,9 @@ internal class CoroutineTenantTests {
 		LockEngine.builder().store(InMemoryLockServer.create().connect("a")).tenantResolver(resolver).build()
 
 	private val orders = ProxyFactory(Orders()).let {
-		val settings = AspectSettings(true, LockSettings.DEFAULTS, { LockSettings.NONE }, OnActiveTransaction.DEFER)
+		val settings = AspectSettings(true, LockSettings.DEFAULTS, { LockSettings.NONE }, OnActiveTransaction.DEFER, true, null)
 		it.isProxyTargetClass = true
-		it.addAdvisor(DistributedLockAdvisor({ engine }, { settings }, { text -> text }))
+		it.addAdvisor(DefaultDistributedLockAdvisor({ engine }, { settings }, { text -> text }, { false }, { emptyList() }))
 		it.proxy as Orders
 	}
 

@@ -12,7 +12,7 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockNotAcquiredException.Reason;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.engine.deadlock.LongWait;
 import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
@@ -21,6 +21,7 @@ import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.gate.Waiter;
 import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.time.Clock;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +66,8 @@ public final class AsyncAcquire {
 		this.profile = profile;
 		this.result = new CompletableFuture<>();
 		LockOwner bound = LockContext.boundOwner();
-		LockOwner given = (request.owner() != null || bound == null) ? request.owner() : bound.forCall("async");
+		LockOwner given = (request.owner() != null || bound == null) ? request.owner()
+				: Internals.ACCESS.forCall(bound, "async");
 		this.owner = (given != null) ? given : LockOwner.create("async");
 		this.waiter = waiter(given != null, context.clock().now());
 	}

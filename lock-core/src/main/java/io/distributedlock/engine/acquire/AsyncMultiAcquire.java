@@ -9,8 +9,9 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.MultiLease;
-import io.distributedlock.call.Futures;
+import io.distributedlock.concurrent.Futures;
 import io.distributedlock.engine.gate.LeaseHandle;
+import io.distributedlock.hook.Internals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ public final class AsyncMultiAcquire {
 		this.context = context;
 		this.executor = context.callbacks();
 		boolean bound = targets.get(0).request().owner() == null;
-		this.plan = new MultiPlan(context, bound ? owner.forCall("async") : owner, targets);
+		this.plan = new MultiPlan(context, bound ? Internals.ACCESS.forCall(owner, "async") : owner, targets);
 	}
 
 	public CompletableFuture<MultiLease> start() {

@@ -6,11 +6,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
-import io.distributedlock.KeyForms;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
@@ -20,6 +18,7 @@ import io.distributedlock.engine.settings.Profile;
 import io.distributedlock.engine.settings.Profiles;
 import io.distributedlock.engine.stats.Policies;
 import io.distributedlock.engine.stats.SettingsInForce;
+import io.distributedlock.policy.ConfiguredSettings;
 import io.distributedlock.spi.FairLockStore;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.SharedLockStore;
@@ -38,13 +37,9 @@ public final class Targets {
 
 	private final SettingsInForce inForce = new SettingsInForce();
 
-	private final LockSettings defaults;
+	private final ConfiguredSettings configured;
 
-	private final Map<String, LockSettings> locks;
-
-	private final Set<String> limited;
-
-	private final UnaryOperator<String> entryNames;
+	private final Function<String, LockSettings> entries;
 
 	private final Policies policies;
 
@@ -59,14 +54,13 @@ public final class Targets {
 	/**
 	 * Makes the targets of an context.
 	 * @param locks the {@linkplain #resolve resolved} settings of single names
-	 * @param limited the names that have a {@linkplain #limited max-hold} of their own
+	 * @param entries the same settings as they were configured
 	 */
-	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Set<String> limited,
+	public Targets(LockSettings defaults, Map<String, LockSettings> locks, Map<String, LockSettings> entries,
 			UnaryOperator<String> entryNames, Policies policies, Map<String, StoreGates> stores, String defaultStore) {
-		this.defaults = defaults;
-		this.locks = locks;
-		this.limited = limited;
-		this.entryNames = entryNames;
+		this.configured = new ConfiguredSettings(defaults,
+				(name) -> locks.getOrDefault(entryNames.apply(name), LockSettings.NONE));
+		this.entries = (name) -> entries.getOrDefault(entryNames.apply(name), LockSettings.NONE);
 		this.policies = policies;
 		this.stores = stores;
 		this.defaultGates = gates(defaultStore);
@@ -77,10 +71,12 @@ public final class Targets {
 	 * @throws IllegalArgumentException if those of a name contradict each other
 	 */
 	public static Map<String, LockSettings> resolve(Map<String, LockSettings> locks, LockSettings defaults) {
+		ConfiguredSettings configured = new ConfiguredSettings(defaults,
+				(name) -> locks.getOrDefault(name, LockSettings.NONE));
 		Map<String, LockSettings> resolved = new HashMap<>();
-		locks.forEach((name, settings) -> {
+		locks.keySet().forEach((name) -> {
 			try {
-				resolved.put(name, settings.orElse(defaults));
+				resolved.put(name, configured.ofName(name));
 			}
 			catch (IllegalArgumentException ex) {
 				throw new IllegalArgumentException("Settings of lock '" + Printable.of(name) + "': " + ex.getMessage(),
@@ -91,21 +87,10 @@ public final class Targets {
 	}
 
 	/**
-	 * Returns the names for which a max-hold of their own is configured.
-	 */
-	public static Set<String> limited(Map<String, LockSettings> locks) {
-		return locks.entrySet()
-			.stream()
-			.filter((lock) -> lock.getValue().maxHold() != null)
-			.map(Map.Entry::getKey)
-			.collect(Collectors.toUnmodifiableSet());
-	}
-
-	/**
 	 * Returns what holds for a name.
 	 */
 	public LockSettings settings(String name) {
-		return this.locks.getOrDefault(this.entryNames.apply(name), this.defaults);
+		return this.configured.ofName(name);
 	}
 
 	public Map<String, LockSettings> settingsInForce() {
@@ -118,9 +103,8 @@ public final class Targets {
 	 * configuration of its name has does.
 	 */
 	public LockRequest untilUnlocked(LockRequest request) {
-		return (request.settings().maxHold() != null
-				|| this.limited.contains(this.entryNames.apply(request.key().name()))) ? request
-						: request.withMaxHold(LockSettings.MAX_DURATION);
+		return (request.settings().maxHold() != null || this.entries.apply(request.key().name()).maxHold() != null)
+				? request : request.withMaxHold(LockSettings.MAX_DURATION);
 	}
 
 	/**
@@ -128,12 +112,8 @@ public final class Targets {
 	 * @throws IllegalArgumentException if they contradict each other
 	 */
 	public LockSettings settings(LockRequest request) {
-		LockSettings configured = settings(request.key().name());
-		if (request.settings().equals(LockSettings.NONE) && request.mode() == LockMode.WRITE) {
-			return configured;
-		}
 		try {
-			return checked(request, request.settings().orElse(configured));
+			return checked(request, this.configured.ofRequest(request));
 		}
 		catch (IllegalArgumentException ex) {
 			throw new IllegalArgumentException("Lock '" + request.key().toDisplayString() + "': " + ex.getMessage(),
@@ -144,10 +124,10 @@ public final class Targets {
 	private static LockSettings checked(LockRequest request, LockSettings settings) {
 		if (request.mode() == LockMode.READ) {
 			Duration minHold = settings.minHold();
-			if ((minHold != null && !minHold.isZero()) || Boolean.TRUE.equals(settings.keep())) {
-				throw new IllegalArgumentException("mode = READ cannot be combined with minHold or keep, because"
+			if ((minHold != null && !minHold.isZero()) || settings.keepFor() != null) {
+				throw new IllegalArgumentException("mode = READ cannot be combined with minHold or keepFor, because"
 						+ " a read lock cannot keep a key locked after its release."
-						+ " Remove minHold, keep and keepFor, or use mode = WRITE.");
+						+ " Remove minHold and keepFor, or use mode = WRITE.");
 			}
 			if (Boolean.TRUE.equals(settings.fair())) {
 				throw new IllegalArgumentException(

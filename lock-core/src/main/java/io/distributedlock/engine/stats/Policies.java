@@ -8,17 +8,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
-import io.distributedlock.AdaptiveTtl;
 import io.distributedlock.Lease;
-import io.distributedlock.LockInspector.ObservedHoldTime;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockMode;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LossReason;
-import io.distributedlock.OnOutage;
+import io.distributedlock.hook.Internals;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.policy.AdaptiveTtl;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,7 +92,7 @@ public final class Policies implements LockListener {
 			refuseWhatCannotDegrade(key, request.mode(), settings);
 		}
 		// A ttl that the code insists on is nearer to it than what is configured.
-		if (entry.ttl() == null || (request.settings().ttl() != null && !request.isDeclared())) {
+		if (entry.ttl() == null || (request.settings().ttl() != null && !Internals.ACCESS.isDeclared(request))) {
 			return settings;
 		}
 		if (Boolean.TRUE.equals(settings.renew())) {
@@ -99,12 +100,6 @@ public final class Policies implements LockListener {
 					+ "': adaptive-ttl applies only to leases that are not renewed, but"
 					+ " renewal is enabled. Set renew = false, or remove adaptive-ttl. A renewed"
 					+ " lease does not need a longer ttl, regardless of how long it is held.");
-		}
-		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null) {
-			throw new IllegalArgumentException(
-					"Lock '" + key.toDisplayString() + "': keep = true without keepFor cannot be combined with"
-							+ " adaptive-ttl, because the ttl then determines how long the"
-							+ " key is kept. Set keepFor, or remove keep or adaptive-ttl.");
 		}
 		return settings.withTtl(entry.ttl().ttl(Objects.requireNonNull(settings.ttl(), "ttl")));
 	}
@@ -120,8 +115,8 @@ public final class Policies implements LockListener {
 		else if (settings.permits() != null && settings.permits() > 1) {
 			what = "permits = " + settings.permits();
 		}
-		else if (Boolean.TRUE.equals(settings.keep())) {
-			what = "keep = true";
+		else if (settings.keepFor() != null) {
+			what = "keepFor";
 		}
 		else if (settings.minHold() != null && !settings.minHold().isZero()) {
 			what = "min-hold = " + settings.minHold().toMillis() + "ms";

@@ -1,6 +1,8 @@
 package io.distributedlock.boot.autoconfigure;
 
 import io.distributedlock.LockInspector;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,8 +18,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  */
 record AdapterLog(ConfigurableListableBeanFactory beans) implements SmartInitializingSingleton {
 
-	/** The released name for messages about adapters. */
-	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
+	private static final Logger logger = LoggerFactory.getLogger(AdapterLog.class);
 
 	@Override
 	public void afterSingletonsInstantiated() {

@@ -9,21 +9,24 @@ import java.util.stream.Collectors;
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockRequest;
-import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
+import io.distributedlock.boot.autoconfigure.adapter.AdapterLockName;
 import io.distributedlock.boot.autoconfigure.audit.LockAuditProperties;
-import io.distributedlock.boot.autoconfigure.common.Elections;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.engine.KnownStore;
+import io.distributedlock.boot.autoconfigure.monitoring.Elections;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
-import io.distributedlock.spring.DeclaredLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
+import io.distributedlock.hook.Internals;
+import io.distributedlock.policy.TtlDivisors;
 import io.distributedlock.spring.InvalidDistributedLockException;
-import io.distributedlock.spring.LockedBeans;
+import io.distributedlock.spring.aop.DeclaredLock;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.aop.LockedBeans;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.leader.LeaderElection;
 import io.distributedlock.text.Printable;
-import io.distributedlock.ttl.TtlDivisors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,12 +44,9 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private static final Logger logger = LoggerFactory.getLogger(DeclaredLocksCheck.class);
 
-	/** For this long everybody can wait whose try has died with an instance. */
-	private static final Duration LONG_TTL = Duration.ofMinutes(1);
-
 	private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
-	private final DistributedLockAdvisor advisor;
+	private final DefaultDistributedLockAdvisor advisor;
 
 	private final DistributedLockProperties properties;
 
@@ -60,7 +60,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	DeclaredLocksCheck(DistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
+	DeclaredLocksCheck(DefaultDistributedLockAdvisor advisor, DistributedLockProperties properties, LockedBeans audit,
 			LockAuditProperties auditProperties, ObjectProvider<LockInspector> inspector,
 			ObjectProvider<LockTemplate> locks, ConfigurableListableBeanFactory beanFactory) {
 		this.advisor = advisor;
@@ -194,7 +194,8 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	private void requireCapabilities(DeclaredLock lock) {
 		try {
 			this.locks.getObject()
-				.check(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode()).asDeclared());
+				.check(Internals.ACCESS
+					.asDeclared(LockRequest.of(LockKey.of(lock.name()), lock.settings()).withMode(lock.mode())));
 		}
 		catch (IllegalArgumentException ex) {
 			throw new InvalidDistributedLockException(lock.method(),
@@ -203,8 +204,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private static boolean isMissing(@Nullable String store, List<String> stores) {
-		// Only a mocked inspector has no store.
-		return store != null && !stores.isEmpty() && stores.stream().noneMatch(store::equalsIgnoreCase);
+		return store != null && stores.stream().noneMatch(store::equalsIgnoreCase);
 	}
 
 	private static String useOneOf(List<String> stores, @Nullable String store) {
@@ -232,24 +232,11 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 	}
 
 	private List<Finding> checkTtl(DeclaredLock lock) {
-		LockSettings settings = lock.settings();
-		Duration ttl = settings.ttl();
-		if (ttl == null || !this.properties.enabled()) {
+		Duration ttl = lock.settings().ttl();
+		if (ttl == null || !this.properties.enabled() || !isShortByAnnotation(lock, ttl)) {
 			return List.of();
 		}
-		String name = "'" + Printable.of(lock.name()) + "'";
-		if (isShortByAnnotation(lock, ttl)) {
-			return List.of(shortTtl(lock.method(), "the ttl of lock " + name, ttl));
-		}
-		if (Boolean.TRUE.equals(settings.keep()) && settings.keepFor() == null && Boolean.TRUE.equals(settings.renew())
-				&& ttl.compareTo(LONG_TTL) > 0) {
-			return List.of(Finding.warning(lock.method(),
-					"the lock " + name + " is kept for its ttl of " + ttl.toSeconds() + "s. If an instance crashes"
-							+ " while the method runs, the call cannot be retried until that ttl expires.",
-					"Set keepFor = \"" + ttl.toSeconds()
-							+ "s\" (or distributed-lock.locks.<name>.keep-for) and remove the ttl."));
-		}
-		return List.of();
+		return List.of(shortTtl(lock.method(), "the ttl of lock '" + Printable.of(lock.name()) + "'", ttl));
 	}
 
 	private boolean isShortByAnnotation(DeclaredLock lock, Duration ttl) {

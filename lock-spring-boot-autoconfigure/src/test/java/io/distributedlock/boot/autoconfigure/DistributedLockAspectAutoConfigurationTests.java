@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockContext;
 import io.distributedlock.LockTemplate;
@@ -9,9 +10,9 @@ import io.distributedlock.boot.autoconfigure.cache.CacheLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.shedlock.ShedLockAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.FakeLocks;
 import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -106,11 +107,13 @@ class DistributedLockAspectAutoConfigurationTests {
 
 	@Test
 	void advisorBacksOff() {
-		this.runner.withBean("mine", DistributedLockAdvisor.class, () -> new DistributedLockAdvisor(() -> {
-			throw new IllegalStateException();
-		}, () -> {
-			throw new IllegalStateException();
-		}, (text) -> text)).run((context) -> assertThat(context).hasSingleBean(DistributedLockAdvisor.class));
+		this.runner
+			.withBean("mine", DefaultDistributedLockAdvisor.class, () -> new DefaultDistributedLockAdvisor(() -> {
+				throw new IllegalStateException();
+			}, () -> {
+				throw new IllegalStateException();
+			}, (text) -> text, () -> false, List::of))
+			.run((context) -> assertThat(context).hasSingleBean(DefaultDistributedLockAdvisor.class));
 	}
 
 	@Test

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-import io.distributedlock.AdaptiveTtl;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockSettings;
-import io.distributedlock.OnOutage;
-import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.policy.AdaptiveTtl;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -65,11 +66,11 @@ class DistributedLockPropertiesTests {
 	@Test
 	void settingsOfALockAreOpenWhereNothingIsSaid() {
 		DistributedLockProperties properties = bind(Map.of("distributed-lock.locks.stock.ttl", "7s",
-				"distributed-lock.locks.[Shop.buy].renew", "false", "distributed-lock.locks.payment.keep", "true"));
+				"distributed-lock.locks.[Shop.buy].renew", "false", "distributed-lock.locks.payment.keep-for", "1m"));
 		assertThat(properties.toLockSettings()).containsOnly(
 				Map.entry("stock", LockSettings.NONE.withTtl(Duration.ofSeconds(7))),
 				Map.entry("Shop.buy", LockSettings.NONE.withRenew(false)),
-				Map.entry("payment", LockSettings.NONE.withKeep(true)));
+				Map.entry("payment", LockSettings.NONE.withKeepFor(Duration.ofMinutes(1))));
 	}
 
 	@Test
@@ -113,9 +114,6 @@ class DistributedLockPropertiesTests {
 		refusedTogether("distributed-lock.locks.stock: adaptive-ttl only applies to locks that are not renewed",
 				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true",
 						"distributed-lock.locks.stock.renew", "true"));
-		refusedTogether("distributed-lock.locks.stock: keep and adaptive-ttl",
-				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true", "distributed-lock.locks.stock.keep",
-						"true"));
 		refusedTogether("distributed-lock.locks.stock: adaptive-ttl.max",
 				Map.of("distributed-lock.locks.stock.adaptive-ttl.enabled", "true",
 						"distributed-lock.locks.stock.adaptive-ttl.max", "100ms"));

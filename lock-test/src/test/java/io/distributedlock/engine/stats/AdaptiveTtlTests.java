@@ -4,15 +4,16 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-import io.distributedlock.AdaptiveTtl;
 import io.distributedlock.Lease;
-import io.distributedlock.LockInspector.ObservedHoldTime;
 import io.distributedlock.LockLostException;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
-import io.distributedlock.OnOutage;
 import io.distributedlock.engine.EngineFixture;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.Internals;
+import io.distributedlock.hook.ObservedHoldTime;
+import io.distributedlock.policy.AdaptiveTtl;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.test.ManualTicker;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class AdaptiveTtlTests extends EngineFixture {
 
 	@Test
 	void aDeclaredTtlIsReplaced() {
-		LockRequest declared = request().withTtl(Duration.ofSeconds(3)).asDeclared();
+		LockRequest declared = Internals.ACCESS.asDeclared(request().withTtl(Duration.ofSeconds(3)));
 		try (Lease lease = this.adapting.acquire(declared)) {
 			assertThat(lease.remaining()).isBetween(Duration.ofMillis(2900), Duration.ofSeconds(3));
 		}
@@ -153,11 +154,9 @@ class AdaptiveTtlTests extends EngineFixture {
 	}
 
 	@Test
-	void renewalAndKeepAreRefused() {
+	void renewalAndInvalidLimitsAreRejected() {
 		assertThatIllegalArgumentException().isThrownBy(() -> this.adapting.check(request().withRenew(true)))
 			.withMessageContaining("Set renew = false");
-		assertThatIllegalArgumentException().isThrownBy(() -> this.adapting.check(request().withKeep(true)))
-			.withMessageContaining("keep = true without keepFor cannot be combined with adaptive-ttl");
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> new AdaptiveTtl(Duration.ofMillis(100), Duration.ofSeconds(1), 2))
 			.withMessageContaining("adaptive-ttl.min");

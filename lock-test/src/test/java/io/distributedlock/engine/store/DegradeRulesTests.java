@@ -11,13 +11,13 @@ import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
-import io.distributedlock.LockPolicy;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
-import io.distributedlock.OnOutage;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
+import io.distributedlock.policy.LockPolicy;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
@@ -209,7 +209,7 @@ class DegradeRulesTests extends VirtualTimeFixture {
 		refused(stock().withMode(LockMode.READ), "mode = READ");
 		refused(stock().withFair(true), "fair = true");
 		refused(stock().withPermits(2), "permits = 2");
-		refused(stock().withKeep(true), "keep = true");
+		refused(stock().withKeepFor(Duration.ofSeconds(30)), "keepFor");
 		refused(stock().withMinHold(Duration.ofSeconds(1)), "min-hold = 1000ms");
 		this.degrading.check(stock());
 	}

@@ -3,8 +3,8 @@ package io.distributedlock.sample.load;
 import java.net.URI;
 import java.util.List;
 
-import org.springframework.context.ApplicationListener;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
+import org.springframework.context.ApplicationListener;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ProblemDetail;
@@ -74,11 +74,6 @@ class RunController implements ApplicationListener<WebServerInitializedEvent> {
 
 	private LoadRun find(String id) {
 		return this.runner.find(id).orElseThrow(() -> new UnknownRunException(id));
-	}
-
-	@ExceptionHandler
-	ResponseEntity<ProblemDetail> inProgress(RunInProgressException ex) {
-		return problem(HttpStatus.CONFLICT, "run-in-progress", "Load test in progress", ex);
 	}
 
 	@ExceptionHandler

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-import io.distributedlock.OnOutage;
-import io.distributedlock.boot.autoconfigure.DistributedLockProperties;
-import io.distributedlock.boot.autoconfigure.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
+import io.distributedlock.policy.OnOutage;
 import io.distributedlock.text.Printable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,7 +86,6 @@ final class ShedLockSettingsCheck implements SmartInitializingSingleton {
 		addIf(entry.renew() != null, "renew", ignored);
 		addIf(entry.minHold() != null, "min-hold", ignored);
 		addIf(entry.maxHold() != null, "max-hold", ignored);
-		addIf(entry.keep() != null, "keep", ignored);
 		addIf(entry.keepFor() != null, "keep-for", ignored);
 		addIf(entry.permits() != null, "permits", ignored);
 		addIf(entry.adaptiveTtl() != null && entry.adaptiveTtl().enabled(), "adaptive-ttl", ignored);

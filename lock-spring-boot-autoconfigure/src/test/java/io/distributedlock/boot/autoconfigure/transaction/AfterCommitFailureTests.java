@@ -1,14 +1,15 @@
 package io.distributedlock.boot.autoconfigure.transaction;
 
 import java.time.Duration;
+import java.util.List;
 
 import io.distributedlock.LockSettings;
 import io.distributedlock.engine.LockEngine;
-import io.distributedlock.spring.AspectSettings;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.LockTransactionGuard;
-import io.distributedlock.spring.OnActiveTransaction;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -83,9 +84,10 @@ class AfterCommitFailureTests {
 
 	private Shop shop() {
 		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (name) -> LockSettings.NONE,
-				OnActiveTransaction.DEFER);
+				OnActiveTransaction.DEFER, true, null);
 		ProxyFactory factory = new ProxyFactory(new Shop());
-		factory.addAdvisor(new DistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text));
+		factory.addAdvisor(new DefaultDistributedLockAdvisor(() -> this.engine, () -> settings, (text) -> text,
+				() -> false, List::of));
 		return (Shop) factory.getProxy();
 	}
 
