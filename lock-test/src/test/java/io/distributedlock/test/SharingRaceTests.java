@@ -17,6 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
@@ -103,7 +104,7 @@ class SharingRaceTests {
 		for (int i = 0; i < JVMS * THREADS; i++) {
 			LockEngine engine = this.engines.get(i % JVMS);
 			Random dice = new Random(random.nextLong());
-			results.add(this.callers.submit(() -> call(engine, dice, end)));
+			results.add(this.callers.submit(() -> call(engine, dice, () -> hasEnded(weather, end))));
 		}
 		for (Future<?> result : results) {
 			result.get(60, TimeUnit.SECONDS);
@@ -131,6 +132,14 @@ class SharingRaceTests {
 		});
 	}
 
+	/** A slow machine needs longer until the rarest command has occurred. */
+	private boolean hasEnded(Weather weather, long end) {
+		long overtime = System.nanoTime() - end;
+		boolean covered = weather != Weather.CALM
+				|| this.stores.stream().anyMatch((store) -> store.count(CommandKind.DOWNGRADE) > 0);
+		return overtime >= (covered ? 0 : TimeUnit.SECONDS.toNanos(30));
+	}
+
 	private void connect(int jvm, Weather weather, Random random) {
 		InMemoryLockStore good = this.server.connect("jvm-" + jvm, this.network,
 				() -> Duration.ofNanos(random.nextInt(500_000)));
@@ -146,8 +155,8 @@ class SharingRaceTests {
 			.build());
 	}
 
-	private void call(LockEngine engine, Random random, long end) {
-		while (System.nanoTime() - end < 0) {
+	private void call(LockEngine engine, Random random, BooleanSupplier ended) {
+		while (!ended.getAsBoolean()) {
 			Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
 			boolean patient = random.nextInt(100) < 75;
 			LockRequest request = kind.request(random.nextInt(100) < 85)

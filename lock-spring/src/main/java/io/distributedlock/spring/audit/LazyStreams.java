@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.BaseStream;
 
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
-
 import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.MethodInterpreter.Call;
 import io.distributedlock.spring.audit.Value.Known;
+
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.Type;
 
 /**
  * Finds methods whose stream may compute its elements on demand. Computing them after the
