@@ -51,11 +51,12 @@ public final class WaitingConnections implements BlockingWait {
 				return held;
 			}
 			if (waiters.holdsWhile(leases.apply(held), connection::take)) {
-				if (transactional && !connection.isTaken()) {
+				RuntimeException failure = connection.failure();
+				if (transactional && failure != null) {
 					// The transaction would wait for the pool a second time.
 					ConnectionWaiters.releaseAll(leases.apply(held)).join();
 					throw new CannotCreateTransactionException("The transaction under the lock '" + Printable.of(name)
-							+ "' could not obtain a database connection", connection.failure());
+							+ "' could not obtain a database connection", failure);
 				}
 				// The critical section may need no connection, or another one.
 				if (!transactional && !waiters.areWaiting()) {
