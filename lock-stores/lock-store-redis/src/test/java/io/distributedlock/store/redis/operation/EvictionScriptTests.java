@@ -275,6 +275,23 @@ class EvictionScriptTests {
 	}
 
 	@Test
+	void nextHolderRemovesTheTraceOfAnExpiredDetachedLock() {
+		acquireDetached();
+		expireDetached();
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
+	}
+
+	@Test
+	void scriptThatDoesNotDeclareTheCopiesCreatesNoQueue() {
+		redis.command("SET", RECORD, recordOfAnotherInstance(), "PX", "10000");
+		redis.command("HSET", COPIES, RECORD, "0000000000001" + recordOfAnotherInstance() + "\n!detached");
+		renewWithoutDeclaring();
+		assertThat(copy()).endsWith("!detached");
+		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
+	}
+
+	@Test
 	void keysWithoutATtlDoNotOutliveARecordWhoseCopyHasExpiredFirst() {
 		acquireDetached();
 		discardOnlyTheCopy();
