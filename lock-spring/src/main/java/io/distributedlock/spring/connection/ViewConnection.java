@@ -1,10 +1,12 @@
 package io.distributedlock.spring.connection;
 
+import io.distributedlock.text.Printable;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -49,8 +51,15 @@ final class ViewConnection {
 				&& Connections.isSingle(HibernateSessions.dataSource(this.session), false);
 	}
 
-	@Nullable RuntimeException failure() {
-		return this.failure;
+	boolean hasFailed() {
+		return this.failure != null;
+	}
+
+	/** Returns what the transaction manager would throw after the same failure. */
+	RuntimeException failureOfTransaction(String lockName) {
+		return new CannotCreateTransactionException(
+				"The transaction under the lock '" + Printable.of(lockName) + "' could not obtain a database connection",
+				this.failure);
 	}
 
 	/** Makes no further attempt after a failure. */

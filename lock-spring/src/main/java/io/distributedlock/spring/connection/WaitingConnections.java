@@ -7,9 +7,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.hook.BlockingWait;
-import io.distributedlock.text.Printable;
 
-import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
@@ -22,6 +20,8 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  * If the pool has none, the holder releases the lock, and acquires it again when it has a
  * connection. From then on, and only while readers wait, callers take their connection
  * before the lock.
+ * <p>
+ * This class must be loadable without Hibernate and Spring's transaction support.
  */
 public final class WaitingConnections implements BlockingWait {
 
@@ -51,12 +51,10 @@ public final class WaitingConnections implements BlockingWait {
 				return held;
 			}
 			if (waiters.holdsWhile(leases.apply(held), connection::take)) {
-				RuntimeException failure = connection.failure();
-				if (transactional && failure != null) {
+				if (transactional && connection.hasFailed()) {
 					// The transaction would wait for the pool a second time.
 					ConnectionWaiters.releaseAll(leases.apply(held)).join();
-					throw new CannotCreateTransactionException("The transaction under the lock '" + Printable.of(name)
-							+ "' could not obtain a database connection", failure);
+					throw connection.failureOfTransaction(name);
 				}
 				// The critical section may need no connection, or another one.
 				if (!transactional && !waiters.areWaiting()) {
