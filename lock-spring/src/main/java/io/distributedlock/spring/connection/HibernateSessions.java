@@ -9,6 +9,7 @@ import javax.sql.DataSource;
 
 import org.hibernate.ConnectionAcquisitionMode;
 import org.hibernate.ConnectionReleaseMode;
+import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
@@ -77,21 +78,36 @@ public final class HibernateSessions {
 	}
 
 	/**
-	 * Returns {@code null} if the session has already returned its connection. The same
-	 * applies if it has filters, because the transaction manager may enable them for each
-	 * session that it opens, as for a tenant.
+	 * Returns the connection of a finished transaction, or {@code null} if a new session
+	 * must not use it.
 	 */
 	public static @Nullable Connection lendableConnection(Object holder) {
-		SessionImplementor session = find(holder);
-		return (session != null && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-				&& !session.getLoadQueryInfluencers().hasEnabledFilters()) ? connection(session) : null;
+		SessionImplementor finished = find(holder);
+		if (finished == null || !finished.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()) {
+			return null;
+		}
+		Connection connection = connection(finished);
+		try (Session next = openSession(finished, connection)) {
+			// Hibernate may have selected the connection for the tenant. The transaction
+			// manager may enable filters, but only for a session that it opens.
+			boolean equivalent = Objects.equals(next.getTenantIdentifierValue(), finished.getTenantIdentifierValue())
+					&& finished.getLoadQueryInfluencers()
+						.getEnabledFilterNames()
+						.stream()
+						.allMatch((filter) -> next.getEnabledFilter(filter) != null);
+			return equivalent ? connection : null;
+		}
 	}
 
 	/** Returns the holder of a new session of the same factory. The caller closes it. */
 	public static Object openOn(Connection connection, Object holder) {
+		return new EntityManagerHolder(openSession(Objects.requireNonNull(find(holder)), connection));
+	}
+
+	private static Session openSession(SessionImplementor finished, Connection connection) {
 		// The return types of the factory's subtype differ between Hibernate's versions.
-		SessionFactory factory = Objects.requireNonNull(find(holder)).getFactory();
-		return new EntityManagerHolder(factory.withOptions().connection(connection).openSession());
+		SessionFactory factory = finished.getFactory();
+		return factory.withOptions().connection(connection).openSession();
 	}
 
 	/** Unlike {@code doWork}, this cannot release a connection that is in use. */

@@ -1,0 +1,4 @@
+/**
+ * An application with Hibernate's multi-tenancy.
+ */
+package io.distributedlock.application.tenants;
