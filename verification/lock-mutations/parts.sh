@@ -33,7 +33,7 @@ part_queues() {
     'ReaderGate.(expireIfDue|nestInHold|holdToReenter|join|close|leave|closeToNewcomers|openToNewcomers|drop|adopt|release)'
     'ReaderGate.(sendExtend|extended|admit|answered|granted|revoked|lost|tend|loseReader|lose)')
   local tests=({Fair,Permit,Reader,Downgrade,LateAnswer}RulesTests {SlowReply,LostHold,LostRecord,LeftoverRecord,DifferentTtls,LeaseEnd}Tests
-    {NestedOwner,SharedOwner,Overload}RulesTests {ReaderLoss,ReportedLoss,TtlCommand}Tests)
+    {NestedOwner,SharedOwner,Overload}RulesTests {ReaderLoss,ReportedLoss,TtlCommand,ExpiredRecord,ReaderRenewal}Tests)
   local kept_calls='deliver|dieIfIdle|contendIfSomebodyWaits|ask.*|refused|failed|sit|due|moveLimitTowards'
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }

@@ -152,15 +152,7 @@ final class ReaderGate extends LineGate {
 		if (!waiter.grant(begun.opener)) {
 			return false;
 		}
-		Hold earlier = shared.readers.get(waiter.owner);
 		shared.add(begun);
-		if (earlier != null && earlier.isOverdue(now)) {
-			// Its owner has stayed too long and comes again.
-			loseReader(shared, earlier, effects);
-		}
-		if (shared.hold == null) {
-			shared.hold = begun;
-		}
 		effects.deliver(waiter);
 		return true;
 	}
@@ -196,9 +188,6 @@ final class ReaderGate extends LineGate {
 		shared.remove(ended);
 		if (!shared.readers.isEmpty()) {
 			ended.state = Hold.State.RELEASED;
-			if (shared.hold == ended) {
-				shared.hold = shared.readers.values().iterator().next();
-			}
 			return Closing.HANDED_ON;
 		}
 		ended.state = Hold.State.CLOSING;
@@ -262,7 +251,6 @@ final class ReaderGate extends LineGate {
 				now - context().handoff().time());
 		shared.inheritDoubt(former);
 		shared.add(writer);
-		shared.hold = writer;
 		writer.grant = shared;
 		openToNewcomers(shared);
 		shared.startWatch();
@@ -505,9 +493,8 @@ final class ReaderGate extends LineGate {
 					chosen = reader;
 				}
 			}
-			if (chosen != null) {
-				shared.hold = chosen;
-			}
+			// The watchdog also reports a holder that it does not renew.
+			shared.hold = (chosen != null) ? chosen : shared.readers.values().stream().findFirst().orElse(null);
 			shared.extendedTo(extendedTo);
 		});
 	}
@@ -516,9 +503,6 @@ final class ReaderGate extends LineGate {
 		shared.remove(reader);
 		shared.lostReaders++;
 		loseHold(reader, LossReason.MAX_HOLD, effects);
-		if (shared.hold == reader) {
-			shared.hold = shared.readers.isEmpty() ? null : shared.readers.values().iterator().next();
-		}
 		if (shared.readers.isEmpty()) {
 			release(shared, null, effects);
 		}
