@@ -23,6 +23,7 @@ import io.distributedlock.testsupport.exclusion.Fields;
 import io.distributedlock.testsupport.exclusion.Kind;
 import io.distributedlock.testsupport.exclusion.Step;
 import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.server.DataNode;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -198,6 +199,20 @@ class ZooKeeperExclusionTests extends ExclusionRules<ZooKeeperLockStore> {
 			assertThat(isFree(holder.key())).isFalse();
 			age(holder, elapsed);
 			assertThat(isFree(holder.key())).isTrue();
+		}
+	}
+
+	/** A persistent node with the record of an ephemeral one would never expire. */
+	@Test
+	void nodeIsRecreatedOnlyIfItsKindChanges() {
+		for (Duration ttl : List.of(TTL, LASTING)) {
+			Caller holder = caller("one", newKey(), Kind.EXCLUSIVE).withTtl(ttl).acquired();
+			String id = holder.key().id();
+			Session session = grant(holder).session();
+			HeldRecord held = Objects.requireNonNull(Cluster.answer(session.load(id)).held());
+			List<Op> operations = instance("one").context().holders().replace(id, session, held, Session.NOTHING, TTL);
+			assertThat(operations).extracting(Op::getType)
+				.isEqualTo(held.isLasting() ? List.of(OpCode.delete, OpCode.create) : List.of(OpCode.setData));
 		}
 	}
 

@@ -137,9 +137,7 @@ final class DraftWriter {
 		}
 		else {
 			this.recordLease = (this.draft.lease == ShareRecord.OWN) ? session(alone.time()).lease() : this.draft.lease;
-			if (!alone.equals(before) || this.recordLease != lease) {
-				this.recordPut = alone;
-			}
+			this.recordPut = alone;
 		}
 	}
 
