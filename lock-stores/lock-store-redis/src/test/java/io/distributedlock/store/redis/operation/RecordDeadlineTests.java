@@ -72,10 +72,53 @@ class RecordDeadlineTests {
 
 	@Test
 	void downgrade() {
-		Caller writer = new Caller(store, LockKey.of("downgraded"), Kind.EXCLUSIVE, TTL).acquired();
+		Caller writer = holder("downgraded");
 		AttemptId reader = AttemptId.random();
 		DowngradeCommand command = new DowngradeCommand(writer.key(), writer.attempt(), reader, TTL, Caller.TIMEOUT);
 		assertCountsFromTheRequest(() -> store.downgrade(command), () -> reader, TTL, "downgrade");
+	}
+
+	@Test
+	void redlockRaisesTheTokens() {
+		Caller holder = holder("raised");
+		Duration ttl = TTL.multipliedBy(2);
+		assertCountsFromTheRequest(() -> submit(new RaiseOperation(context(), holder.key(), holder.attempt(),
+				RaiseOperation.SAME_FIRST, holder.lastToken(), ttl, deadline())), holder::attempt, ttl, "raise");
+	}
+
+	@Test
+	void redlockRestoresARecord() {
+		Caller placeholder = holder("restored");
+		HolderRecord record = new HolderRecord(AttemptId.random(), "0".repeat(32) + "one");
+		assertCountsFromTheRequest(() -> submit(
+				new RestoreOperation(context(), placeholder.key(), placeholder.attempt(), record, TTL, deadline())),
+				record::attempt, TTL, "restore");
+	}
+
+	@Test
+	void redlockRemembersARenewedRecord() {
+		Caller holder = holder("remembered");
+		context().records().remove(holder.attempt());
+		assertCountsFromTheRequest(
+				() -> submit(new KeepOperation(context(), holder.key(), holder.attempt(), TTL, deadline())),
+				holder::attempt, TTL, "keep");
+	}
+
+	private static Caller holder(String name) {
+		return new Caller(store, LockKey.of(name), Kind.EXCLUSIVE, TTL).acquired();
+	}
+
+	private static CompletionStage<?> submit(StoreOperation<?> operation) {
+		context().submit(operation);
+		return operation;
+	}
+
+	private static long deadline() {
+		return System.nanoTime() + Caller.TIMEOUT.toNanos();
+	}
+
+	private static StoreContext context() {
+		return Objects.requireNonNull(Fields.read(store, "connector", Connector.class).connection()).context();
 	}
 
 	private static void assertCountsFromTheRequest(Caller caller, Command command) {
@@ -93,8 +136,7 @@ class RecordDeadlineTests {
 		long arrived = System.nanoTime();
 		redis.command("CLIENT", "UNPAUSE");
 		StoreFixture.get(reply);
-		Connector connector = Fields.read(store, "connector", Connector.class);
-		HeldRecords records = Objects.requireNonNull(connector.connection()).context().records();
+		HeldRecords records = context().records();
 		assertThat(Objects.requireNonNull(records.get(holder.get()), description).remaining(start) - ttl.toNanos())
 			.as(description)
 			.isBetween(0L, arrived - start);
