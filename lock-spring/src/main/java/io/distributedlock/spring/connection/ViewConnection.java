@@ -57,9 +57,8 @@ final class ViewConnection {
 
 	/** Returns what the transaction manager would throw after the same failure. */
 	RuntimeException failureOfTransaction(String lockName) {
-		return new CannotCreateTransactionException(
-				"The transaction under the lock '" + Printable.of(lockName) + "' could not obtain a database connection",
-				this.failure);
+		return new CannotCreateTransactionException("The transaction under the lock '" + Printable.of(lockName)
+				+ "' could not obtain a database connection", this.failure);
 	}
 
 	/** Makes no further attempt after a failure. */

@@ -108,8 +108,8 @@ public sealed interface HeldLocks {
 							+ " so a retry does not run until keepFor has elapsed. To repeat"
 							+ " the call now, clear the key with LockInspector.clearKeptKey or the locks endpoint (Redis and"
 							+ " databases), or use a different key. To allow retries, use one transaction with"
-							+ " @Transactional(rollbackFor = Exception.class), or remove keepFor and detect completed work in the method.",
-							this.lease.key().toDisplayString());
+							+ " @Transactional(rollbackFor = Exception.class) and throw the exception inside it, or remove keepFor"
+							+ " and detect completed work in the method.", this.lease.key().toDisplayString());
 			}
 		}
 

@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.endpoint;
 
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -82,6 +83,24 @@ record LockPath(List<LockKey> keys, LockKey fallback, @Nullable String incomplet
 		}
 		LockKey fallback = ((parts.length == 0 && !ids.isEmpty()) ? ids : keys).iterator().next();
 		return new LockPath(List.copyOf(keys), fallback, incomplete(text, parts.length == 0));
+	}
+
+	/**
+	 * Returns the keys that differ from the given one only in whether the request was
+	 * URL-encoded, such as {@code a b} and {@code a%20b}.
+	 */
+	Stream<LockKey> otherReadings(LockKey key) {
+		return this.keys.stream().filter((other) -> encodes(other, key) || encodes(key, other));
+	}
+
+	private static boolean encodes(LockKey literal, LockKey key) {
+		return literal.id().contains("%25") && decoded(literal).equals(key.id());
+	}
+
+	/** Returns a query that selects only this key, with its name in the path. */
+	static String keyParameter(LockKey key) {
+		String parts = key.id().substring(key.id().indexOf(':') + 1);
+		return "?key=" + URLEncoder.encode(parts, StandardCharsets.UTF_8);
 	}
 
 	private static LockPath withKeyParameter(String name, boolean severalSegments, String encoded,

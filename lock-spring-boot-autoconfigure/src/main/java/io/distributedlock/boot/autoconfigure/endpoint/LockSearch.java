@@ -61,6 +61,29 @@ final class LockSearch {
 		if (path.keys().size() == 1 && stores.size() == 1 && path.incomplete() == null) {
 			return new Found(path.fallback(), stores.get(0), true);
 		}
+		Found found = strongest(path, stores);
+		if (this.token == null && found.certain()) {
+			requireUnambiguous(path, found);
+		}
+		return found;
+	}
+
+	private void requireUnambiguous(LockPath path, Found found) {
+		List<LockKey> others = path.otherReadings(found.key())
+			.filter((other) -> match(other, found.store()) != Match.NONE)
+			.toList();
+		if (!others.isEmpty()) {
+			throw new IllegalArgumentException("The id matches two locks, because it may or may not be URL-encoded."
+					+ " Specify the lock name in the path, followed by " + choice(found.key()) + ", or by "
+					+ choice(others.get(0)) + ".");
+		}
+	}
+
+	private static String choice(LockKey key) {
+		return LockPath.keyParameter(key) + " for '" + key.toDisplayString() + "'";
+	}
+
+	private Found strongest(LockPath path, List<String> stores) {
 		Found best = null;
 		Match strongest = Match.NONE;
 		Match sufficient = (this.token != null) ? Match.TOKEN : Match.HELD;

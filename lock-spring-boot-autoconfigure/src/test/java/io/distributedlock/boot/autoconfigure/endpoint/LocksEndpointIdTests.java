@@ -126,6 +126,19 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
+	void idWhoseEncodingSelectsAnotherLockIsRejectedWithBothChoices() throws Exception {
+		LockKey space = LockKey.of("payment", "a b");
+		LockKey literal = LockKey.of("payment", "a%20b");
+		application.locks().heldElsewhere(space);
+		application.locks().heldElsewhere(literal);
+		HttpResponse<String> response = application.get(LOCKS + "?id=" + literal.id());
+		assertThat(response.statusCode()).isEqualTo(400);
+		assertThat(read(response, "message")).contains("?key=a%2520b for 'payment:a b'", "?key=a%252520b for");
+		assertThat(read(application.get(LOCKS + "/payment?key=a%2520b"), "id")).isEqualTo(space.id());
+		assertThat(read(application.get(LOCKS + "/payment?key=a%252520b"), "id")).isEqualTo(literal.id());
+	}
+
+	@Test
 	void freeLockIsReportedWithItsIdAndStore() throws Exception {
 		HttpResponse<String> response = application.delete(LOCKS + "/stock:42?token=15");
 		assertThat(response.statusCode()).isEqualTo(404);
