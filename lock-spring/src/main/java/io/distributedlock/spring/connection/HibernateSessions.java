@@ -88,14 +88,9 @@ public final class HibernateSessions {
 		}
 		Connection connection = connection(finished);
 		try (Session next = openSession(finished, connection)) {
-			// Hibernate may have selected the connection for the tenant. The transaction
-			// manager may enable filters, but only for a session that it opens.
-			boolean equivalent = Objects.equals(next.getTenantIdentifierValue(), finished.getTenantIdentifierValue())
-					&& finished.getLoadQueryInfluencers()
-						.getEnabledFilterNames()
-						.stream()
-						.allMatch((filter) -> next.getEnabledFilter(filter) != null);
-			return equivalent ? connection : null;
+			// Hibernate may have selected the connection for the tenant.
+			boolean sameTenant = Objects.equals(next.getTenantIdentifierValue(), finished.getTenantIdentifierValue());
+			return sameTenant ? connection : null;
 		}
 	}
 

@@ -12,6 +12,7 @@ import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.connection.HibernateSessions;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerFactoryUtils;
@@ -37,10 +38,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 record IdleConnection(Object key, Object holder, Set<Object> keys, Connection connection, boolean readOnly) {
 
 	/**
-	 * Returns {@code null} for an unknown manager, and if a new connection could lead to
-	 * another database.
+	 * Returns {@code null} for an unknown or customized manager, and if a new connection
+	 * could lead to another database.
 	 */
-	static @Nullable IdleConnection of(Map<Object, Object> resources, boolean readOnly) {
+	static @Nullable IdleConnection of(Map<Object, Object> resources, boolean readOnly, @Nullable BeanFactory beans) {
 		Set<Object> keys = DatabaseResources.keysOf(resources);
 		if (resources.size() != 1 || !keys.stream().allMatch(TransactionSynchronizationManager::hasResource)) {
 			return null;
@@ -55,7 +56,8 @@ record IdleConnection(Object key, Object holder, Set<Object> keys, Connection co
 		}
 		else if (Connections.HIBERNATE && holder.getClass() == EntityManagerHolder.class
 				&& key instanceof EntityManagerFactoryInfo factory
-				&& Connections.isSingle(factory.getDataSource(), !readOnly)) {
+				&& Connections.isSingle(factory.getDataSource(), !readOnly)
+				&& JpaManagers.openPlainSessions(key, beans)) {
 			connection = HibernateSessions.lendableConnection(holder);
 		}
 		return (connection != null) ? new IdleConnection(key, holder, keys, connection, readOnly) : null;

@@ -2,6 +2,7 @@ package io.distributedlock.application.tenants;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
@@ -9,8 +10,11 @@ import io.distributedlock.application.Servers;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceContext;
+import org.hibernate.Session;
+import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
@@ -27,6 +31,9 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -79,12 +86,48 @@ class TenantListenerTests {
 		assertThat(owners("t_red", 2)).isEmpty();
 	}
 
-	/** Returns the connections of the caller and of the callback. */
+	@Test
+	void filterThatTheCallerHasEnabledDoesNotRequireASecondConnection() {
+		List<Object> connections = writeAfterCommit(3, "t_red",
+				(entities) -> entities.unwrap(Session.class).enableFilter("recent"));
+		assertThat(connections.get(1)).isEqualTo(connections.get(0));
+	}
+
+	@Test
+	void initializerOfTheManagerPreparesTheCall() {
+		assertInitializerRuns(context.getBean(JpaTransactionManager.class)::setEntityManagerInitializer, 4);
+	}
+
+	@Test
+	void initializerOfTheFactoryPreparesTheCall() {
+		assertInitializerRuns(context.getBean(AbstractEntityManagerFactoryBean.class)::setEntityManagerInitializer, 5);
+	}
+
+	private static void assertInitializerRuns(Consumer<Consumer<EntityManager>> setter, long id) {
+		setter.accept((entities) -> entities.unwrap(Session.class).doWork((each) -> each.setSchema("t_blue")));
+		try {
+			// The caller's connection leaves the schema that the initializer selects.
+			writeAfterCommit(id, "t_red",
+					(entities) -> entities.unwrap(Session.class).doWork((each) -> each.setSchema("t_red")));
+		}
+		finally {
+			setter.accept(null);
+		}
+		assertThat(owners("t_blue", id)).hasSize(1);
+	}
+
 	private static List<Object> writeAfterCommit(long id, String tenantOfCallback) {
+		return writeAfterCommit(id, tenantOfCallback, EntityManager::clear);
+	}
+
+	/** Returns the connections of the caller and of the callback. */
+	private static List<Object> writeAfterCommit(long id, String tenantOfCallback, Consumer<EntityManager> caller) {
 		Notes notes = context.getBean(Notes.class);
 		List<Object> connections = new ArrayList<>();
 		tenant = "t_red";
 		context.getBean(TransactionTemplate.class).executeWithoutResult((status) -> {
+			caller.accept(
+					SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class)));
 			connections.add(notes.connection());
 			TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
 				@Override
@@ -130,6 +173,7 @@ class TenantListenerTests {
 	}
 
 	@Entity(name = "note")
+	@FilterDef(name = "recent", defaultCondition = "id > 100")
 	static class Note {
 
 		@Id

@@ -384,8 +384,7 @@ class TransactionRuleTests {
 						() -> filtered.add(entities().unwrap(Session.class).getEnabledFilter("tenant") != null)))));
 		}
 		finally {
-			manager.setEntityManagerInitializer((created) -> {
-			});
+			manager.setEntityManagerInitializer(null);
 		}
 		assertThat(filtered).containsExactly(true);
 	}
