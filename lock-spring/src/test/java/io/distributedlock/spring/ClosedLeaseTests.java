@@ -131,6 +131,19 @@ class ClosedLeaseTests extends TransactionFixture {
 	}
 
 	@Test
+	void lossInAnInnerTransactionDoesNotPreventTheCommitOfTheOuterOne() {
+		TransactionStatus outer = begin();
+		TransactionStatus inner = begin(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		Lease lease = this.engine.acquire(STOCK);
+		lease.close();
+		this.engine.forceRelease(lease.key(), null, lease.fencingToken());
+		LockedProxies.eventually().until(() -> !lease.isHeld());
+		this.manager.rollback(inner);
+		this.manager.commit(outer);
+		assertThat(this.events).containsExactly("rollback", "commit");
+	}
+
+	@Test
 	void lossDuringTheCommitIsLogged() {
 		this.database.duringCommit = this::loseLock;
 		TransactionStatus transaction = begin();
