@@ -89,8 +89,7 @@ public final class HibernateSessions {
 		Connection connection = connection(finished);
 		try (Session next = openSession(finished, connection)) {
 			// Hibernate may have selected the connection for the tenant.
-			boolean sameTenant = Objects.equals(next.getTenantIdentifierValue(), finished.getTenantIdentifierValue());
-			return sameTenant ? connection : null;
+			return Objects.equals(next.getTenantIdentifier(), finished.getTenantIdentifier()) ? connection : null;
 		}
 	}
 

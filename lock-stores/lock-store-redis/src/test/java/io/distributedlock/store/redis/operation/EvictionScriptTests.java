@@ -130,9 +130,11 @@ class EvictionScriptTests {
 	void visitDiscardsTheLastCopy() {
 		redis.command("ZADD", EXPIRIES, "1", RECORD);
 		String script = Ascii.text(LockScript.RECOVER.text(ScriptClock.TIME, false, true).source());
-		assertThat(redis.command("EVAL", script, "4", "lock:mark", "lock:server", COPIES, EXPIRIES, "8", "one", "", "s",
+		// This visit begins the pause of a first start, which must not affect the store.
+		assertThat(redis.command("EVAL", script, "4", "new:mark", "new:server", COPIES, EXPIRIES, "8", "one", "", "s",
 				"lock: one"))
 			.endsWith("\nY");
+		redis.command("DEL", "new:mark", "new:server");
 		assertNothingLeft();
 	}
 
