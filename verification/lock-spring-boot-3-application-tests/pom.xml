@@ -205,6 +205,8 @@
 						<testExclude>**/application/deployment/*</testExclude>
 						<!-- @MockitoBean exists since Spring Boot 3.4. -->
 						<testExclude>**/application/mocks/*</testExclude>
+						<!-- The interfaces for tenants are generic since Hibernate 6.4. -->
+						<testExclude>**/application/tenants/*</testExclude>
 					</testExcludes>
 				</configuration>
 			</plugin>
