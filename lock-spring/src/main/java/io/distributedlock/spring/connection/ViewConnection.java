@@ -1,5 +1,7 @@
 package io.distributedlock.spring.connection;
 
+import java.util.Objects;
+
 import io.distributedlock.text.Printable;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
@@ -58,7 +60,7 @@ final class ViewConnection {
 	/** Returns what the transaction manager would throw after the same failure. */
 	RuntimeException failureOfTransaction(String lockName) {
 		return new CannotCreateTransactionException("The transaction under the lock '" + Printable.of(lockName)
-				+ "' could not obtain a database connection", this.failure);
+				+ "' could not obtain a database connection", Objects.requireNonNull(this.failure));
 	}
 
 	/** Makes no further attempt after a failure. */
