@@ -11,17 +11,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.util.ClassUtils;
 
 /**
  * Recognizes pools and proxies. This class can be loaded without Hibernate.
  */
 public final class Connections {
-
-	/** Whether Hibernate and Spring's JPA support are on the classpath. */
-	public static final boolean HIBERNATE = Stream
-		.of("org.springframework.orm.jpa.EntityManagerHolder", "org.hibernate.Session")
-		.allMatch((type) -> ClassUtils.isPresent(type, Connections.class.getClassLoader()));
 
 	private Connections() {
 	}

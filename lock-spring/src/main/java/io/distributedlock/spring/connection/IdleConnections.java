@@ -25,7 +25,7 @@ public final class IdleConnections implements Runnable {
 	@Override
 	public void run() {
 		// While a transaction completes, its connection is not as the pool wants it yet.
-		if (!Connections.HIBERNATE || TransactionSynchronizationManager.isActualTransactionActive()) {
+		if (!Classpath.HIBERNATE || TransactionSynchronizationManager.isActualTransactionActive()) {
 			return;
 		}
 		for (Object resource : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {

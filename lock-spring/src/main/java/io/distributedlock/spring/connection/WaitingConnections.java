@@ -31,7 +31,7 @@ public final class WaitingConnections implements BlockingWait {
 
 	/** Returns whether the calling thread may have a Hibernate session. */
 	public static boolean isNeeded() {
-		return Connections.HIBERNATE && !TransactionSynchronizationManager.getResourceMap().isEmpty();
+		return Classpath.HIBERNATE && !TransactionSynchronizationManager.getResourceMap().isEmpty();
 	}
 
 	@Override

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
-import io.distributedlock.spring.connection.Connections;
+import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.held.OptionalLock;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
@@ -27,14 +27,14 @@ public final class EarlierReads implements Consumer<Lease> {
 	private static final boolean MYBATIS = ClassUtils.isPresent("org.mybatis.spring.SqlSessionHolder",
 			EarlierReads.class.getClassLoader());
 
-	private final @Nullable HibernateReads hibernate = Connections.HIBERNATE ? new HibernateReads() : null;
+	private final @Nullable HibernateReads hibernate = Classpath.HIBERNATE ? new HibernateReads() : null;
 
 	/**
 	 * Repeats the comparison if the application has selected another database for the
 	 * transaction that is about to begin.
 	 */
 	public static void beforeTransaction() {
-		if (Connections.HIBERNATE) {
+		if (Classpath.HIBERNATE) {
 			RoutedSession.beforeTransaction();
 		}
 	}

@@ -2,7 +2,7 @@ package io.distributedlock.spring.persistence;
 
 import java.util.stream.Stream;
 
-import io.distributedlock.spring.connection.Connections;
+import io.distributedlock.spring.connection.Classpath;
 import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import org.hibernate.boot.Metadata;
@@ -37,14 +37,14 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 
 	@Override
 	public void contribute(SessionFactoryServiceRegistryBuilder services) {
-		if (Connections.HIBERNATE) {
+		if (Classpath.HIBERNATE) {
 			services.addInitiator(new RestrictedFetches.Initiator());
 		}
 	}
 
 	@Override
 	public void integrate(Metadata metadata, BootstrapContext bootstrap, SessionFactoryImplementor factory) {
-		if (Connections.HIBERNATE) {
+		if (Classpath.HIBERNATE) {
 			EventListenerRegistry events = factory.getEventEngine().getListenerRegistry();
 			events.getEventListenerGroup(EventType.LOAD).prependListener(RoutedSession::beforeLoad);
 			events.getEventListenerGroup(EventType.POST_LOAD).appendListener(HibernateObserver::afterLoad);

@@ -8,6 +8,7 @@ import java.util.Set;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.connection.HibernateSessions;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ record IdleConnection(Object key, Object holder, Set<Object> keys, Connection co
 				&& Connections.isSingle(source, !readOnly)) {
 			connection = ((ConnectionHolder) holder).getConnection();
 		}
-		else if (Connections.HIBERNATE && holder.getClass() == EntityManagerHolder.class
+		else if (Classpath.HIBERNATE && holder.getClass() == EntityManagerHolder.class
 				&& key instanceof EntityManagerFactoryInfo factory
 				&& Connections.isSingle(factory.getDataSource(), !readOnly)
 				&& JpaManagers.openPlainSessions(key, beans)) {

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
+import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.connection.HibernateSessions;
 import io.distributedlock.text.Printable;
@@ -78,10 +79,10 @@ final class TransactionSnapshot {
 	private static boolean testConnection(Object resource, Predicate<Connection> test) {
 		if (resource instanceof ConnectionHolder holder) {
 			ConnectionHandle handle = holder.getConnectionHandle();
-			return (handle instanceof SimpleConnectionHandle || handle != null && !Connections.HIBERNATE)
+			return (handle instanceof SimpleConnectionHandle || handle != null && !Classpath.HIBERNATE)
 					&& test.test(holder.getConnection());
 		}
-		return Connections.HIBERNATE && HibernateSessions.testConnectionInTransaction(resource, test);
+		return Classpath.HIBERNATE && HibernateSessions.testConnectionInTransaction(resource, test);
 	}
 
 	private static boolean hasBegun(Connection connection, String lockName)

@@ -1,0 +1,21 @@
+package io.distributedlock.spring.connection;
+
+import java.util.stream.Stream;
+
+import org.springframework.util.ClassUtils;
+
+/**
+ * Detects optional libraries. This class can be loaded without them, and without the
+ * module {@code java.sql}.
+ */
+public final class Classpath {
+
+	/** Whether Hibernate and Spring's JPA support are present. */
+	public static final boolean HIBERNATE = Stream
+		.of("org.springframework.orm.jpa.EntityManagerHolder", "org.hibernate.Session")
+		.allMatch((type) -> ClassUtils.isPresent(type, Classpath.class.getClassLoader()));
+
+	private Classpath() {
+	}
+
+}
