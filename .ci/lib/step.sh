@@ -52,11 +52,3 @@ list_new_files() {
   done >"$work/new-files"
   [[ -s $work/new-files ]] || fail "no new file was found"
 }
-
-# Sets JAVA_HOME to JDK 25, which is JAVA25_HOME or else /usr/lib/jvm/temurin-25*. Returns 1 if there is none.
-use_jdk_25() {
-  local homes=(/usr/lib/jvm/temurin-25*)
-  [[ -n ${JAVA25_HOME:-} || -x ${homes[0]}/bin/javac ]] || return 1
-  export JAVA_HOME=${JAVA25_HOME:-${homes[0]}}
-  [[ $("$JAVA_HOME/bin/javac" -version 2>&1) == "javac 25"* ]] || fail "$JAVA_HOME is not JDK 25; correct JAVA25_HOME"
-}

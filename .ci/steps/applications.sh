@@ -41,6 +41,5 @@ done
 ((${#SPRING_BOOT[@]} == 1)) || test_application -Dtest=MixedClusterTests "-DargLine=-Dshop.class-paths=$work/class-paths" ||
   fail "one lock for applications on Spring Boot ${SPRING_BOOT[*]}"
 
-use_jdk_25 || report "NOTE: the application is processed ahead of time on the default JDK, because JDK 25 is missing"
 rm -rf target
 test_application -Paot || fail "the application that is processed ahead of time"

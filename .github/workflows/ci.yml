@@ -34,14 +34,17 @@ jobs:
           distribution: temurin
           # The last version is the default.
           java-version: |
-            25
             17
+            25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: mamba-org/setup-micromamba@v2
         if: env.LEVEL != ''
       # The runner's image includes a browser.
       - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer pgpool2 prometheus spin
-      - run: JAVA25_HOME="$JAVA_HOME_25_X64" .ci/run ${LEVEL:+"$LEVEL"}
+      - run: JAVA17_HOME="$JAVA_HOME_17_X64" .ci/run ${LEVEL:+"$LEVEL"}
 
   # The scripts in .ci need Linux, so this job runs the README's test command, which includes the sample's sale.
   macos:
@@ -54,6 +57,9 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: mvn -B -T 2 verify

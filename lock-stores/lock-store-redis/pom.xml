@@ -15,6 +15,7 @@
 	<description>Distributed lock store for Redis, based on Spring Data Redis</description>
 
 	<properties>
+		<java.version>${library.java.version}</java.version>
 		<module.name>lock.store.redis</module.name>
 	</properties>
 

@@ -18,7 +18,7 @@ stop_servers() { ((${#pids[@]} == 0)) || kill "${pids[@]}" 2>/dev/null; }
 build() {
   mvn -B -q -Pinterleavings -pl "$MODULE" -am process-test-classes || fail "the build of $MODULE"
   rm -rf "$TARGET/probed"
-  "$JAVA25_HOME/bin/java" -XX:TieredStopAtLevel=1 -cp "$(<"$TARGET/classpath")" \
+  java -XX:TieredStopAtLevel=1 -cp "$(<"$TARGET/classpath")" \
     "$MODULE/src/test/instrumentation/InsertProbes.java" lock-core/target/classes "$TARGET/probed" || fail "inserting the probes"
 }
 
@@ -43,13 +43,10 @@ list_processors() {
 }
 
 main() {
-  local worker status=0 maven_jdk=${JAVA_HOME:-}
+  local worker status=0
   [[ $* =~ ^(check( [1-9][0-9]*)?|search\ [0-9]+(\.[0-9]+)?|replay\ [A-Za-z]+\ [0-9]+)$ ]] ||
     fail "usage: run.sh check [SCHEDULES] | search MINUTES | replay SCENARIO SEED"
   [[ $* != check ]] || set -- check "$DEFAULT_SCHEDULES"
-  use_jdk_25 || skip "the controlled scheduler needs JDK 25; set JAVA25_HOME"
-  # Maven keeps its JDK, so that it does not compile the modules again for the other steps.
-  export JAVA25_HOME=$JAVA_HOME JAVA_HOME=$maven_jdk
   [[ ${SKIP_BUILD:-} == 1 ]] || build
   processors=($(list_processors))
   workers=${WORKERS:-$((${#processors[@]} > 4 ? 4 : ${#processors[@]} > 0 ? ${#processors[@]} : 2))}
