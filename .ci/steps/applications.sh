@@ -8,10 +8,10 @@ source .ci/lib/tests.sh
 
 if [[ ${1:-} == all ]]; then
   # The oldest and the newest of each major version.
-  readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.0} TESTS='io/distributedlock/installed/*Tests'
-  readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.0) (redis with .*|redlock with REDISSON)$|^(3.5.16|4.0.0) (redis|jdbc) alone'}
+  readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.1} TESTS='io/distributedlock/installed/*Tests'
+  readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.1) (redis with .*|redlock with REDISSON)$|^(3.5.16|4.0.0) (redis|jdbc) alone'}
 else
-  readonly VERSIONS=${LOCK_BOOT:-3.2.0,4.2.0} TESTS=ClassPathMatrixTests CELLS=${LOCK_CELLS:-' alone$'}
+  readonly VERSIONS=${LOCK_BOOT:-3.2.0,4.2.1} TESTS=ClassPathMatrixTests CELLS=${LOCK_CELLS:-' alone$'}
 fi
 IFS=, read -r -a SPRING_BOOT <<<"$VERSIONS"
 readonly REPOSITORY=-Dmaven.repo.local=$work/repository

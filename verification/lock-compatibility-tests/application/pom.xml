@@ -14,7 +14,7 @@
 		<maven.compiler.release>17</maven.compiler.release>
 		<maven.compiler.parameters>true</maven.compiler.parameters>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-		<spring-boot.version>4.2.0</spring-boot.version>
+		<spring-boot.version>4.2.1</spring-boot.version>
 		<!-- For Spring Boot 3: lock-spring-boot-3-starter. -->
 		<lock.starter>lock-spring-boot-starter</lock.starter>
 		<!-- The tests end before the optimizing compiler pays. -->

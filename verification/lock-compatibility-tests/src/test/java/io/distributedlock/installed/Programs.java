@@ -20,7 +20,7 @@ final class Programs {
 	/** The version of this project, which the POM passes. */
 	static final String LOCK_VERSION = System.getProperty("lock.test.version");
 
-	static final List<String> SPRING_BOOT_VERSIONS = List.of(System.getProperty("lock.test.boot", "4.2.0").split(","));
+	static final List<String> SPRING_BOOT_VERSIONS = List.of(System.getProperty("lock.test.boot", "4.2.1").split(","));
 
 	private Programs() {
 	}
