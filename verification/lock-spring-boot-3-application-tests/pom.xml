@@ -22,7 +22,7 @@
 		<maven.source.skip>true</maven.source.skip>
 		<!-- The oldest supported version. -->
 		<spring-boot.version>3.2.0</spring-boot.version>
-		<commons-lang3.version>3.17.0</commons-lang3.version>
+		<commons-lang3.version>3.22.0</commons-lang3.version>
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
 		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
 	</properties>
