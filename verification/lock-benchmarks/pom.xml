@@ -18,7 +18,7 @@
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 
-		<dropwizard-metrics.version>4.1.12.1</dropwizard-metrics.version>
+		<dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
 		<hdrhistogram.version>2.2.2</hdrhistogram.version>
 		<jmh.version>1.37</jmh.version>
 		<lock4j.version>2.2.7</lock4j.version>
