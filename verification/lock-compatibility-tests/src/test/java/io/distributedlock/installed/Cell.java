@@ -90,7 +90,7 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 			case INTEGRATION -> STARTER + "integration";
 			case JEDIS -> "redis.clients:jedis";
 			case REDISSON -> "org.redisson:redisson-spring-boot-starter:"
-					+ contemporary("3.27.2", "3.52.0", this.boot.startsWith("4.0.") ? "4.0.0" : "4.8.0");
+					+ contemporary("3.27.2", "3.52.0", this.boot.startsWith("4.0.") ? "4.0.0" : "4.9.0");
 		};
 	}
 
