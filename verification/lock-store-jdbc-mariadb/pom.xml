@@ -99,7 +99,7 @@
 		<dependency>
 			<groupId>org.apache.shardingsphere</groupId>
 			<artifactId>shardingsphere-jdbc</artifactId>
-			<version>5.5.2</version>
+			<version>5.5.3</version>
 			<scope>test</scope>
 		</dependency>
 		<dependency>
