@@ -25,6 +25,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
+import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.DeadlineWatch;
@@ -109,32 +110,30 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 
 	private final AtomicBoolean closed = new AtomicBoolean();
 
-	private EtcdLockStore(Builder settings) {
+	private EtcdLockStore(Builder settings, StoreOptions options) {
 		this.name = settings.name;
 		this.client = settings.client;
-		this.commandTimeout = settings.options.commandTimeout();
+		this.commandTimeout = options.commandTimeout();
 		KeyLayout layout = new KeyLayout(settings.prefix);
 		EtcdErrors errors = new EtcdErrors(settings.endpoints, settings.prefix);
 		Timers timers = new Timers("lock-etcd-" + settings.name);
 		Housekeeping housekeeping = new Housekeeping(this.commandTimeout);
 		Transactions transactions = new Transactions(this.client.getKVClient(), new RevisionGuard(), errors, timers);
 		Sessions sessions = new Sessions(this.client.getLeaseClient(), this.client.getKVClient(), layout,
-				settings.options.instanceId(), errors, transactions, timers, this.commandTimeout,
-				settings.leaseIdleTime, housekeeping::lost);
-		Mailbox mailbox = new Mailbox(this.client.getWatchClient(), transactions, errors, layout,
-				settings.options.instanceId(), timers, housekeeping);
-		this.heartbeat = new Heartbeat(this.client.getKVClient(), layout.mailbox(settings.options.instanceId()),
+				options.instanceId(), errors, transactions, timers, this.commandTimeout, settings.leaseIdleTime,
+				housekeeping::lost);
+		Mailbox mailbox = new Mailbox(this.client.getWatchClient(), transactions, errors, layout, options.instanceId(),
+				timers, housekeeping);
+		this.heartbeat = new Heartbeat(this.client.getKVClient(), layout.mailbox(options.instanceId()),
 				settings.connections, timers);
-		this.messages = new MessageSender(this.client.getKVClient(), layout, settings.options.instanceId(), sessions,
-				timers);
+		this.messages = new MessageSender(this.client.getKVClient(), layout, options.instanceId(), sessions, timers);
 		KeptWindows windows = new KeptWindows(
 				new WindowLeases(this.client.getLeaseClient(), transactions, errors, timers, this.commandTimeout),
 				timers);
-		this.context = new Context(layout, settings.options.instanceId(), settings.options.reservation(),
-				settings.options.queueEntryTtl(), errors, timers, transactions, sessions,
-				new TrackedAttempts(housekeeping), new Reservations(), windows, mailbox, new Scripts(),
-				new DeadlineWatch("lock-etcd-" + settings.name + "-deadlines", StoreLogger.NAME, errors::timedOut,
-						errors::closed));
+		this.context = new Context(layout, options.instanceId(), options.reservation(), options.queueEntryTtl(), errors,
+				timers, transactions, sessions, new TrackedAttempts(housekeeping), new Reservations(), windows, mailbox,
+				new Scripts(), new DeadlineWatch("lock-etcd-" + settings.name + "-deadlines", StoreLogger.NAME,
+						errors::timedOut, errors::closed));
 		this.context.deadlines().start();
 		housekeeping.start(this.context);
 	}
@@ -337,7 +336,7 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 	/**
 	 * Configures an {@link EtcdLockStore}.
 	 */
-	public static final class Builder {
+	public static final class Builder extends StoreBuilder<Builder> {
 
 		private final Client client;
 
@@ -348,8 +347,6 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 		private String endpoints = "the endpoints of the given client";
 
 		private int connections = 1;
-
-		private StoreOptions options = StoreOptions.defaults();
 
 		private Duration leaseIdleTime = Duration.ofMinutes(5);
 
@@ -391,48 +388,6 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 		}
 
 		/**
-		 * Sets the name of this JVM in etcd. No two stores may have the same at the same
-		 * time.
-		 * @param instanceId letters, digits, dots, hyphens and underscores; by default
-		 * made of host, process and chance
-		 * @return this
-		 */
-		public Builder instanceId(String instanceId) {
-			this.options = this.options.withInstanceId(instanceId);
-			return this;
-		}
-
-		/**
-		 * Sets how long a released lock is kept for the waiting JVM whose turn it is.
-		 * @param reservation the time, 1 s by default
-		 * @return this
-		 */
-		public Builder reservation(Duration reservation) {
-			this.options = this.options.withReservation(reservation);
-			return this;
-		}
-
-		/**
-		 * Sets how long a waiting JVM that does not show itself keeps its place.
-		 * @param queueEntryTtl the time, three re-checks or 1.2 s by default
-		 * @return this
-		 */
-		public Builder queueEntryTtl(Duration queueEntryTtl) {
-			this.options = this.options.withQueueEntryTtl(queueEntryTtl);
-			return this;
-		}
-
-		/**
-		 * Sets how long commands that bring no timeout of their own wait for an answer.
-		 * @param commandTimeout the time, 1 s by default
-		 * @return this
-		 */
-		public Builder commandTimeout(Duration commandTimeout) {
-			this.options = this.options.withCommandTimeout(commandTimeout);
-			return this;
-		}
-
-		/**
 		 * Sets how long a lease that nothing depends on is kept for the next lock.
 		 * @param leaseIdleTime the time, 5 minutes by default; without a lease an acquire
 		 * takes three round trips instead of one
@@ -449,7 +404,7 @@ public final class EtcdLockStore implements SharedLockStore, FairLockStore, Sign
 		 * @return the store
 		 */
 		public EtcdLockStore build() {
-			return new EtcdLockStore(this);
+			return new EtcdLockStore(this, options());
 		}
 
 	}

@@ -42,6 +42,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
+import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.SuspendableLockStore;
@@ -501,15 +502,13 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	/**
 	 * Configures a {@link RedisLockStore}.
 	 */
-	public static final class Builder {
+	public static final class Builder extends StoreBuilder<Builder> {
 
 		private final RedisConnectionFactory application;
 
 		private String name = "redis";
 
 		private String prefix = "lock:";
-
-		private StoreOptions options = StoreOptions.defaults();
 
 		private int waitReplicas = ReplicaRule.ONLINE;
 
@@ -536,48 +535,6 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		 */
 		public Builder prefix(String prefix) {
 			this.prefix = prefix;
-			return this;
-		}
-
-		/**
-		 * Sets the name of this JVM in Redis. No two stores may have the same at the same
-		 * time.
-		 * @param instanceId letters, digits, dots, hyphens and underscores; by default
-		 * made of host, process and chance
-		 * @return this
-		 */
-		public Builder instanceId(String instanceId) {
-			this.options = this.options.withInstanceId(instanceId);
-			return this;
-		}
-
-		/**
-		 * Sets how long a released lock is kept for the waiting JVM whose turn it is.
-		 * @param reservation the time, 1 s by default
-		 * @return this
-		 */
-		public Builder reservation(Duration reservation) {
-			this.options = this.options.withReservation(reservation);
-			return this;
-		}
-
-		/**
-		 * Sets how long a waiting JVM that does not show itself keeps its place.
-		 * @param queueEntryTtl the time, three re-checks or 1.2 s by default
-		 * @return this
-		 */
-		public Builder queueEntryTtl(Duration queueEntryTtl) {
-			this.options = this.options.withQueueEntryTtl(queueEntryTtl);
-			return this;
-		}
-
-		/**
-		 * Sets how long commands that bring no timeout of their own wait for an answer.
-		 * @param commandTimeout the time, 1 s by default
-		 * @return this
-		 */
-		public Builder commandTimeout(Duration commandTimeout) {
-			this.options = this.options.withCommandTimeout(commandTimeout);
 			return this;
 		}
 
@@ -610,9 +567,9 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 
 		private ReplicaRule replicas() {
-			if (this.waitReplicas > 0 && this.replicaTimeout.compareTo(this.options.commandTimeout()) >= 0) {
+			if (this.waitReplicas > 0 && this.replicaTimeout.compareTo(options().commandTimeout()) >= 0) {
 				throw new IllegalArgumentException("The replica timeout of " + this.replicaTimeout.toMillis()
-						+ " ms is not below the command timeout of " + this.options.commandTimeout().toMillis()
+						+ " ms is not below the command timeout of " + options().commandTimeout().toMillis()
 						+ " ms, so the reply could not arrive in time."
 						+ " Decrease replica-timeout or increase command-timeout.");
 			}
@@ -673,7 +630,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 		private RedisStartup startup() {
 			return new RedisStartup(Transports.destination(this.application), new PrimaryTracker(), this.prefix,
-					this.options, replicas(), new Signals(Transports.address(this.application)));
+					options(), replicas(), new Signals(Transports.address(this.application)));
 		}
 
 	}

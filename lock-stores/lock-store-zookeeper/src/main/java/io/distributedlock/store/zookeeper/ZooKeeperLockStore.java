@@ -31,6 +31,7 @@ import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
+import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.store.zookeeper.command.AbandonTask;
@@ -384,15 +385,13 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 	/**
 	 * Configures a {@link ZooKeeperLockStore}.
 	 */
-	public static final class Builder {
+	public static final class Builder extends StoreBuilder<Builder> {
 
 		private final String connectString;
 
 		private String name = "zookeeper";
 
 		private String namespace = "distributed-lock";
-
-		private StoreOptions options = StoreOptions.defaults();
 
 		private @Nullable String scheme;
 
@@ -491,48 +490,6 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 		}
 
 		/**
-		 * Sets the name of this JVM in ZooKeeper. No two stores may have the same at the
-		 * same time.
-		 * @param instanceId letters, digits, dots, hyphens and underscores; by default
-		 * made of host, process and chance
-		 * @return this
-		 */
-		public Builder instanceId(String instanceId) {
-			this.options = this.options.withInstanceId(instanceId);
-			return this;
-		}
-
-		/**
-		 * Sets how long a released lock is kept for the waiting JVM whose turn it is.
-		 * @param reservation the time, 1 s by default
-		 * @return this
-		 */
-		public Builder reservation(Duration reservation) {
-			this.options = this.options.withReservation(reservation);
-			return this;
-		}
-
-		/**
-		 * Sets how long a waiting JVM that does not show itself keeps its place.
-		 * @param queueEntryTtl the time, three re-checks or 1.2 s by default
-		 * @return this
-		 */
-		public Builder queueEntryTtl(Duration queueEntryTtl) {
-			this.options = this.options.withQueueEntryTtl(queueEntryTtl);
-			return this;
-		}
-
-		/**
-		 * Sets how long commands that bring no timeout of their own wait for an answer.
-		 * @param commandTimeout the time, 1 s by default
-		 * @return this
-		 */
-		public Builder commandTimeout(Duration commandTimeout) {
-			this.options = this.options.withCommandTimeout(commandTimeout);
-			return this;
-		}
-
-		/**
 		 * Connects to ZooKeeper.
 		 * @return the store
 		 * @throws StoreException if ZooKeeper does not answer; the message names the
@@ -540,8 +497,8 @@ public final class ZooKeeperLockStore implements SharedLockStore, FairLockStore,
 		 */
 		public ZooKeeperLockStore build() {
 			ZooKeeperLockStore store = new ZooKeeperLockStore(
-					new StoreSettings(this.name, this.connectString, new Layout(this.namespace), this.options,
-							this.scheme, this.credentials, this.connectionTimeout, this.tickTime, this.ttl));
+					new StoreSettings(this.name, this.connectString, new Layout(this.namespace), options(), this.scheme,
+							this.credentials, this.connectionTimeout, this.tickTime, this.ttl));
 			store.connect();
 			return store;
 		}
