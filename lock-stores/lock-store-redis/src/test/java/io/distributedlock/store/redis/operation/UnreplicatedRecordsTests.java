@@ -3,7 +3,12 @@ package io.distributedlock.store.redis.operation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
+import io.distributedlock.LockKey;
+import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.protocol.Ascii;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -137,6 +142,23 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 		HeldRecord other = detach("other");
 		this.context.keepIfUnreplicated(renewed);
 		assertThat(this.records.unreplicated().all()).containsExactly(other, renewed);
+	}
+
+	@Test
+	void deadlineOfAnInspectedLockCountsFromTheRequest() {
+		AttemptId holder = AttemptId.random();
+		long start = System.nanoTime();
+		this.dispatcher.sendAlone(new InspectOperation(this.context, LockKey.of("report"), holder, "redis", this.now));
+		ScriptCall call = this.transport.take();
+		long arrived = System.nanoTime();
+		String record = "1h" + holder + "%016d".formatted(7).repeat(2) + "jvm-1";
+		call.callback()
+			.accept(Stream.of("", record, Long.toString(TTL.toMillis()), Long.toString(TIME), "0")
+				.map(Ascii::bytes)
+				.toList(), null);
+		long ttl = TTL.toNanos();
+		assertThat(this.records.unreplicated().all()).singleElement()
+			.satisfies((remembered) -> assertThat(remembered.remaining(start) - ttl).isBetween(0L, arrived - start));
 	}
 
 	@Test
