@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
@@ -73,22 +74,27 @@ final class ClassFiles {
 
 	private ClassFile read(String type) {
 		ClassFile file = new ClassFile(new ArrayList<>(), new LinkedHashMap<>());
+		open(type, (reader) -> {
+			file.supertypes().add(reader.getSuperName());
+			file.supertypes().addAll(List.of(reader.getInterfaces()));
+			visit(reader, (body) -> {
+				file.methods().put(body.signature(), body);
+				return null;
+			});
+		});
+		return file;
+	}
+
+	void open(String type, Consumer<ClassReader> action) {
 		try (InputStream in = (this.loader == null || type.startsWith("java/")) ? null
 				: this.loader.getResourceAsStream(type + ".class")) {
 			if (in != null) {
-				ClassReader reader = new ClassReader(in);
-				file.supertypes().add(reader.getSuperName());
-				file.supertypes().addAll(List.of(reader.getInterfaces()));
-				visit(reader, (body) -> {
-					file.methods().put(body.signature(), body);
-					return null;
-				});
+				action.accept(new ClassReader(in));
 			}
 		}
 		catch (IOException | RuntimeException ex) {
-			logger.debug("The class file of {} is unreadable and is not checked for calls through 'this'", type, ex);
+			logger.debug("The class file of {} is unreadable and is not checked", type, ex);
 		}
-		return file;
 	}
 
 	private static void visit(ClassReader reader, Function<Body, @Nullable MethodVisitor> visitors) {

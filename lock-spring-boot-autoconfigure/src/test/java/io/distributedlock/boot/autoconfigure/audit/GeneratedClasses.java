@@ -31,7 +31,8 @@ final class GeneratedClasses {
 
 	/**
 	 * Compiles sources, given by the simple name of their class, and returns their
-	 * loader.
+	 * loader. A source that replaces a class of the library applies only to the
+	 * compilation.
 	 */
 	static URLClassLoader compile(Map<String, String> sources, Path directory) throws IOException {
 		String classPath = String.join(File.pathSeparator, location(DistributedLock.class), location(LockMode.class),
