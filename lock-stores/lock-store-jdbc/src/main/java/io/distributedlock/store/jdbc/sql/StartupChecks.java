@@ -106,7 +106,7 @@ public final class StartupChecks {
 		try {
 			session = this.sessions.openAtStartup(this.options.commandTimeout());
 			List<String> advice = new ArrayList<>();
-			tryTables(session, advice);
+			tryTables(session);
 			advice.addAll(this.tables.dialect().sql().checkSettings(session, this.tables.names(), this.address));
 			// Last, because it changes the planner settings of the transaction.
 			this.reader.read(session, List.of(newKey()), true, READ_TIMEOUT_MILLIS);
@@ -136,7 +136,7 @@ public final class StartupChecks {
 		return LockKey.of("distributed-lock-check", AttemptId.random().toString()).id();
 	}
 
-	private void tryTables(Session session, List<String> advice) throws SQLException {
+	private void tryTables(Session session) throws SQLException {
 		long now = this.tables.now(session.connection());
 		if (now < TOO_OLD_OR_NEW || now > 6 * TOO_OLD_OR_NEW) {
 			throw StoreFailures.notExecuted("The clock of the database at " + this.address
@@ -166,9 +166,9 @@ public final class StartupChecks {
 		String otherCase = id.toUpperCase(Locale.ROOT);
 		if (!this.tables.stored(session.connection(), List.of(otherCase)).isEmpty()
 				|| this.tables.claims().deleteClaim(session.connection(), otherCase, caller)) {
-			advice.add("The column lock_key of " + this.tables.names().locks() + " or " + this.tables.names().claims()
-					+ " has a case-insensitive collation. Locks whose keys differ only in case can fail or be lost."
-					+ TableCheck.RESTORE);
+			throw StoreFailures.notExecuted("The column lock_key of " + this.tables.names().locks() + " or "
+					+ this.tables.names().claims() + " has a case-insensitive collation, so locks whose keys differ"
+					+ " only in case could fail or be lost." + TableCheck.RESTORE, null);
 		}
 		OldRows.deleteTestRow(this.tables, session.connection(), id);
 		this.tables.claims().deleteWaiter(session.connection(), id, this.options.instanceId());
