@@ -2,9 +2,8 @@ package io.distributedlock.boot.autoconfigure.redis;
 
 import java.util.stream.Stream;
 
+import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -12,12 +11,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns if a Redisson client has a {@code NameMapper}, which does not apply to the keys
- * of locks. Redisson is not a dependency, so its public methods are called by reflection.
+ * Requires an explicit prefix if a Redisson client has a {@code NameMapper}, which does
+ * not apply to the keys of locks. Redisson is not a dependency, so its public methods are
+ * called by reflection.
  */
 final class RedissonNameMapperCheck implements SmartInitializingSingleton {
-
-	private static final Logger logger = LoggerFactory.getLogger(RedissonNameMapperCheck.class);
 
 	private static final String CLIENT = "org.redisson.api.RedissonClient";
 
@@ -40,11 +38,12 @@ final class RedissonNameMapperCheck implements SmartInitializingSingleton {
 		}
 		for (String name : this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false)) {
 			if (hasNameMapper(call(this.beans.getSingleton(name), "getConfig"))) {
-				logger.warn("The NameMapper of the Redisson client '{}' does not apply to distributed locks, so"
-						+ " environments or tenants that share this Redis block each other. Set {} to a different"
-						+ " value in each environment, such as prod:lock:, and declare a LockTenantResolver bean to"
-						+ " separate tenants. Both change the keys, so stop running instances first. To keep the"
-						+ " keys and disable this warning, set {}=lock:", name, PREFIX, PREFIX);
+				throw new LockStoreSetupException("The NameMapper of the Redisson client '" + name
+						+ "' does not apply to distributed locks, so"
+						+ " environments or tenants that share this Redis would block each other's calls and jobs.",
+						"Set " + PREFIX + " to a different value in each environment, such as prod:lock:, and declare a"
+								+ " LockTenantResolver bean to separate tenants. Both change the keys, so stop running"
+								+ " instances first. To keep the current keys, set " + PREFIX + "=lock:");
 			}
 		}
 	}

@@ -15,7 +15,9 @@ import org.redisson.config.NameMapper;
 import org.redisson.spring.data.connection.RedissonConnectionFactory;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -27,8 +29,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("all")
 class RedissonNameMapperCheckTests {
-
-	private static final String WARNING = "The NameMapper of the Redisson client 'redisson' does not apply";
 
 	private static RedisServerProcess redis;
 
@@ -43,21 +43,22 @@ class RedissonNameMapperCheckTests {
 	}
 
 	@Test
-	void customMapperCausesAWarning(CapturedOutput output) {
-		run(new Config().setNameMapper(new EnvironmentPrefix()));
-		assertThat(output).containsOnlyOnce(WARNING);
+	void customMapperFailsStartup() {
+		run(new Config().setNameMapper(new EnvironmentPrefix()), (context) -> assertThat(context).getFailure()
+			.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
 	}
 
 	@Test
-	void defaultMapperOrExplicitPrefixCausesNoWarning(CapturedOutput output) {
-		run(new Config());
-		run(new Config().setNameMapper(new EnvironmentPrefix()), "distributed-lock.redis.prefix=lock:");
-		assertThat(output).doesNotContain(WARNING);
+	void defaultMapperOrExplicitPrefixIsAccepted(CapturedOutput output) {
+		ContextConsumer<AssertableApplicationContext> starts = (context) -> assertThat(context)
+			.hasSingleBean(RedisLockStore.class);
+		run(new Config(), starts);
+		run(new Config().setNameMapper(new EnvironmentPrefix()), starts, "distributed-lock.redis.prefix=lock:");
 		assertThat(output.getAll().lines())
 			.noneMatch((line) -> line.contains("WARN") && line.contains("share its connections"));
 	}
 
-	private void run(Config config, String... properties) {
+	private void run(Config config, ContextConsumer<AssertableApplicationContext> check, String... properties) {
 		config.useSingleServer().setAddress("redis://127.0.0.1:" + redis.port());
 		RedissonClient client = Redisson.create(config);
 		try {
@@ -67,7 +68,7 @@ class RedissonNameMapperCheckTests {
 				.withPropertyValues(properties)
 				.withBean("redisson", RedissonClient.class, () -> client)
 				.withBean(RedissonConnectionFactory.class, () -> new RedissonConnectionFactory(client))
-				.run((context) -> assertThat(context.getBean(RedisLockStore.class)).isNotNull());
+				.run(check);
 		}
 		finally {
 			client.shutdown();
