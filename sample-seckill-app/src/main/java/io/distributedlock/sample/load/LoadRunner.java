@@ -60,17 +60,12 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 
 	private final AtomicInteger sequence = new AtomicInteger();
 
-	private final ExecutorService coordinators = Executors.newCachedThreadPool((task) -> daemon(task, "load-run"));
+	private final ExecutorService coordinators = Executors
+		.newThreadPerTaskExecutor(Thread.ofVirtual().name("load-run").factory());
 
 	LoadRunner(ShopService shop, CurrentRun currentRun) {
 		this.shop = shop;
 		this.currentRun = currentRun;
-	}
-
-	private static Thread daemon(Runnable task, String name) {
-		Thread thread = new Thread(task, name);
-		thread.setDaemon(true);
-		return thread;
 	}
 
 	/**
@@ -109,7 +104,8 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 
 	private void carryOut(LoadRun run, Claim claim, Runnable beforeResult) {
 		RunRequest request = run.request();
-		ExecutorService users = Executors.newFixedThreadPool(request.concurrency(), (task) -> daemon(task, "user"));
+		ExecutorService users = Executors.newFixedThreadPool(request.concurrency(),
+				Thread.ofPlatform().daemon().name("user").factory());
 		try {
 			for (int i = 0; i < request.concurrency(); i++) {
 				users.execute(() -> sendClicks(run));

@@ -24,11 +24,8 @@ class RunProgress implements DisposableBean {
 
 	private final LoadRunner runner;
 
-	private final ExecutorService followers = Executors.newCachedThreadPool((task) -> {
-		Thread thread = new Thread(task, "run-progress");
-		thread.setDaemon(true);
-		return thread;
-	});
+	private final ExecutorService followers = Executors
+		.newThreadPerTaskExecutor(Thread.ofVirtual().name("run-progress").factory());
 
 	RunProgress(LoadRunner runner) {
 		this.runner = runner;

@@ -26,9 +26,7 @@ class ParentWatcher {
 
 	@EventListener(ApplicationReadyEvent.class)
 	void start() {
-		Thread watcher = new Thread(this::exitAtEndOfInput, "parent-watcher");
-		watcher.setDaemon(true);
-		watcher.start();
+		Thread.ofPlatform().daemon().name("parent-watcher").start(this::exitAtEndOfInput);
 	}
 
 	private void exitAtEndOfInput() {

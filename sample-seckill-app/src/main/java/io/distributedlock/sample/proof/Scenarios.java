@@ -69,9 +69,7 @@ class Scenarios {
 		Claim claim = this.currentRun.claim(name);
 		ScenarioRun run = new ScenarioRun();
 		this.latest.put(name, run);
-		Thread thread = new Thread(() -> run.end(runToEnd(name, claim, run)), "scenario");
-		thread.setDaemon(true);
-		thread.start();
+		Thread thread = Thread.ofPlatform().daemon().name("scenario").start(() -> run.end(runToEnd(name, claim, run)));
 		claim.onLost(thread::interrupt);
 	}
 

@@ -106,9 +106,7 @@ class SecondInstance implements DisposableBean {
 			this.process = started;
 			logger.info("Starting a second instance as process {}. Its log is {}. To disable it, set {}=false.",
 					started.pid(), log, PROPERTY);
-			Thread monitor = new Thread(() -> monitor(started, log), "second-instance");
-			monitor.setDaemon(true);
-			monitor.start();
+			Thread.ofPlatform().daemon().name("second-instance").start(() -> monitor(started, log));
 		}
 		catch (IOException ex) {
 			fail("The second instance could not be started (" + ex + ").");
