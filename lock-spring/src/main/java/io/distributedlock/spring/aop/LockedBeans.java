@@ -22,6 +22,7 @@ import io.distributedlock.spring.audit.BeanChecks;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.LifecycleMethods;
+import io.distributedlock.spring.audit.ListenerConnections;
 import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.audit.ScheduledJobs;
 import org.jspecify.annotations.Nullable;
@@ -284,9 +285,11 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 		unlessUnloadable(bean, () -> {
 			LockedClass locked = advisor.source().inspect(bean.type());
 			findings.addAll(locked.findings());
-			// This check creates the decorators, which may depend on an unfinished bean.
+			// These checks create the decorators and the transaction manager, which may
+			// depend on an unfinished bean.
 			if (bean.instance() != null || !this.beanFactory.isCurrentlyInCreation(bean.name())) {
 				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
+				findings.addAll(ListenerConnections.check(bean.type(), locked.locks(), this.beanFactory));
 			}
 			findings.addAll(ScheduledJobs.check(locked.locks(), this.beanFactory));
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {

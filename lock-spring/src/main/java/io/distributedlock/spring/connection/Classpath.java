@@ -10,6 +10,10 @@ import org.springframework.util.ClassUtils;
  */
 public final class Classpath {
 
+	/** Whether Spring JDBC is present. */
+	public static final boolean JDBC = ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder",
+			Classpath.class.getClassLoader());
+
 	/** Whether Hibernate and Spring's JPA support are present. */
 	public static final boolean HIBERNATE = Stream
 		.of("org.springframework.orm.jpa.EntityManagerHolder", "org.hibernate.Session")

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
+import io.distributedlock.spring.connection.Classpath;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityTransaction;
 import jakarta.persistence.RollbackException;
@@ -28,12 +29,8 @@ import org.springframework.util.ClassUtils;
  */
 sealed interface DatabaseResources {
 
-	/** Whether Spring JDBC is on the classpath. */
-	boolean JDBC = ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder",
-			DatabaseResources.class.getClassLoader());
-
 	/** Whether Spring's JPA support is on the classpath. */
-	boolean JPA = JDBC
+	boolean JPA = Classpath.JDBC
 			&& ClassUtils.isPresent("org.springframework.orm.jpa.EntityManagerHolder",
 					DatabaseResources.class.getClassLoader())
 			&& ClassUtils.isPresent("jakarta.persistence.EntityManager", DatabaseResources.class.getClassLoader());
@@ -51,7 +48,7 @@ sealed interface DatabaseResources {
 	void rollback();
 
 	static boolean isAmong(Collection<Object> holders) {
-		return JDBC && holders.stream()
+		return Classpath.JDBC && holders.stream()
 			.anyMatch((holder) -> holder instanceof ConnectionHolder || JPA && holder instanceof EntityManagerHolder);
 	}
 

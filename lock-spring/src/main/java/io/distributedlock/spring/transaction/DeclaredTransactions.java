@@ -78,6 +78,18 @@ final class DeclaredTransactions {
 					.isPresent();
 	}
 
+	/**
+	 * Returns the data source or entity manager factory of a method with
+	 * {@code REQUIRES_NEW}, or {@code null} for another method or an unknown manager.
+	 */
+	@Nullable Object resourceOfNewTransaction(Method method, Class<?> targetClass) {
+		TransactionAttribute attribute = attribute(method, targetClass);
+		if (attribute == null || attribute.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
+			return null;
+		}
+		return resourceOf(Objects.requireNonNullElse(attribute.getQualifier(), "")).orElse(null);
+	}
+
 	private @Nullable TransactionAttribute attribute(@Nullable Method method, @Nullable Class<?> targetClass) {
 		return (method != null) ? this.attributes.getTransactionAttribute(method, targetClass) : null;
 	}
@@ -102,8 +114,8 @@ final class DeclaredTransactions {
 			TransactionManager found = qualifier.isEmpty()
 					? this.beans.getBeanProvider(TransactionManager.class).getIfUnique()
 					: BeanFactoryAnnotationUtils.qualifiedBeanOfType(this.beans, TransactionManager.class, qualifier);
-			return (found instanceof ResourceTransactionManager manager) ? Optional.of(manager.getResourceFactory())
-					: Optional.empty();
+			return (found instanceof ResourceTransactionManager manager)
+					? Optional.ofNullable(manager.getResourceFactory()) : Optional.empty();
 		}
 		catch (BeansException ex) {
 			return Optional.empty();
