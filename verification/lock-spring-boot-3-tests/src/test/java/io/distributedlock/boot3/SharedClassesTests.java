@@ -44,6 +44,8 @@ class SharedClassesTests {
 			"io.distributedlock.boot.autoconfigure.integration.IntegrationLockAutoConfiguration",
 			"io.distributedlock.boot.autoconfigure.redis.RedisCacheWrites", "io.distributedlock.spring.integration.");
 
+	private static final JavaClass OBJECT = new ClassFileImporter().importClass(Object.class);
+
 	@Test
 	void everyMemberThatTheyUseIsThere() throws IOException {
 		assertThat(SpringBootVersion.getVersion()).isEqualTo("3.2.0");
@@ -113,7 +115,9 @@ class SharedClassesTests {
 						&& found.getRawType().getName().equals(field.getRawType().getName()));
 		}
 		CodeUnitAccessTarget called = (CodeUnitAccessTarget) target;
+		// The compiler names the interface in a call of a method that Object declares.
 		return owner.getAllMethods().stream().anyMatch((found) -> isSame(found, called))
+				|| OBJECT.getMethods().stream().anyMatch((found) -> isSame(found, called))
 				|| owner.getConstructors().stream().anyMatch((found) -> isSame(found, called));
 	}
 
