@@ -7,8 +7,9 @@ grep /src/main/ "$work/new-files" >"$work/new-sources"
 # NullAway would not see files that are already compiled.
 copy_sources build && cd "$work/build" || fail "the sources could not be copied"
 
-# The pattern matches every file except the new ones. It can be too long for a command line.
-echo "-Dnullness.exempt=(?!.*/($(paste -sd '|' "$work/new-sources"))\$).*" >>.mvn/maven.config
+# The pattern matches the exempt and the generated sources. It is too long for a command line.
+exempt=$(grep '/src/main/.*\.java$' "$work/exempt-files" | paste -sd '|')
+echo "-Dnullness.exempt=.*/(target/generated-sources/.*|$exempt)" >>.mvn/maven.config
 # Error Prone uses internal packages of the compiler.
 for package in api code comp file main model parser processing tree util; do
   MAVEN_OPTS+=" --add-opens jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"
