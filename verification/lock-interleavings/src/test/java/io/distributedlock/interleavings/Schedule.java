@@ -107,12 +107,12 @@ final class Schedule extends Scheduler {
 	 * Returns false in code that must not be interrupted, such as a class initializer.
 	 */
 	static boolean canSwitch() {
-		return !context().getPrioritizedThreads().contains(Thread.currentThread().getId());
+		return !context().getPrioritizedThreads().contains(Thread.currentThread().threadId());
 	}
 
 	@Override
 	public ThreadContext scheduleNextOperation(List<ThreadContext> enabled, Collection<ThreadContext> all) {
-		if (enabled.size() == 1 && context().getPrioritizedThreads().contains(enabled.get(0).getThread().getId())) {
+		if (enabled.size() == 1 && context().getPrioritizedThreads().contains(enabled.get(0).getThread().threadId())) {
 			// Class loading and linking must not count, or a replay would depend on them.
 			return enabled.get(0);
 		}
