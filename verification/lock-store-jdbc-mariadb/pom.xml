@@ -99,7 +99,43 @@
 		<dependency>
 			<groupId>org.apache.shardingsphere</groupId>
 			<artifactId>shardingsphere-jdbc</artifactId>
-			<version>5.5.3</version>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-jdbc-dialect-mysql</artifactId>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-jdbc-dialect-mariadb</artifactId>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-authority-simple</artifactId>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-infra-data-source-pool-hikari</artifactId>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-readwrite-splitting-core</artifactId>
+			<version>${shardingsphere.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.apache.shardingsphere</groupId>
+			<artifactId>shardingsphere-standalone-mode-repository-memory</artifactId>
+			<version>${shardingsphere.version}</version>
 			<scope>test</scope>
 		</dependency>
 		<dependency>
