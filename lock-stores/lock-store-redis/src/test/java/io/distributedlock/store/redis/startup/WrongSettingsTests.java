@@ -136,9 +136,12 @@ class WrongSettingsTests {
 		assertThat(build(cluster(client, clusterNode().port())).startupFailure().isRetryable()).isTrue();
 	}
 
-	/** The reply can be lost when the server closes, so a later attempt may find it. */
+	/**
+	 * The reply can be lost when the server closes, so a later attempt may find it. Jedis
+	 * discards it as the reply to {@code CLIENT SETINFO}, and reports a lost connection.
+	 */
 	@ParameterizedTest
-	@EnumSource
+	@EnumSource(names = { "LETTUCE", "REDISSON" })
 	void protectedModeIsAConfigurationError(Client client) throws IOException {
 		int port = FreePorts.reserve();
 		RedisLockStore store = build(standalone(client, port, 0));
