@@ -1,7 +1,7 @@
 -- The locks, the instances that wait for them, and claims: shares of locks, and callers that wait for one or in strict
 -- order. Times are microseconds since 1970 on the clock of this database.
 CREATE TABLE IF NOT EXISTS @@table@@ (
-	lock_key VARCHAR(512) NOT NULL PRIMARY KEY,
+	lock_key VARCHAR_CASESENSITIVE(512) NOT NULL PRIMARY KEY,
 	lock_state CHAR(1) NOT NULL,
 	attempt VARCHAR(22),
 	instance VARCHAR(128),
@@ -11,7 +11,7 @@ CREATE TABLE IF NOT EXISTS @@table@@ (
 	waited SMALLINT NOT NULL
 );
 CREATE TABLE IF NOT EXISTS @@table@@_waiter (
-	lock_key VARCHAR(512) NOT NULL,
+	lock_key VARCHAR_CASESENSITIVE(512) NOT NULL,
 	instance VARCHAR(128) NOT NULL,
 	attempt VARCHAR(22) NOT NULL,
 	since BIGINT NOT NULL,
@@ -19,7 +19,7 @@ CREATE TABLE IF NOT EXISTS @@table@@_waiter (
 	PRIMARY KEY (lock_key, instance)
 );
 CREATE TABLE IF NOT EXISTS @@table@@_claim (
-	lock_key VARCHAR(512) NOT NULL,
+	lock_key VARCHAR_CASESENSITIVE(512) NOT NULL,
 	attempt VARCHAR(22) NOT NULL,
 	instance VARCHAR(128) NOT NULL,
 	claim_kind CHAR(1) NOT NULL,

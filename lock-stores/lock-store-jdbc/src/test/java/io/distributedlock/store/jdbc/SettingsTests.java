@@ -112,6 +112,15 @@ class SettingsTests {
 	}
 
 	@Test
+	void schemaForH2DistinguishesCaseIfTheDatabaseIgnoresIt() {
+		Databases.execute(this.source, "SET IGNORECASE TRUE");
+		Databases.initialize(this.source);
+		try (StoreFixture fixture = StoreFixture.of(this.source)) {
+			assertThat(fixture.store.check()).isEmpty();
+		}
+	}
+
+	@Test
 	void aCheckLeavesNothingBehind() throws SQLException {
 		Databases.initialize(this.source);
 		try (StoreFixture fixture = StoreFixture.of(this.source)) {
