@@ -5,25 +5,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.distributedlock.LockInspector;
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.store.redis.startup.Transports;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.PatternMatchUtils;
 
 /**
- * Fails startup if clearing a Redis cache would delete the locks. The check runs in the
- * first lifecycle phase, when the annotated locks are known and no request is served yet.
+ * Fails startup if clearing a Redis cache would delete the locks.
  */
-final class CacheClearingCheck implements SmartLifecycle {
-
-	private static final String STORE = "redis";
+final class CacheClearingCheck extends RedisStoreCheck {
 
 	private final ConfigurableListableBeanFactory beans;
 
@@ -32,6 +27,7 @@ final class CacheClearingCheck implements SmartLifecycle {
 	private volatile @Nullable LockConnection locks;
 
 	CacheClearingCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties) {
+		super(beans, properties);
 		this.beans = beans;
 		this.properties = properties;
 	}
@@ -58,17 +54,6 @@ final class CacheClearingCheck implements SmartLifecycle {
 		}
 	}
 
-	// The store also exists if the application has Redis only for its caches.
-	private boolean isStoreUsed() {
-		LockInspector inspector = this.beans.getBeanProvider(LockInspector.class).getIfUnique();
-		if (inspector == null) {
-			return false;
-		}
-		return inspector.stores().indexOf(STORE) == 0
-				|| this.properties.locks().values().stream().anyMatch((lock) -> STORE.equalsIgnoreCase(lock.store()))
-				|| inspector.settingsInForce().values().stream().anyMatch((lock) -> STORE.equals(lock.store()));
-	}
-
 	private boolean matchesAllLocks(String pattern) {
 		return pattern.endsWith("*") && PatternMatchUtils.simpleMatch(pattern, this.properties.redis().prefix());
 	}
@@ -89,20 +74,6 @@ final class CacheClearingCheck implements SmartLifecycle {
 				prefixes + " Alternatively, create the cache manager with a connection factory for another database"
 						+ " or server, or move the locks to one " + location
 						+ ". Stop all instances before you move the locks.");
-	}
-
-	@Override
-	public void stop() {
-	}
-
-	@Override
-	public boolean isRunning() {
-		return false;
-	}
-
-	@Override
-	public int getPhase() {
-		return Integer.MIN_VALUE;
 	}
 
 	private record LockConnection(ConnectionSource source, RedisConnectionFactory factory) {

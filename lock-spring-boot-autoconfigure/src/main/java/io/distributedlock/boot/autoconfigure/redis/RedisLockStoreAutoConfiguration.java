@@ -71,10 +71,9 @@ public final class RedisLockStoreAutoConfiguration {
 	}
 
 	@Bean
-	@Lazy(false)
 	static RedissonNameMapperCheck redissonNameMapperCheck(ConfigurableListableBeanFactory beanFactory,
-			Environment environment) {
-		return new RedissonNameMapperCheck(beanFactory, environment);
+			DistributedLockProperties properties, Environment environment) {
+		return new RedissonNameMapperCheck(beanFactory, properties, environment);
 	}
 
 	@Bean

@@ -3,9 +3,9 @@ package io.distributedlock.boot.autoconfigure.redis;
 import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
@@ -15,7 +15,7 @@ import org.springframework.util.ClassUtils;
  * not apply to the keys of locks. Redisson is not a dependency, so its public methods are
  * called by reflection.
  */
-final class RedissonNameMapperCheck implements SmartInitializingSingleton {
+final class RedissonNameMapperCheck extends RedisStoreCheck {
 
 	private static final String CLIENT = "org.redisson.api.RedissonClient";
 
@@ -25,25 +25,31 @@ final class RedissonNameMapperCheck implements SmartInitializingSingleton {
 
 	private final Environment environment;
 
-	RedissonNameMapperCheck(ConfigurableListableBeanFactory beans, Environment environment) {
+	private final boolean enabled;
+
+	RedissonNameMapperCheck(ConfigurableListableBeanFactory beans, DistributedLockProperties properties,
+			Environment environment) {
+		super(beans, properties);
 		this.beans = beans;
 		this.environment = environment;
+		this.enabled = properties.enabled();
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void start() {
 		ClassLoader loader = this.beans.getBeanClassLoader();
-		if (this.environment.containsProperty(PREFIX) || !ClassUtils.isPresent(CLIENT, loader)) {
+		if (!this.enabled || this.environment.containsProperty(PREFIX) || !ClassUtils.isPresent(CLIENT, loader)) {
 			return;
 		}
 		for (String name : this.beans.getBeanNamesForType(ClassUtils.resolveClassName(CLIENT, loader), false, false)) {
-			if (hasNameMapper(call(this.beans.getSingleton(name), "getConfig"))) {
+			if (isStoreUsed() && hasNameMapper(call(this.beans.getBean(name), "getConfig"))) {
 				throw new LockStoreSetupException("The NameMapper of the Redisson client '" + name
 						+ "' does not apply to distributed locks, so"
 						+ " environments or tenants that share this Redis would block each other's calls and jobs.",
-						"Set " + PREFIX + " to a different value in each environment, such as prod:lock:, and declare a"
+						"Set " + PREFIX
+								+ " to a different value in each environment, such as \"prod:lock:\", and declare a"
 								+ " LockTenantResolver bean to separate tenants. Both change the keys, so stop running"
-								+ " instances first. To keep the current keys, set " + PREFIX + "=lock:");
+								+ " instances first. To keep the current keys, set " + PREFIX + " to \"lock:\".");
 			}
 		}
 	}

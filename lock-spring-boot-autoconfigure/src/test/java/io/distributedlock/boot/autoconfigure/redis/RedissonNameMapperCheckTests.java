@@ -1,6 +1,7 @@
 package io.distributedlock.boot.autoconfigure.redis;
 
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import org.junit.jupiter.api.AfterAll;
@@ -44,8 +45,10 @@ class RedissonNameMapperCheckTests {
 
 	@Test
 	void customMapperFailsStartup() {
-		run(new Config().setNameMapper(new EnvironmentPrefix()), (context) -> assertThat(context).getFailure()
-			.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
+		run(new Config().setNameMapper(new EnvironmentPrefix()),
+				(context) -> assertThat(context).getFailure()
+					.rootCause()
+					.hasMessageContaining("The NameMapper of the Redisson client 'redisson' does not apply"));
 	}
 
 	@Test
@@ -58,13 +61,20 @@ class RedissonNameMapperCheckTests {
 			.noneMatch((line) -> line.contains("WARN") && line.contains("share its connections"));
 	}
 
+	@Test
+	void mapperIsAcceptedIfNoLockUsesRedis() {
+		run(new Config().setNameMapper(new EnvironmentPrefix()),
+				(context) -> assertThat(context).hasSingleBean(RedisLockStore.class), "distributed-lock.store=memory",
+				"distributed-lock.redis.enabled=true");
+	}
+
 	private void run(Config config, ContextConsumer<AssertableApplicationContext> check, String... properties) {
 		config.useSingleServer().setAddress("redis://127.0.0.1:" + redis.port());
 		RedissonClient client = Redisson.create(config);
 		try {
 			new ApplicationContextRunner()
 				.withConfiguration(AutoConfigurations.of(RedisLockStoreAutoConfiguration.class,
-						DistributedLockAutoConfiguration.class))
+						MemoryLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class))
 				.withPropertyValues(properties)
 				.withBean("redisson", RedissonClient.class, () -> client)
 				.withBean(RedissonConnectionFactory.class, () -> new RedissonConnectionFactory(client))
