@@ -17,10 +17,10 @@ import org.springframework.beans.factory.BeanFactory;
  */
 public final class ListenerConnections {
 
-	private static final String REMEDY = "Remove @Transactional from the listener, and move its body to a"
-			+ " @Transactional method of another bean, which then uses the caller's connection."
-			+ " If that method must use another database or tenant than the caller, also add @Async to the listener"
-			+ " and @EnableAsync to the application, and let the listener select the database or tenant from the event.";
+	private static final String REMEDY = "Remove @Transactional from the listener, and move its body to a method of"
+			+ " another bean that has @Transactional without REQUIRES_NEW. If a caller's transaction is read-only, or"
+			+ " the body needs another database or tenant than its caller, also add @Async to the listener and"
+			+ " @EnableAsync to the application. The listener must then select the database or tenant from the event.";
 
 	private ListenerConnections() {
 	}
@@ -35,7 +35,7 @@ public final class ListenerConnections {
 				findings.add(Finding.error(operation.location(),
 						"the listener keeps its caller's connection while it waits for the lock '"
 								+ Printable.of(operation.name()) + "', and REQUIRES_NEW needs a second one, because "
-								+ reason + ". Concurrent callers would exhaust the pool and lose their events.",
+								+ reason + ". Concurrent callers could exhaust the pool and lose their events.",
 						REMEDY));
 			}
 		}

@@ -1,6 +1,7 @@
 package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
+import java.util.List;
 
 import javax.sql.DataSource;
 
@@ -9,12 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
@@ -27,6 +27,12 @@ import org.springframework.transaction.event.TransactionalEventListener;
  */
 public final class AfterCommitListeners {
 
+	/** The data sources of Spring, of the drivers and of tests that are not pools. */
+	private static final List<String> UNPOOLED = List.of("org.springframework.jdbc.datasource.DriverManager",
+			"org.springframework.jdbc.datasource.SimpleDriver", "org.springframework.jdbc.datasource.embedded.",
+			"org.h2.jdbcx.JdbcDataSource", "org.postgresql.ds.PGSimple", "com.mysql.cj.jdbc.MysqlDataSource",
+			"org.mariadb.jdbc.MariaDbDataSource", "org.mockito.");
+
 	private AfterCommitListeners() {
 	}
 
@@ -35,7 +41,7 @@ public final class AfterCommitListeners {
 	 * {@code null} if it is not.
 	 */
 	public static @Nullable String reasonForSecondConnection(Method method, Class<?> type, BeanFactory beans) {
-		if (!runsInCallback(method, type)) {
+		if (!isAfterTransaction(method) || isAsynchronous(method, type, beans)) {
 			return null;
 		}
 		Object resource = new DeclaredTransactions(beans).resourceOfNewTransaction(method, type);
@@ -48,12 +54,17 @@ public final class AfterCommitListeners {
 		return null;
 	}
 
-	private static boolean runsInCallback(Method method, Class<?> type) {
+	private static boolean isAfterTransaction(Method method) {
 		TransactionalEventListener listener = AnnotatedElementUtils.findMergedAnnotation(method,
 				TransactionalEventListener.class);
-		return listener != null && listener.phase() != TransactionPhase.BEFORE_COMMIT
-				&& !AnnotatedElementUtils.hasAnnotation(method, Async.class)
-				&& !AnnotatedElementUtils.hasAnnotation(type, Async.class);
+		return listener != null && listener.phase() != TransactionPhase.BEFORE_COMMIT;
+	}
+
+	private static boolean isAsynchronous(Method method, Class<?> type, BeanFactory beans) {
+		boolean enabled = beans.containsBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
+				|| beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME);
+		return enabled && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+				|| AnnotatedElementUtils.hasAnnotation(type, Async.class));
 	}
 
 	private static @Nullable String reason(@Nullable DataSource source, boolean plainManager) {
@@ -66,7 +77,6 @@ public final class AfterCommitListeners {
 		return plainManager ? null : "the JpaTransactionManager or its factory customizes each new EntityManager";
 	}
 
-	// Tests often replace the pool with a data source that has no limit.
 	private static boolean mayBePooled(@Nullable DataSource source) {
 		if (source instanceof DelegatingDataSource wrapper) {
 			return mayBePooled(wrapper.getTargetDataSource());
@@ -74,7 +84,7 @@ public final class AfterCommitListeners {
 		if (source instanceof AbstractRoutingDataSource router && !router.getResolvedDataSources().isEmpty()) {
 			return router.getResolvedDataSources().values().stream().anyMatch(AfterCommitListeners::mayBePooled);
 		}
-		return !(source instanceof AbstractDriverBasedDataSource || source instanceof EmbeddedDatabase);
+		return source == null || UNPOOLED.stream().noneMatch(source.getClass().getName()::startsWith);
 	}
 
 }

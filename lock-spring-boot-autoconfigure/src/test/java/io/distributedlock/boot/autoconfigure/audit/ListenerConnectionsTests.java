@@ -14,6 +14,7 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.boot.autoconfigure.DistributedLockTransactionAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -42,6 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
 
 /**
  * Tests the rejection of listeners that need a second connection, and its remedies.
@@ -90,10 +93,26 @@ class ListenerConnectionsTests {
 			.run(this::assertCountsEveryEvent);
 	}
 
+	@Test
+	void dataSourceWithoutAPoolIsAccepted() {
+		for (DataSource unpooled : List.of(new JdbcDataSource(), new SimpleDriverDataSource(),
+				mock(DataSource.class))) {
+			runner(unpooled).withBean(NewTransaction.class).run((context) -> assertThat(context).hasNotFailed());
+		}
+	}
+
+	@Test
+	void asyncWithoutEnableAsyncFailsStartup() {
+		runner(new Router(this.pool)).withBean(Asynchronous.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("@EnableAsync"));
+	}
+
 	@ParameterizedTest
 	@ValueSource(classes = { Delegating.class, Asynchronous.class })
 	void remedyCountsEveryEvent(Class<?> listener) {
-		runner(new Router(this.pool)).withBean(listener).run(this::assertCountsEveryEvent);
+		runner(new Router(this.pool)).withUserConfiguration(Application.class)
+			.withBean(listener)
+			.run(this::assertCountsEveryEvent);
 	}
 
 	@Test
@@ -107,7 +126,6 @@ class ListenerConnectionsTests {
 					JdbcTemplateAutoConfiguration.class, TransactionAutoConfiguration.class,
 					DistributedLockTransactionAutoConfiguration.class))
 			.withPropertyValues("distributed-lock.locks.reviews.wait-time=30s")
-			.withUserConfiguration(Application.class)
 			.withBean(DataSource.class, () -> dataSource)
 			.withBean(Reviews.class);
 	}
