@@ -18,6 +18,8 @@
 		<skipTests>${skip.release-tests}</skipTests>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<spring-boot.run.skip>false</spring-boot.run.skip>
+		<!-- Netty loads a native library. -->
+		<spring-boot.run.jvmArguments>--enable-native-access=ALL-UNNAMED</spring-boot.run.jvmArguments>
 	</properties>
 
 	<dependencies>
