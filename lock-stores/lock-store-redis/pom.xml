@@ -116,6 +116,7 @@
 							<includes>
 								<include>io/distributedlock/store/redis/server/**</include>
 								<include>io/distributedlock/testsupport/FreePorts*</include>
+								<include>io/distributedlock/testsupport/TcpProxy*</include>
 							</includes>
 						</configuration>
 					</execution>
