@@ -41,7 +41,7 @@ mvn -B -q -T 2 deploy -DskipTests -Dmaven.install.skip "$LOCAL" "-DaltDeployment
 check_manifests "$work/staging"
 staged() { echo "$work/staging/io/distributedlock/$1/$version/$1-$version${2:-}.jar"; }
 for store in redis jdbc etcd zookeeper; do
-  jdeps --missing-deps -cp "$(staged lock-test)" "$(staged "lock-store-$store" -tests)" >"$work/missing" &&
+  jdeps --missing-deps -filter:none -cp "$(staged lock-test)" "$(staged "lock-store-$store" -tests)" >"$work/missing" &&
     ! grep -e '-> io.distributedlock.*not found' "$work/missing" || fail "the tests jar of lock-store-$store is incomplete"
 done
 cat >"$work/Ping.java" <<'JAVA'

@@ -117,6 +117,7 @@
 								<include>io/distributedlock/store/redis/server/**</include>
 								<include>io/distributedlock/testsupport/FreePorts*</include>
 								<include>io/distributedlock/testsupport/TcpProxy*</include>
+								<include>io/distributedlock/testsupport/TestTimes*</include>
 							</includes>
 						</configuration>
 					</execution>
