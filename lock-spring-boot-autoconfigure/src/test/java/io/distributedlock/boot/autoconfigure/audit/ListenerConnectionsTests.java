@@ -201,19 +201,10 @@ class ListenerConnectionsTests {
 	}
 
 	@Async
-	static class Asynchronous {
-
-		private final Reviews reviews;
+	static class Asynchronous extends NewTransaction {
 
 		Asynchronous(Reviews reviews) {
-			this.reviews = reviews;
-		}
-
-		@TransactionalEventListener
-		@DistributedLock(name = "reviews")
-		@Transactional(propagation = Propagation.REQUIRES_NEW)
-		public void on(Reviewed event) {
-			this.reviews.add();
+			super(reviews);
 		}
 
 	}

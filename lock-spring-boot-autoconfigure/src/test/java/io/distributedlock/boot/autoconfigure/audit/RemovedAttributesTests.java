@@ -5,6 +5,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.Map;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,14 +65,14 @@ class RemovedAttributesTests {
 			.contains("compiled with the attribute 'keep'", "keepFor"));
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { """
-			@Retention(RetentionPolicy.RUNTIME) @DistributedLock(name = "a") @interface Once {
-				@AliasFor(annotation = DistributedLock.class, attribute = "keep") String value();
-			}
-			public class Shop { @Once("true") public void pay() {} }
-			""" })
-	void aliasOfTheAttributeFailsStartup(String source) throws IOException {
+	@Test
+	void aliasOfTheAttributeFailsStartup() throws IOException {
+		String source = """
+				@Retention(RetentionPolicy.RUNTIME) @DistributedLock(name = "a") @interface Once {
+					@AliasFor(annotation = DistributedLock.class, attribute = "keep") String value();
+				}
+				public class Shop { @Once("true") public void pay() {} }
+				""";
 		start(source, (context) -> assertThat(context).getFailure().hasStackTraceContaining("'keep'"));
 	}
 
