@@ -5,12 +5,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
+import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.util.ClassUtils;
 
 /**
  * Finds methods with an exclusive lock that inherit a read-only transaction from a type.
@@ -18,14 +18,11 @@ import org.springframework.util.ClassUtils;
  */
 final class ReadOnlyTransactions {
 
-	private static final boolean TRANSACTIONS_PRESENT = ClassUtils.isPresent(
-			"org.springframework.transaction.annotation.Transactional", ReadOnlyTransactions.class.getClassLoader());
-
 	private ReadOnlyTransactions() {
 	}
 
 	static Stream<Finding> check(AuditedBean bean) {
-		if (!TRANSACTIONS_PRESENT) {
+		if (!Classpath.TRANSACTIONS) {
 			return Stream.empty();
 		}
 		Attributes attributes = new Attributes();

@@ -10,6 +10,10 @@ import org.springframework.util.ClassUtils;
  */
 public final class Classpath {
 
+	/** Whether Spring's transaction support is present. */
+	public static final boolean TRANSACTIONS = ClassUtils
+		.isPresent("org.springframework.transaction.annotation.Transactional", Classpath.class.getClassLoader());
+
 	/** Whether Spring JDBC is present. */
 	public static final boolean JDBC = ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder",
 			Classpath.class.getClassLoader());

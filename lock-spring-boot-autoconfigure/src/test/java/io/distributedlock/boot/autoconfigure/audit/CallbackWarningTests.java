@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import io.distributedlock.spring.DistributedLock;
 import io.grpc.ServerCall;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -19,12 +20,13 @@ import reactor.core.CoreSubscriber;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests the rejection of returned observers, and the warning about GraphQL's data
- * loaders.
+ * Tests the rejection of observers, and the warning about GraphQL's data loaders.
  */
 @ExtendWith(OutputCaptureExtension.class)
 class CallbackWarningTests {
@@ -59,6 +61,13 @@ class CallbackWarningTests {
 	}
 
 	@Test
+	void responseBeforeTheCommitFailsStartup() {
+		this.runner.withBean(Orders.class)
+			.run((context) -> assertMethods(AuditedApplications.errors(context), "before its transaction commits",
+					"joining", "separate"));
+	}
+
+	@Test
 	void asynchronousMethodWithLoaderCausesAWarning(@TempDir Path directory, CapturedOutput output) throws Exception {
 		// The library compares only the names of these types.
 		Map<String, String> sources = Map.of("Mutations", MUTATIONS, "DataLoader",
@@ -85,8 +94,37 @@ class CallbackWarningTests {
 
 	private static void assertMethods(String report, String text, String... methods) {
 		assertThat(report.lines().filter((line) -> line.contains(text)).toList())
-			.map((line) -> line.replaceFirst(".*(?:Uploads|Mutations)\\.(\\w+)\\(.*", "$1"))
+			.map((line) -> line.replaceFirst(".*(?:Uploads|Mutations|Orders)\\.(\\w+)\\(.*", "$1"))
 			.containsExactlyInAnyOrder(methods);
+	}
+
+	@DistributedLock(name = "order")
+	static class Orders {
+
+		@Transactional
+		public void joining(String request, StreamObserver<String> response) {
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		public void separate(String request, ServerCallStreamObserver<String> response) {
+		}
+
+		@Transactional(readOnly = true)
+		public void reading(String request, StreamObserver<String> response) {
+		}
+
+		@Transactional(propagation = Propagation.NOT_SUPPORTED)
+		public void suspending(String request, StreamObserver<String> response) {
+		}
+
+		public void delegating(String request, StreamObserver<String> response) {
+		}
+
+		@Transactional
+		public String returning(String request) {
+			return request;
+		}
+
 	}
 
 	interface Upload<T> {
