@@ -57,6 +57,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	private final BeanChecks checks = new BeanChecks();
 
+	private final ListenerConnections listeners;
+
 	// During startup, the queued beans. Afterwards, the beans that have passed.
 	private final Set<Identity> seen = ConcurrentHashMap.newKeySet();
 
@@ -80,6 +82,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	 */
 	public LockedBeans(ConfigurableListableBeanFactory beanFactory) {
 		this.beanFactory = beanFactory;
+		this.listeners = new ListenerConnections(beanFactory);
 	}
 
 	/**
@@ -289,7 +292,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			// depend on an unfinished bean.
 			if (bean.instance() != null || !this.beanFactory.isCurrentlyInCreation(bean.name())) {
 				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
-				findings.addAll(ListenerConnections.check(bean.type(), locked.locks(), this.beanFactory));
+				findings.addAll(this.listeners.check(bean.type(), locked.locks()));
 			}
 			findings.addAll(ScheduledJobs.check(locked.locks(), this.beanFactory));
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {

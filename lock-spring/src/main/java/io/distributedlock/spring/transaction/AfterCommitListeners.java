@@ -36,14 +36,24 @@ public final class AfterCommitListeners {
 	private AfterCommitListeners() {
 	}
 
+	/** Returns whether a method runs in a callback of a finished transaction. */
+	public static boolean isListener(Method method, Class<?> type, BeanFactory beans) {
+		return isAfterTransaction(method) && !isAsynchronous(method, type, beans);
+	}
+
 	/**
-	 * Returns why a method is a listener that needs a second connection from a pool, or
-	 * {@code null} if it is not.
+	 * Returns whether a method has {@code REQUIRES_NEW}, and runs on its caller's thread.
+	 */
+	public static boolean beginsNewTransaction(Method method, Class<?> type, BeanFactory beans) {
+		return new DeclaredTransactions(null).of(method, type) == DeclaredTransactions.Kind.NEW
+				&& !isAsynchronous(method, type, beans);
+	}
+
+	/**
+	 * Returns why the new transaction of a method needs a second connection from a pool
+	 * in a callback, or {@code null} if it does not.
 	 */
 	public static @Nullable String reasonForSecondConnection(Method method, Class<?> type, BeanFactory beans) {
-		if (!isAfterTransaction(method) || isAsynchronous(method, type, beans)) {
-			return null;
-		}
 		Object resource = new DeclaredTransactions(beans).resourceOfNewTransaction(method, type);
 		if (resource instanceof DataSource source) {
 			return reason(source, true);

@@ -73,6 +73,31 @@ class ListenerConnectionsTests {
 					"the lock 'reviews'", Router.class.getName(), "@Async"));
 	}
 
+	@ParameterizedTest
+	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class })
+	void newTransactionInAnotherBeanFailsStartup(Class<?> listener) {
+		runner(new Router(this.pool)).withBean(SeparateReviews.class)
+			.withBean(listener)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains(
+					"the listener " + listener.getSimpleName() + ".on", "REQUIRES_NEW on SeparateReviews.add",
+					"the lock 'reviews'"));
+	}
+
+	@Test
+	void listenerThatCallsALockedMethodOnAKnownPoolCountsEveryEvent() {
+		runner(this.pool).withBean(SeparateReviews.class)
+			.withBean(UnlockedCaller.class)
+			.run(this::assertCountsEveryEvent);
+	}
+
+	@Test
+	void callOnAnotherThreadIsAccepted() {
+		runner(new Router(this.pool)).withBean(SeparateReviews.class)
+			.withBean(ExecutorService.class, () -> this.callers)
+			.withBean(Submitting.class)
+			.run(this::assertCountsEveryEvent);
+	}
+
 	@Test
 	void lazyListenerBehindAWrapperFailsStartup() {
 		runner(new DelegatingDataSource(this.pool)).withBean(NewTransaction.class)
@@ -221,6 +246,65 @@ class ListenerConnectionsTests {
 		@DistributedLock(name = "reviews")
 		public void on(Reviewed event) {
 			this.reviews.add();
+		}
+
+	}
+
+	static class SeparateReviews {
+
+		private final Reviews reviews;
+
+		SeparateReviews(Reviews reviews) {
+			this.reviews = reviews;
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		public void add() {
+			this.reviews.add();
+		}
+
+		@DistributedLock(name = "reviews")
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		public void addLocked() {
+			this.reviews.add();
+		}
+
+	}
+
+	static class LockedCaller {
+
+		private final SeparateReviews reviews;
+
+		LockedCaller(SeparateReviews reviews) {
+			this.reviews = reviews;
+		}
+
+		@TransactionalEventListener
+		@DistributedLock(name = "reviews")
+		public void on(Reviewed event) {
+			this.reviews.add();
+		}
+
+	}
+
+	record UnlockedCaller(SeparateReviews reviews) {
+
+		@TransactionalEventListener
+		public void on(Reviewed event) {
+			count();
+		}
+
+		private void count() {
+			this.reviews.addLocked();
+		}
+
+	}
+
+	record Submitting(SeparateReviews reviews, ExecutorService executor) {
+
+		@TransactionalEventListener
+		public void on(Reviewed event) {
+			this.executor.execute(() -> this.reviews.addLocked());
 		}
 
 	}

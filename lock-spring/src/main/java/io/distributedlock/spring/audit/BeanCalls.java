@@ -1,0 +1,138 @@
+package io.distributedlock.spring.audit;
+
+import java.lang.reflect.Method;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import io.distributedlock.spring.audit.ClassFiles.Body;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.Type;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Finds the methods of other beans that a method calls, directly or through methods of
+ * its own class. Lambdas are not followed, because another thread may run them. No bean
+ * is created.
+ */
+final class BeanCalls {
+
+	private static final Logger logger = LoggerFactory.getLogger(BeanCalls.class);
+
+	private final ConfigurableListableBeanFactory beans;
+
+	BeanCalls(ConfigurableListableBeanFactory beans) {
+		this.beans = beans;
+	}
+
+	/** Returns the methods of all beans of the application. */
+	Stream<BeanMethod> allMethods() {
+		return typesOfBeans(Object.class).stream()
+			.filter((type) -> !type.getName().startsWith("org.springframework."))
+			.flatMap((type) -> methods(type).map((method) -> new BeanMethod(type, method)));
+	}
+
+	List<BeanMethod> callees(BeanMethod caller) {
+		Search search = new Search(caller.type());
+		search.follow(BeanMethods.signature(caller.method()));
+		return search.calls.stream().flatMap((call) -> resolve(call, caller.type()).stream()).distinct().toList();
+	}
+
+	/** Returns the called method if exactly one class of bean can receive the call. */
+	private Optional<BeanMethod> resolve(Call call, Class<?> caller) {
+		String owner = ClassUtils.convertResourcePathToClassName(call.owner());
+		if (owner.startsWith("java.") || !ClassUtils.isPresent(owner, caller.getClassLoader())) {
+			return Optional.empty();
+		}
+		List<Class<?>> types = typesOfBeans(ClassUtils.resolveClassName(owner, caller.getClassLoader()));
+		if (types.size() != 1) {
+			return Optional.empty();
+		}
+		Class<?> type = types.get(0);
+		return Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
+			.filter((method) -> BeanMethods.signature(method).equals(call.signature()))
+			.findFirst()
+			.map((method) -> new BeanMethod(type, BridgeMethodResolver.findBridgedMethod(method)));
+	}
+
+	private List<Class<?>> typesOfBeans(Class<?> supertype) {
+		return Stream.of(this.beans.getBeanNamesForType(supertype, true, false))
+			.flatMap(this::typeOfBean)
+			.distinct()
+			.toList();
+	}
+
+	private Stream<Class<?>> typeOfBean(String name) {
+		try {
+			return Stream.ofNullable(AutoProxyUtils.determineTargetClass(this.beans, name))
+				.map(ClassUtils::getUserClass);
+		}
+		catch (RuntimeException | LinkageError ex) {
+			logger.debug("The class of bean '{}' cannot be determined", name, ex);
+			return Stream.empty();
+		}
+	}
+
+	private static Stream<Method> methods(Class<?> type) {
+		try {
+			return Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS));
+		}
+		catch (IllegalStateException ex) {
+			logger.debug("{} refers to a missing class", type, ex);
+			return Stream.empty();
+		}
+	}
+
+	private record Call(String owner, String signature) {
+	}
+
+	private static final class Search extends MethodVisitor {
+
+		private final ClassFiles files;
+
+		private final String type;
+
+		private final Set<String> ownTypes;
+
+		private final Set<String> followed = new HashSet<>();
+
+		private final Set<Call> calls = new LinkedHashSet<>();
+
+		Search(Class<?> type) {
+			super(Opcodes.ASM9);
+			this.files = new ClassFiles(type.getClassLoader());
+			this.type = Type.getInternalName(type);
+			this.ownTypes = this.files.hierarchy(this.type);
+		}
+
+		void follow(String signature) {
+			Body body = this.followed.add(signature) ? this.files.resolve(this.type, signature) : null;
+			if (body != null) {
+				body.accept(this);
+			}
+		}
+
+		@Override
+		public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+			if (this.ownTypes.contains(owner)) {
+				follow(name + descriptor);
+			}
+			else if (opcode == Opcodes.INVOKEVIRTUAL || opcode == Opcodes.INVOKEINTERFACE) {
+				this.calls.add(new Call(owner, name + descriptor));
+			}
+		}
+
+	}
+
+}
