@@ -42,6 +42,7 @@ part_engine-faults() { seed_faults lock-core lock-test; }
 
 part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
+    ConnectionLender ThreadTransactions.innermostOn
     'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
     ReactiveWork.requireHeld DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
     'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'

@@ -97,7 +97,6 @@ class CallbackCommitTests extends TransactionFixture {
 		};
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.buy(work)));
 		assertThat(this.events).containsExactly("commit", "work", "commit", "release");
-		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
 		readOnly().executeWithoutResult((status) -> afterCommit(() -> this.shop.look(work)));
 		assertThat(readOnly).containsExactly(false, true);
 	}

@@ -6,17 +6,22 @@ import java.util.List;
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.distributedlock.Lease;
+import io.distributedlock.LockRequest;
+import io.distributedlock.spring.transaction.ConnectionLender;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.core.TransactionState;
 
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -26,8 +31,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
- * Tests which connection a locked method with {@code REQUIRES_NEW} uses in a callback of
- * a finished transaction.
+ * Tests which connection a new transaction uses under a lock in a callback of a finished
+ * transaction.
  */
 class NewTransactionInCallbackTests extends TransactionFixture {
 
@@ -112,11 +117,84 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 		assertThat(this.connectionsInUse).containsExactly(2);
 	}
 
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void innerTransactionUsesTheConnectionOnlyIfTheFollowUpIsEmpty(boolean empty) {
+		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = empty ? TransactionState.IDLE : TransactionState.OPEN;
+		transactions.executeWithoutResult((status) -> afterCommit(() -> this.shop.buy(() -> separately(transactions))));
+		assertThat(this.connectionsInUse).containsExactly(empty ? 1 : 2);
+		assertThat(this.log.containing("whose connection it cannot use")).hasSize(empty ? 0 : 1);
+	}
+
+	@Test
+	void transactionInsideTheBorrowerUsesASecondConnection() {
+		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = TransactionState.IDLE;
+		transactions.executeWithoutResult(
+				(status) -> afterCommit(() -> this.shop.paySeparately("a", () -> separately(transactions))));
+		assertThat(this.connectionsInUse).containsExactly(2);
+	}
+
+	@Test
+	void onlyTheHolderOfALeaseUsesTheIdleConnection() {
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.executeWithoutResult((status) -> afterCommit(() -> {
+			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
+				separately(transactions);
+				lease.assertHeld();
+			}
+			separately(transactions);
+		}));
+		assertThat(this.connectionsInUse).containsExactly(1, 2);
+	}
+
+	@Test
+	void callbackThatRequestsNoLockIsNotAffectedByTheLockOfItsCaller() throws Throwable {
+		TransactionTemplate transactions = transactions(this.pool);
+		this.shop.buy(() -> {
+			this.shop.buy(NOTHING);
+			afterCommit(() -> separately(transactions));
+		});
+		assertThat(this.connectionsInUse).containsExactly(2);
+	}
+
+	@Test
+	void methodWithoutATransactionUsesTheIdleConnection() {
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.executeWithoutResult((status) -> afterCommit(() -> this.shop.countWithoutTransaction(() -> {
+			assertThat(TransactionSynchronizationManager.isActualTransactionActive()).isFalse();
+			DataSourceUtils.getConnection(this.pool);
+			separately(transactions);
+		})));
+		assertThat(this.connectionsInUse).containsExactly(1);
+		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+	}
+
+	@Test
+	void transactionOnAnotherDatabaseDoesNotUseTheIdleConnection() {
+		List<String> otherEvents = new ArrayList<>();
+		DataSourceTransactionManager other = manager(new RecordingDataSource(otherEvents));
+		other.addListener(new ConnectionLender(other, null));
+		transactions(this.pool).executeWithoutResult((status) -> afterCommit(
+				() -> this.shop.countWithoutTransaction(() -> separately(new TransactionTemplate(other)))));
+		assertThat(otherEvents).containsExactly("commit");
+		assertThat(this.log.containing("WARN")).isEmpty();
+	}
+
+	private void separately(TransactionTemplate transactions) {
+		TransactionTemplate separate = new TransactionTemplate(transactions.getTransactionManager());
+		separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		separate.executeWithoutResult(
+				(status) -> this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections()));
+	}
+
 	private TransactionTemplate transactions(DataSource source) {
 		this.pool.setDataSource(this.database);
 		this.pool.setAutoCommit(false);
 		DataSourceTransactionManager pooled = new DataSourceTransactionManager(source);
 		pooled.addListener(this.guard);
+		pooled.addListener(new ConnectionLender(pooled, null));
 		this.shop = shop(OnActiveTransaction.DEFER, pooled);
 		return new TransactionTemplate(pooled);
 	}

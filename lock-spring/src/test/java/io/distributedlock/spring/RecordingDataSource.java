@@ -22,6 +22,8 @@ final class RecordingDataSource extends AbstractDataSource {
 
 	int isolation = Connection.TRANSACTION_READ_COMMITTED;
 
+	TransactionState state = TransactionState.OPEN;
+
 	Runnable duringCommit = () -> {
 	};
 
@@ -34,7 +36,7 @@ final class RecordingDataSource extends AbstractDataSource {
 		return stub(BaseConnection.class, (method) -> switch (method) {
 			case "commit", "rollback" -> end(method);
 			case "getTransactionIsolation" -> this.isolation;
-			case "getTransactionState" -> TransactionState.OPEN;
+			case "getTransactionState" -> this.state;
 			case "isWrapperFor", "isValid" -> true;
 			case "getNetworkTimeout" -> 0;
 			case "unwrap" -> getConnection();

@@ -230,6 +230,12 @@ abstract class TransactionFixture {
 			work.call();
 		}
 
+		@DistributedLock(name = "stock")
+		@Transactional(propagation = Propagation.NOT_SUPPORTED)
+		public void countWithoutTransaction(ThrowingCallable work) throws Throwable {
+			work.call();
+		}
+
 	}
 
 }

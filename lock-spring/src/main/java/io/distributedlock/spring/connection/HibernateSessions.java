@@ -93,6 +93,11 @@ public final class HibernateSessions {
 		}
 	}
 
+	/** Returns whether the session of a holder belongs to a tenant. */
+	public static boolean hasTenant(Object holder) {
+		return Objects.requireNonNull(find(holder)).getTenantIdentifier() != null;
+	}
+
 	/** Returns the holder of a new session of the same factory. The caller closes it. */
 	public static Object openOn(Connection connection, Object holder) {
 		return new EntityManagerHolder(openSession(Objects.requireNonNull(find(holder)), connection));
@@ -172,6 +177,14 @@ public final class HibernateSessions {
 		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
 		return (provider != null && provider.isUnwrappableAs(DataSource.class)) ? provider.unwrap(DataSource.class)
 				: null;
+	}
+
+	/** Ends what the session of a bound resource has read, if it has a session. */
+	public static void endReadingOf(Object resource) {
+		SessionImplementor session = find(resource);
+		if (session != null) {
+			endReading(session);
+		}
 	}
 
 	/**

@@ -5,10 +5,10 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 import io.distributedlock.spring.connection.Classpath;
+import io.distributedlock.spring.connection.HibernateSessions;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityTransaction;
 import jakarta.persistence.RollbackException;
@@ -56,9 +56,9 @@ sealed interface DatabaseResources {
 	 * Returns the keys of a transaction's resources. A JPA transaction also binds its
 	 * connection, which it does not mark as synchronized.
 	 */
-	static Set<Object> keysOf(Map<Object, Object> resources) {
-		Set<Object> keys = new HashSet<>(resources.keySet());
-		for (Object key : resources.keySet()) {
+	static Set<Object> keysOf(Set<Object> resources) {
+		Set<Object> keys = new HashSet<>(resources);
+		for (Object key : resources) {
 			if (JPA && key instanceof EntityManagerFactoryInfo factory && factory.getDataSource() != null) {
 				keys.add(factory.getDataSource());
 			}
@@ -159,6 +159,11 @@ sealed interface DatabaseResources {
 			if (previousOutcome != TransactionSynchronization.STATUS_COMMITTED) {
 				// The changes that were rolled back must not be flushed.
 				rollback();
+			}
+			else if (Classpath.HIBERNATE) {
+				// Without auto-commit, the reload of the entities has begun a
+				// transaction.
+				this.holders.forEach(HibernateSessions::endReadingOf);
 			}
 			this.entityManager.getTransaction().begin();
 		}

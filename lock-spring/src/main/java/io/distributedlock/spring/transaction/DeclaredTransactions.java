@@ -46,9 +46,11 @@ final class DeclaredTransactions {
 			return Kind.NONE;
 		}
 		int propagation = attribute.getPropagationBehavior();
-		if (propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
-				|| namesInactiveManager(attribute.getQualifier())) {
+		if (namesInactiveManager(attribute.getQualifier())) {
 			return Kind.SEPARATE;
+		}
+		if (propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+			return Kind.SUSPENDS;
 		}
 		if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
 			return Kind.NEW;
@@ -139,11 +141,14 @@ final class DeclaredTransactions {
 		/** The method suspends the caller's transaction, and begins a new one. */
 		NEW,
 
-		/** The method runs without a transaction, or with another manager. */
+		/** The method suspends the caller's transaction, and begins none. */
+		SUSPENDS,
+
+		/** The method uses another manager than its caller. */
 		SEPARATE;
 
 		boolean isSeparate() {
-			return this == NEW || this == SEPARATE;
+			return this == NEW || this == SUSPENDS || this == SEPARATE;
 		}
 
 	}

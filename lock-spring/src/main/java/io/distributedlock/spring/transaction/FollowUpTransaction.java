@@ -26,8 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>
  * The follow-up uses the connection of the finished transaction. A second connection
  * would deadlock as soon as callers in such callbacks hold the whole pool. However, a
- * read-only connection or entity manager cannot commit changes. If the call may write,
- * those resources are suspended, and the call runs as if its caller had no transaction.
+ * read-only connection or entity manager cannot commit changes. If the call may write or
+ * declares {@code NOT_SUPPORTED}, those resources are suspended, and the call runs as if
+ * its caller had no transaction.
  */
 @SuppressWarnings("serial")
 final class FollowUpTransaction extends AbstractPlatformTransactionManager {

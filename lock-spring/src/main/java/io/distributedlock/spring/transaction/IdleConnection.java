@@ -1,10 +1,9 @@
 package io.distributedlock.spring.transaction;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 
 import javax.sql.DataSource;
 
@@ -15,88 +14,116 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
-import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.CannotCreateTransactionException;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * The connection of a finished transaction, which Spring keeps until the callbacks have
- * run. A locked method with {@code REQUIRES_NEW} would request a second connection from a
- * pool that waiting callbacks may have filled.
- * <p>
- * Spring's managers begin a transaction on a resource that is bound to the thread without
- * one, as they do for open-in-view. The method therefore keeps its own transaction, with
- * its declared attributes and rollback rules.
+ * run. The holder of a lock uses it, because waiting callbacks may have filled the pool.
  *
  * @param key the data source or entity manager factory
+ * @param dataSource the source of the connection
  * @param holder the holder of the finished transaction
- * @param keys all keys that the manager has bound
  * @param connection the connection
  * @param readOnly whether the finished transaction was read-only
  */
-record IdleConnection(Object key, Object holder, Set<Object> keys, Connection connection, boolean readOnly) {
+record IdleConnection(Object key, DataSource dataSource, Object holder, Connection connection, boolean readOnly) {
 
 	/**
 	 * Returns {@code null} for an unknown or customized manager, and if a new connection
 	 * could lead to another database.
 	 */
 	static @Nullable IdleConnection of(Map<Object, Object> resources, boolean readOnly, @Nullable BeanFactory beans) {
-		Set<Object> keys = DatabaseResources.keysOf(resources);
-		if (resources.size() != 1 || !keys.stream().allMatch(TransactionSynchronizationManager::hasResource)) {
+		if (resources.size() != 1) {
 			return null;
 		}
 		Object key = resources.keySet().iterator().next();
 		Object holder = resources.values().iterator().next();
+		DataSource dataSource = null;
 		Connection connection = null;
-		// Behind a lazy proxy, a read-only transaction may have used a replica.
-		if (holder.getClass() == ConnectionHolder.class && key instanceof DataSource source
-				&& Connections.isSingle(source, !readOnly)) {
+		if (holder.getClass() == ConnectionHolder.class && key instanceof DataSource source) {
+			dataSource = source;
 			connection = ((ConnectionHolder) holder).getConnection();
 		}
 		else if (Classpath.HIBERNATE && holder.getClass() == EntityManagerHolder.class
-				&& key instanceof EntityManagerFactoryInfo factory
-				&& Connections.isSingle(factory.getDataSource(), !readOnly)
-				&& JpaManagers.openPlainSessions(key, beans)) {
+				&& key instanceof EntityManagerFactoryInfo factory && JpaManagers.openPlainSessions(key, beans)) {
+			dataSource = factory.getDataSource();
 			connection = HibernateSessions.lendableConnection(holder);
 		}
-		return (connection != null) ? new IdleConnection(key, holder, keys, connection, readOnly) : null;
+		// Behind a lazy proxy, a read-only transaction may have used a replica.
+		if (dataSource == null || connection == null || !Connections.isSingle(dataSource, !readOnly)) {
+			return null;
+		}
+		// The next statement selects the database of a connection that is not fetched.
+		return Connections.isFetched(connection) ? new IdleConnection(key, dataSource, holder, connection, readOnly)
+				: null;
 	}
 
-	<T extends @Nullable Object, E extends Throwable> T lendTo(CallScope.Body<T, E> body) throws E {
-		if (this.readOnly) {
-			makeWritable();
+	/**
+	 * Makes a transaction that is about to begin use this connection. Its manager treats
+	 * the new holder like one that it has created, so the transaction keeps its declared
+	 * attributes, its rollback rules and a separate persistence context.
+	 * @param transaction the manager's transaction object, whose class is not public
+	 * @return false if that object accepts no holder
+	 */
+	boolean lendTo(Object transaction) {
+		boolean jdbc = this.holder instanceof ConnectionHolder;
+		Method setter = ReflectionUtils.findMethod(transaction.getClass(),
+				jdbc ? "setConnectionHolder" : "setEntityManagerHolder", this.holder.getClass(), boolean.class);
+		if (setter == null || !setter.trySetAccessible()) {
+			return false;
 		}
-		Object idle = (this.holder instanceof ConnectionHolder) ? new ConnectionHolder(this.connection)
-				: HibernateSessions.openOn(this.connection, this.holder);
-		Map<Object, Object> finished = new HashMap<>();
-		this.keys.forEach((each) -> finished.put(each, TransactionSynchronizationManager.unbindResource(each)));
-		TransactionSynchronizationManager.bindResource(this.key, idle);
 		try {
-			return body.run();
-		}
-		finally {
-			this.keys.forEach(TransactionSynchronizationManager::unbindResourceIfPossible);
-			finished.forEach(TransactionSynchronizationManager::bindResource);
-			if (!(idle instanceof ConnectionHolder)) {
-				EntityManagerFactoryUtils.closeEntityManager(((EntityManagerHolder) idle).getEntityManager());
-			}
-		}
-	}
-
-	/** The manager does the same after the last callback. */
-	private void makeWritable() {
-		try {
-			// An earlier callback may have begun a read-only transaction.
-			if (!this.connection.getAutoCommit()) {
-				this.connection.commit();
-			}
-			this.connection.setReadOnly(false);
+			prepare();
+			Object lent = jdbc
+					? new ConnectionHolder(new SingleConnectionDataSource(this.connection, true).getConnection())
+					: HibernateSessions.openOn(this.connection, this.holder);
+			ReflectionUtils.invokeMethod(setter, transaction, lent, true);
+			return true;
 		}
 		catch (SQLException ex) {
-			throw new CannotCreateTransactionException("Could not make the caller's connection writable", ex);
+			throw failure(ex);
 		}
+	}
+
+	/**
+	 * Makes the statements of the current scope, which has no transaction, use this
+	 * connection with auto-commit.
+	 */
+	void lendToScope() {
+		boolean jdbc = this.holder instanceof ConnectionHolder;
+		// The critical section can select another tenant before its first statement.
+		if (!jdbc && HibernateSessions.hasTenant(this.holder)) {
+			return;
+		}
+		try {
+			prepare();
+			ScopeResource.bindConnection(this.dataSource, this.connection);
+		}
+		catch (SQLException ex) {
+			throw failure(ex);
+		}
+		if (!jdbc) {
+			ScopeResource.bindEntityManager(this.key, HibernateSessions.openOn(this.connection, this.holder));
+		}
+	}
+
+	/** Commits the statements of earlier callbacks, and makes the connection writable. */
+	private void prepare() throws SQLException {
+		if (!this.connection.getAutoCommit()) {
+			this.connection.commit();
+		}
+		if (this.readOnly) {
+			this.connection.setReadOnly(false);
+		}
+	}
+
+	private static RuntimeException failure(SQLException cause) {
+		return new CannotCreateTransactionException("Could not reuse the connection of the finished transaction",
+				cause);
 	}
 
 }

@@ -37,6 +37,11 @@ final class JpaManagers {
 					.allMatch(JpaManagers::hasNoInitializer);
 	}
 
+	/** Returns whether the object is a JPA manager that customizes entity managers. */
+	static boolean isCustomized(Object manager) {
+		return manager instanceof JpaTransactionManager jpa && !isPlain(jpa);
+	}
+
 	private static <T> Collection<T> all(ListableBeanFactory beans, Class<T> type) {
 		return BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, type, false, false).values();
 	}

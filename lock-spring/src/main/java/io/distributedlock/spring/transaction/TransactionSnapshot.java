@@ -87,17 +87,37 @@ final class TransactionSnapshot {
 
 	private static boolean hasBegun(Connection connection, String lockName)
 			throws SQLException, ReflectiveOperationException {
-		for (Driver driver : DRIVERS) {
-			Class<?> type = driver.type();
-			if (type != null && connection.isWrapperFor(type)) {
-				return driver.hasBegun(type, connection.unwrap(type));
-			}
+		Boolean begun = hasBegun(connection);
+		if (begun != null) {
+			return begun;
 		}
 		if (!connection.getAutoCommit() && isSnapshot(connection.getTransactionIsolation())) {
 			warnOnce(lockName, "its connection does not expose a supported driver for PostgreSQL, MySQL or MariaDB",
 					null);
 		}
 		return false;
+	}
+
+	/** Returns whether the driver confirms that the transaction has executed nothing. */
+	static boolean isKnownToBeEmpty(Connection connection) {
+		try {
+			return Boolean.FALSE.equals(hasBegun(connection));
+		}
+		catch (SQLException | ReflectiveOperationException ex) {
+			logger.debug("The state of a transaction could not be read from the JDBC driver", ex);
+			return false;
+		}
+	}
+
+	/** Returns {@code null} for an unknown driver. */
+	private static @Nullable Boolean hasBegun(Connection connection) throws SQLException, ReflectiveOperationException {
+		for (Driver driver : DRIVERS) {
+			Class<?> type = driver.type();
+			if (type != null && connection.isWrapperFor(type)) {
+				return driver.hasBegun(type, connection.unwrap(type));
+			}
+		}
+		return null;
 	}
 
 	private static void warnOfFailure(String lockName, Exception ex) {

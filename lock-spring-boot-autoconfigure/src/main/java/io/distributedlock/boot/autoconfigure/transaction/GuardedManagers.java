@@ -7,15 +7,18 @@ import java.util.Collection;
 import java.util.List;
 
 import io.distributedlock.spring.LockTransactionGuard;
+import io.distributedlock.spring.transaction.ConnectionLender;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.ResourceTransactionManager;
 
 /**
  * Two ways to guard a transaction manager: as its listener, or as advice around it.
@@ -28,19 +31,28 @@ final class GuardedManagers {
 	}
 
 	/**
-	 * Makes the guard a listener, once.
-	 * @return whether it was none
+	 * Adds the guard and a {@link ConnectionLender} as listeners, unless they are
+	 * present.
+	 * @return the added listeners
 	 */
-	static boolean listen(ConfigurableTransactionManager manager, LockTransactionGuard guard) {
+	static List<TransactionExecutionListener> listen(ConfigurableTransactionManager manager, LockTransactionGuard guard,
+			BeanFactory beans) {
 		Collection<TransactionExecutionListener> present = manager.getTransactionExecutionListeners();
-		if (present.stream().anyMatch(LockTransactionGuard.class::isInstance)) {
-			return false;
+		List<TransactionExecutionListener> added = new ArrayList<>();
+		if (present.stream().noneMatch(LockTransactionGuard.class::isInstance)) {
+			added.add(guard);
 		}
-		// A copy, since what the application has set may be unmodifiable.
-		List<TransactionExecutionListener> listeners = new ArrayList<>(present);
-		listeners.add(guard);
-		manager.setTransactionExecutionListeners(listeners);
-		return true;
+		if (manager instanceof ResourceTransactionManager resources
+				&& present.stream().noneMatch(ConnectionLender.class::isInstance)) {
+			added.add(new ConnectionLender(resources, beans));
+		}
+		if (!added.isEmpty()) {
+			// A copy, since what the application has set may be unmodifiable.
+			List<TransactionExecutionListener> listeners = new ArrayList<>(present);
+			listeners.addAll(added);
+			manager.setTransactionExecutionListeners(listeners);
+		}
+		return added;
 	}
 
 	/**

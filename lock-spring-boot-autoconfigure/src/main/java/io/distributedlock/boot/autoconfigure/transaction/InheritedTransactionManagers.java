@@ -24,7 +24,7 @@ public final class InheritedTransactionManagers implements SmartInitializingSing
 
 	private final HierarchicalBeanFactory beanFactory;
 
-	private final List<ConfigurableTransactionManager> guarded = new ArrayList<>();
+	private final List<Listeners> added = new ArrayList<>();
 
 	public InheritedTransactionManagers(LockTransactionGuard guard, HierarchicalBeanFactory beanFactory) {
 		this.guard = guard;
@@ -45,18 +45,24 @@ public final class InheritedTransactionManagers implements SmartInitializingSing
 				GuardedManagers.warn("'" + name + "' of a parent context", manager);
 			}
 		}
-		else if (GuardedManagers.listen(configurable, this.guard)) {
-			this.guarded.add(configurable);
+		else {
+			this.added
+				.add(new Listeners(configurable, GuardedManagers.listen(configurable, this.guard, this.beanFactory)));
 		}
 	}
 
 	@Override
 	public void destroy() {
-		for (ConfigurableTransactionManager manager : this.guarded) {
-			List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
-			listeners.remove(this.guard);
-			manager.setTransactionExecutionListeners(listeners);
+		for (Listeners each : this.added) {
+			List<TransactionExecutionListener> listeners = new ArrayList<>(
+					each.manager().getTransactionExecutionListeners());
+			if (listeners.removeAll(each.listeners())) {
+				each.manager().setTransactionExecutionListeners(listeners);
+			}
 		}
+	}
+
+	private record Listeners(ConfigurableTransactionManager manager, List<TransactionExecutionListener> listeners) {
 	}
 
 }

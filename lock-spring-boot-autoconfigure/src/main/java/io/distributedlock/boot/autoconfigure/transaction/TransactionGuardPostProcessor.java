@@ -30,7 +30,7 @@ public final class TransactionGuardPostProcessor implements BeanPostProcessor {
 	@Override
 	public Object postProcessBeforeInitialization(Object bean, String beanName) {
 		if (bean instanceof ConfigurableTransactionManager manager) {
-			GuardedManagers.listen(manager, this.guard.getObject());
+			GuardedManagers.listen(manager, this.guard.getObject(), this.beans);
 		}
 		return bean;
 	}
@@ -39,7 +39,7 @@ public final class TransactionGuardPostProcessor implements BeanPostProcessor {
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
 		if (bean instanceof ConfigurableTransactionManager manager) {
 			// What a factory bean makes has only this call.
-			GuardedManagers.listen(manager, this.guard.getObject());
+			GuardedManagers.listen(manager, this.guard.getObject(), this.beans);
 		}
 		else if (bean instanceof PlatformTransactionManager manager) {
 			return GuardedManagers.advise(manager, this.guard.getObject(), "'" + beanName + "'",
@@ -55,7 +55,7 @@ public final class TransactionGuardPostProcessor implements BeanPostProcessor {
 	private void guardManagerOf(TransactionTemplate template, String beanName) {
 		PlatformTransactionManager manager = template.getTransactionManager();
 		if (manager instanceof ConfigurableTransactionManager configurable) {
-			GuardedManagers.listen(configurable, this.guard.getObject());
+			GuardedManagers.listen(configurable, this.guard.getObject(), this.beans);
 		}
 		else if (manager != null) {
 			template.setTransactionManager(GuardedManagers.advise(manager, this.guard.getObject(),

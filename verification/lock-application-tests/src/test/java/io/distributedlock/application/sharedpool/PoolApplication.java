@@ -52,6 +52,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -96,10 +97,12 @@ final class PoolApplication implements AutoCloseable {
 		this.service = this.context.getBean(Service.class);
 		this.entities = SharedEntityManagerCreator
 			.createSharedEntityManager(this.context.getBean(EntityManagerFactory.class));
-		for (int id = 0; id < 120; id++) {
-			this.jdbc.update("INSERT INTO pool_article (id, sold) VALUES (?, 0)", id);
-		}
-		this.jdbc.update("INSERT INTO pool_article_labels (pool_article_id, labels) VALUES (0, 'new')");
+		transactions(false).executeWithoutResult((status) -> {
+			for (int id = 0; id < 120; id++) {
+				this.jdbc.update("INSERT INTO pool_article (id, sold) VALUES (?, 0)", id);
+			}
+			this.jdbc.update("INSERT INTO pool_article_labels (pool_article_id, labels) VALUES (0, 'new')");
+		});
 	}
 
 	void openInView(Runnable work) {
@@ -187,6 +190,12 @@ final class PoolApplication implements AutoCloseable {
 		@Transactional("jdbcManager")
 		@DistributedLock(name = "article", key = "#key")
 		public void lockedWithJdbc(String key, Runnable work) {
+			work.run();
+		}
+
+		@Transactional(propagation = Propagation.NOT_SUPPORTED)
+		@DistributedLock(name = "article", key = "#key")
+		public void lockedWithoutTransaction(String key, Runnable work) {
 			work.run();
 		}
 
