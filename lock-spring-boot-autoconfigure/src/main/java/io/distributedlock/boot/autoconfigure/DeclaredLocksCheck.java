@@ -17,7 +17,6 @@ import io.distributedlock.boot.autoconfigure.engine.KnownStore;
 import io.distributedlock.boot.autoconfigure.monitoring.Elections;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
-import io.distributedlock.boot.autoconfigure.transaction.ForeignTransactions;
 import io.distributedlock.hook.Internals;
 import io.distributedlock.policy.TtlDivisors;
 import io.distributedlock.spring.InvalidDistributedLockException;
@@ -101,9 +100,6 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 			return;
 		}
 		warnOfShortTtls(locks);
-		if (!locks.isEmpty()) {
-			ForeignTransactions.warn(this.beanFactory, this.advisor.getPointcut().getMethodMatcher());
-		}
 	}
 
 	// There, what is configured may be for the parent, which has looked at it already.
