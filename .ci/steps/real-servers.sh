@@ -17,7 +17,7 @@ readonly MYSQL_TESTS=(
   'io.distributedlock.store.jdbc.mariadb.ReserveTests#twenty*+lockedRows*+application*+nested*+suspension*'
   io.distributedlock.application.mappings.{RowComparison,OwnChanges}Tests
   io.distributedlock.application.transactions.{TransactionMatrix,TransactionRule,DefaultIsolation}Tests
-  io.distributedlock.application.sharedpool.{PoolMatrix,TenantConnection}Tests
+  io.distributedlock.application.sharedpool.{ListenerPool,PoolMatrix,TenantConnection}Tests
   io.distributedlock.application.examples.OperatorRecipesTests
 )
 readonly REDIS_TESTS=(io.distributedlock.store.redis.client.Redis{Lettuce,Jedis}ContractTests)

@@ -1,5 +1,6 @@
 package io.distributedlock.spring;
 
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -80,6 +81,7 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	void methodWritesOnTheConnectionOfAReadOnlyTransaction(boolean requiresNew) {
 		TransactionTemplate transactions = transactions(this.pool);
 		transactions.setReadOnly(true);
+		this.database.state = TransactionState.IDLE;
 		ThrowingCallable write = () -> {
 			assertThat(DataSourceUtils.getConnection(this.pool).isReadOnly()).isFalse();
 			assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isOne();
@@ -137,8 +139,33 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	}
 
 	@Test
+	void connectionThatACallbackStillUsesIsNeitherCommittedNorLent() {
+		transactions(this.pool).executeWithoutResult((status) -> afterCommit(() -> {
+			Connection connection = DataSourceUtils.getConnection(this.pool);
+			pay("a");
+			DataSourceUtils.releaseConnection(connection, this.pool);
+		}));
+		assertThat(this.connectionsInUse).containsExactly(2);
+		assertThat(this.events).startsWith("commit", "work");
+	}
+
+	@Test
+	void statementAfterALockedCallPreventsTheNextUseOfTheConnection() {
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.executeWithoutResult((status) -> afterCommit(() -> {
+			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
+				pay("a");
+				separately(transactions);
+				lease.assertHeld();
+			}
+		}));
+		assertThat(this.connectionsInUse).containsExactly(1, 2);
+	}
+
+	@Test
 	void onlyTheHolderOfALeaseUsesTheIdleConnection() {
 		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = TransactionState.IDLE;
 		transactions.executeWithoutResult((status) -> afterCommit(() -> {
 			try (Lease lease = this.engine.acquire(LockRequest.of("stock"))) {
 				separately(transactions);
@@ -152,6 +179,7 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	@Test
 	void callbackThatRequestsNoLockIsNotAffectedByTheLockOfItsCaller() throws Throwable {
 		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = TransactionState.IDLE;
 		this.shop.buy(() -> {
 			this.shop.buy(NOTHING);
 			afterCommit(() -> separately(transactions));
@@ -162,6 +190,7 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	@Test
 	void methodWithoutATransactionUsesTheIdleConnection() {
 		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = TransactionState.IDLE;
 		transactions.executeWithoutResult((status) -> afterCommit(() -> this.shop.countWithoutTransaction(() -> {
 			assertThat(TransactionSynchronizationManager.isActualTransactionActive()).isFalse();
 			DataSourceUtils.getConnection(this.pool);
@@ -180,6 +209,15 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 				() -> this.shop.countWithoutTransaction(() -> separately(new TransactionTemplate(other)))));
 		assertThat(otherEvents).containsExactly("commit");
 		assertThat(this.log.containing("WARN")).isEmpty();
+	}
+
+	@Test
+	void statementInsideATransactionOfAnotherDatabasePreventsTheUseOfTheConnection() {
+		TransactionTemplate transactions = transactions(this.pool);
+		Shop other = shop(OnActiveTransaction.DEFER, manager(new RecordingDataSource(new ArrayList<>())));
+		transactions.executeWithoutResult(
+				(status) -> afterCommit(() -> other.paySeparately("a", () -> separately(transactions))));
+		assertThat(this.connectionsInUse).containsExactly(2);
 	}
 
 	private void separately(TransactionTemplate transactions) {

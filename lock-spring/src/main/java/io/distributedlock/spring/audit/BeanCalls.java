@@ -18,6 +18,8 @@ import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.BridgeMethodResolver;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -44,7 +46,7 @@ final class BeanCalls {
 	}
 
 	List<BeanMethod> callees(BeanMethod caller) {
-		Search search = new Search(caller.type());
+		Search search = new Search(caller);
 		search.follow(BeanMethods.signature(caller.method()));
 		return search.calls.stream().flatMap((call) -> resolve(call, caller.type()).stream()).distinct().toList();
 	}
@@ -99,6 +101,10 @@ final class BeanCalls {
 
 	private static final class Search extends MethodVisitor {
 
+		private final Method caller;
+
+		private final BeanMethods methods;
+
 		private final ClassFiles files;
 
 		private final String type;
@@ -109,8 +115,11 @@ final class BeanCalls {
 
 		private final Set<Call> calls = new LinkedHashSet<>();
 
-		Search(Class<?> type) {
+		Search(BeanMethod caller) {
 			super(Opcodes.ASM9);
+			Class<?> type = caller.type();
+			this.caller = caller.method();
+			this.methods = new BeanMethods(type);
 			this.files = new ClassFiles(type.getClassLoader());
 			this.type = Type.getInternalName(type);
 			this.ownTypes = this.files.hierarchy(this.type);
@@ -118,9 +127,16 @@ final class BeanCalls {
 
 		void follow(String signature) {
 			Body body = this.followed.add(signature) ? this.files.resolve(this.type, signature) : null;
-			if (body != null) {
+			if (body != null && !isAsynchronous(body)) {
 				body.accept(this);
 			}
+		}
+
+		// The bean may call such a method through its own proxy.
+		private boolean isAsynchronous(Body body) {
+			Method method = this.methods.find(body);
+			return method != null && !method.equals(this.caller)
+					&& AnnotatedElementUtils.hasAnnotation(method, Async.class);
 		}
 
 		@Override

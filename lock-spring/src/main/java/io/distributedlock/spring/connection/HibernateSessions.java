@@ -83,7 +83,8 @@ public final class HibernateSessions {
 	 */
 	public static @Nullable Connection lendableConnection(Object holder) {
 		SessionImplementor finished = find(holder);
-		if (finished == null || !finished.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()) {
+		if (finished == null || !finished.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+				|| isReading(finished)) {
 			return null;
 		}
 		Connection connection = connection(finished);
@@ -177,14 +178,6 @@ public final class HibernateSessions {
 		ConnectionProvider provider = session.getFactory().getServiceRegistry().getService(ConnectionProvider.class);
 		return (provider != null && provider.isUnwrappableAs(DataSource.class)) ? provider.unwrap(DataSource.class)
 				: null;
-	}
-
-	/** Ends what the session of a bound resource has read, if it has a session. */
-	public static void endReadingOf(Object resource) {
-		SessionImplementor session = find(resource);
-		if (session != null) {
-			endReading(session);
-		}
 	}
 
 	/**

@@ -18,7 +18,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Spring does not pass the manager to its listeners.
  * <p>
  * Two transactions never share uncommitted statements. Only the innermost transaction on
- * a database lends its connection, and only if it has finished or has executed nothing.
+ * a database lends its connection, and only while no statement on it is uncommitted.
  */
 public final class ConnectionLender implements TransactionExecutionListener {
 

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Set;
 
 import io.distributedlock.spring.connection.Classpath;
-import io.distributedlock.spring.connection.HibernateSessions;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityTransaction;
 import jakarta.persistence.RollbackException;
@@ -159,11 +158,6 @@ sealed interface DatabaseResources {
 			if (previousOutcome != TransactionSynchronization.STATUS_COMMITTED) {
 				// The changes that were rolled back must not be flushed.
 				rollback();
-			}
-			else if (Classpath.HIBERNATE) {
-				// Without auto-commit, the reload of the entities has begun a
-				// transaction.
-				this.holders.forEach(HibernateSessions::endReadingOf);
 			}
 			this.entityManager.getTransaction().begin();
 		}

@@ -12,12 +12,15 @@ import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.connection.HibernateSessions;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -28,15 +31,17 @@ import org.springframework.util.ReflectionUtils;
  * @param dataSource the source of the connection
  * @param holder the holder of the finished transaction
  * @param connection the connection
- * @param readOnly whether the finished transaction was read-only
+ * @param finished the finished transaction
  */
-record IdleConnection(Object key, DataSource dataSource, Object holder, Connection connection, boolean readOnly) {
+record IdleConnection(Object key, DataSource dataSource, Object holder, Connection connection,
+		DefaultTransactionStatus finished) {
 
 	/**
-	 * Returns {@code null} for an unknown or customized manager, and if a new connection
-	 * could lead to another database.
+	 * Returns {@code null} for an unknown or customized manager, while a callback reads a
+	 * result, and if a new connection could lead to another database.
 	 */
-	static @Nullable IdleConnection of(Map<Object, Object> resources, boolean readOnly, @Nullable BeanFactory beans) {
+	static @Nullable IdleConnection of(Map<Object, Object> resources, DefaultTransactionStatus finished,
+			@Nullable BeanFactory beans) {
 		if (resources.size() != 1) {
 			return null;
 		}
@@ -44,7 +49,7 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 		Object holder = resources.values().iterator().next();
 		DataSource dataSource = null;
 		Connection connection = null;
-		if (holder.getClass() == ConnectionHolder.class && key instanceof DataSource source) {
+		if (holder.getClass() == ConnectionHolder.class && key instanceof DataSource source && !isInUse(holder)) {
 			dataSource = source;
 			connection = ((ConnectionHolder) holder).getConnection();
 		}
@@ -54,12 +59,47 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 			connection = HibernateSessions.lendableConnection(holder);
 		}
 		// Behind a lazy proxy, a read-only transaction may have used a replica.
-		if (dataSource == null || connection == null || !Connections.isSingle(dataSource, !readOnly)) {
+		if (dataSource == null || connection == null || !Connections.isSingle(dataSource, !finished.isReadOnly())) {
 			return null;
 		}
 		// The next statement selects the database of a connection that is not fetched.
-		return Connections.isFetched(connection) ? new IdleConnection(key, dataSource, holder, connection, readOnly)
+		return Connections.isFetched(connection) ? new IdleConnection(key, dataSource, holder, connection, finished)
 				: null;
+	}
+
+	private static boolean isInUse(@Nullable Object holder) {
+		return holder instanceof ConnectionHolder jdbc && jdbc.isOpen();
+	}
+
+	/**
+	 * Commits the statements that callbacks have executed before the lock.
+	 * @return false if a callback still uses the connection, for example for a cursor
+	 */
+	boolean commitEarlierStatements() {
+		try {
+			if (this.connection.getAutoCommit()) {
+				return true;
+			}
+			// A JPA transaction also offers its connection to JDBC code.
+			if (isInUse(TransactionSynchronizationManager.getResource(this.dataSource))) {
+				return false;
+			}
+			this.connection.commit();
+			return true;
+		}
+		catch (SQLException ex) {
+			throw failure(ex);
+		}
+	}
+
+	/** Returns whether the connection is known to have no uncommitted statement. */
+	boolean isEmpty() {
+		try {
+			return this.connection.getAutoCommit() || TransactionSnapshot.isKnownToBeEmpty(this.connection);
+		}
+		catch (SQLException ex) {
+			throw failure(ex);
+		}
 	}
 
 	/**
@@ -70,15 +110,14 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	 * @return false if that object accepts no holder
 	 */
 	boolean lendTo(Object transaction) {
-		boolean jdbc = this.holder instanceof ConnectionHolder;
 		Method setter = ReflectionUtils.findMethod(transaction.getClass(),
-				jdbc ? "setConnectionHolder" : "setEntityManagerHolder", this.holder.getClass(), boolean.class);
+				isJdbc() ? "setConnectionHolder" : "setEntityManagerHolder", this.holder.getClass(), boolean.class);
 		if (setter == null || !setter.trySetAccessible()) {
 			return false;
 		}
 		try {
-			prepare();
-			Object lent = jdbc
+			resetAttributes();
+			Object lent = isJdbc()
 					? new ConnectionHolder(new SingleConnectionDataSource(this.connection, true).getConnection())
 					: HibernateSessions.openOn(this.connection, this.holder);
 			ReflectionUtils.invokeMethod(setter, transaction, lent, true);
@@ -94,30 +133,36 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	 * connection with auto-commit.
 	 */
 	void lendToScope() {
-		boolean jdbc = this.holder instanceof ConnectionHolder;
 		// The critical section can select another tenant before its first statement.
-		if (!jdbc && HibernateSessions.hasTenant(this.holder)) {
+		if (!isJdbc() && HibernateSessions.hasTenant(this.holder)) {
 			return;
 		}
 		try {
-			prepare();
+			resetAttributes();
 			ScopeResource.bindConnection(this.dataSource, this.connection);
 		}
 		catch (SQLException ex) {
 			throw failure(ex);
 		}
-		if (!jdbc) {
+		if (!isJdbc()) {
 			ScopeResource.bindEntityManager(this.key, HibernateSessions.openOn(this.connection, this.holder));
 		}
 	}
 
-	/** Commits the statements of earlier callbacks, and makes the connection writable. */
-	private void prepare() throws SQLException {
-		if (!this.connection.getAutoCommit()) {
-			this.connection.commit();
-		}
-		if (this.readOnly) {
+	private boolean isJdbc() {
+		return this.holder instanceof ConnectionHolder;
+	}
+
+	/** Restores the pool's settings, as the manager does after the last callback. */
+	private void resetAttributes() throws SQLException {
+		if (this.finished.isReadOnly()) {
 			this.connection.setReadOnly(false);
+		}
+		// Spring's JPA support has no getter for the level.
+		String field = isJdbc() ? "previousIsolationLevel" : "transactionData.previousIsolationLevel";
+		DirectFieldAccessor fields = new DirectFieldAccessor(this.finished.getTransaction());
+		if (fields.isReadableProperty(field) && fields.getPropertyValue(field) instanceof Integer level) {
+			this.connection.setTransactionIsolation(level);
 		}
 	}
 

@@ -99,6 +99,14 @@ class ListenerConnectionsTests {
 	}
 
 	@Test
+	void callThroughTheListenersOwnAsynchronousMethodIsAccepted() {
+		runner(new Router(this.pool)).withUserConfiguration(Application.class)
+			.withBean(SeparateReviews.class)
+			.withBean(CallingItself.class)
+			.run(this::assertCountsEveryEvent);
+	}
+
+	@Test
 	void lazyListenerBehindAWrapperFailsStartup() {
 		runner(new DelegatingDataSource(this.pool)).withBean(NewTransaction.class)
 			.withInitializer(
@@ -296,6 +304,26 @@ class ListenerConnectionsTests {
 
 		private void count() {
 			this.reviews.addLocked();
+		}
+
+	}
+
+	static class CallingItself {
+
+		private final ApplicationContext context;
+
+		CallingItself(ApplicationContext context) {
+			this.context = context;
+		}
+
+		@TransactionalEventListener
+		public void on(Reviewed event) {
+			this.context.getBean(CallingItself.class).count();
+		}
+
+		@Async
+		public void count() {
+			this.context.getBean(SeparateReviews.class).addLocked();
 		}
 
 	}

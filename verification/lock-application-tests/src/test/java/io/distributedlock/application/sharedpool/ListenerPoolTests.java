@@ -1,5 +1,7 @@
 package io.distributedlock.application.sharedpool;
 
+import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -22,6 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -135,6 +140,33 @@ class ListenerPoolTests {
 				});
 			}));
 			assertThat(this.application.sold() - sold).isOne();
+		}
+
+		@ParameterizedTest
+		@MethodSource("shapes")
+		void newTransactionDoesNotInheritTheCallersIsolationLevel(Way way, boolean jpa, boolean readOnly) {
+			List<Integer> levels = new ArrayList<>();
+			Runnable record = () -> levels
+				.add(this.application.jdbc.execute((ConnectionCallback<Integer>) Connection::getTransactionIsolation));
+			separately(jpa, record);
+			this.application.occupy("dataSource", CONNECTIONS - 1);
+			TransactionTemplate caller = this.application.transactions(jpa);
+			caller.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+			caller.setReadOnly(readOnly);
+			caller.executeWithoutResult(
+					(status) -> PoolApplication.afterCommit(() -> lock(way, () -> separately(jpa, record))));
+			assertThat(levels).containsExactly(levels.get(0), levels.get(0));
+		}
+
+		@ParameterizedTest
+		@ValueSource(booleans = { true, false })
+		void cursorOfTheCallbackRemainsOpen(boolean readOnly) {
+			int sold = this.application.sold();
+			JdbcTemplate cursor = new JdbcTemplate(this.application.jdbc.getDataSource());
+			cursor.setFetchSize(1);
+			RowCallbackHandler sale = (row) -> lock(Way.NOT_SUPPORTED, () -> separately(false, () -> sell(false)));
+			afterCommit(false, readOnly, () -> cursor.query("SELECT id FROM pool_article WHERE id IN (1, 2, 3)", sale));
+			assertThat(this.application.sold() - sold).isEqualTo(3);
 		}
 
 		@ParameterizedTest
