@@ -5,6 +5,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.stream.Stream;
 
+import com.baomidou.dynamic.datasource.tx.TransactionContext;
 import com.mongodb.ClientSessionOptions;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
@@ -34,13 +35,26 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
- * Tests locks inside reactive and MongoDB transactions of the caller.
+ * Tests locks inside reactive, MongoDB and foreign transactions of the caller.
  */
 class CallerTransactionTests extends TransactionFixture {
 
 	private static final LockRequest STOCK = LockRequest.of("stock");
 
 	private final SlowTransactions reactive = new SlowTransactions();
+
+	@Test
+	void lockInsideATransactionOfAnotherLibraryIsRejected() {
+		TransactionContext.bind("transaction");
+		try {
+			assertThatExceptionOfType(IllegalTransactionStateException.class).isThrownBy(() -> this.shop.buy(NOTHING));
+			assertThatExceptionOfType(IllegalTransactionStateException.class)
+				.isThrownBy(() -> this.engine.acquire(STOCK));
+		}
+		finally {
+			TransactionContext.remove();
+		}
+	}
 
 	@Test
 	void readWriteReactiveTransactionRejectsEveryWayToLock() {

@@ -9,12 +9,17 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockSettings;
+import io.distributedlock.spring.connection.NextTransaction;
+import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.ConnectionLender;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
+import io.distributedlock.spring.transaction.TransactionRule;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.core.TransactionState;
 
@@ -26,6 +31,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -103,7 +109,7 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 		transactions.executeWithoutResult((status) -> afterCommit(() -> pay("a")));
 		// A lazy proxy fetches no connection without a statement.
 		assertThat(this.connectionsInUse).containsExactly(readOnly ? 0 : 2);
-		assertThat(this.log.containing("whose connection it cannot use")).hasSize(1);
+		assertThat(this.log.containing("Shop.paySeparately begins a transaction under the lock 'payment'")).hasSize(1);
 	}
 
 	@Test
@@ -218,6 +224,34 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 		transactions.executeWithoutResult(
 				(status) -> afterCommit(() -> other.paySeparately("a", () -> separately(transactions))));
 		assertThat(this.connectionsInUse).containsExactly(2);
+	}
+
+	@Test
+	void attributesOfAnOuterTransactionOnAnotherDatabaseAreIgnored() {
+		DataSource lazy = new LazyConnectionDataSourceProxy(this.pool);
+		TransactionTemplate transactions = transactions(lazy);
+		readOnly().executeWithoutResult((outer) -> transactions.executeWithoutResult((status) -> {
+			Connection connection = DataSourceUtils.getConnection(lazy);
+			DataSourceUtils.getTargetConnection(connection);
+			DataSourceUtils.releaseConnection(connection, lazy);
+			afterCommit(() -> pay("a"));
+		}));
+		assertThat(this.connectionsInUse).containsExactly(1);
+		assertThat(this.log.containing("whose connection it cannot use")).isEmpty();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "paySeparately, false, NEW_SESSION", "pay, true, NEW_SESSION", "pay, false, UNKNOWN",
+			"payWithoutAnnotation, true, UNKNOWN" })
+	void acquisitionKnowsWhetherTheMethodLeavesTheCallersSession(String method, boolean readOnly,
+			NextTransaction expected) {
+		BlockingCall call = new BlockingCall(method, ClassUtils.getMethod(Shop.class, method, (Class<?>[]) null),
+				Shop.class, this.engine, List.of(LockRequest.of("payment")), List.of(), (name) -> LockSettings.NONE);
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.setReadOnly(readOnly);
+		transactions.executeWithoutResult((status) -> afterCommit(
+				() -> assertThat(TransactionRule.create(false, true, null).acquire(call, NextTransaction::current))
+					.isEqualTo(expected)));
 	}
 
 	private void separately(TransactionTemplate transactions) {

@@ -77,8 +77,8 @@ final class BeanCalls {
 
 	private Stream<Class<?>> typeOfBean(String name) {
 		try {
-			return Stream.ofNullable(AutoProxyUtils.determineTargetClass(this.beans, name))
-				.map(ClassUtils::getUserClass);
+			Class<?> type = AutoProxyUtils.determineTargetClass(this.beans, name);
+			return (type != null) ? Stream.of(ClassUtils.getUserClass(type)) : Stream.empty();
 		}
 		catch (RuntimeException | LinkageError ex) {
 			logger.debug("The class of bean '{}' cannot be determined", name, ex);

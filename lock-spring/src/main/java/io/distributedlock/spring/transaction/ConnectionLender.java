@@ -46,7 +46,7 @@ public final class ConnectionLender implements TransactionExecutionListener {
 			return;
 		}
 		ThreadTransaction owner = ThreadTransactions.innermostOn(resource).orElse(null);
-		if (owner != null && owner.hasLockedCallback() && !lend(owner, resource, status)) {
+		if (owner != null && owner.hasLockedCallback() && !lend(owner, status)) {
 			this.warnings.warn(lease.key().name(),
 					"{} begins a transaction under the lock '{}' in a callback of a transaction whose connection it"
 							+ " cannot use. Concurrent callers can exhaust the connection pool. Make the callback"
@@ -55,11 +55,9 @@ public final class ConnectionLender implements TransactionExecutionListener {
 		}
 	}
 
-	private boolean lend(ThreadTransaction owner, Object resource, DefaultTransactionStatus status) {
+	private boolean lend(ThreadTransaction owner, DefaultTransactionStatus status) {
 		IdleConnection connection = owner.idleConnection(this.beans);
-		return connection != null && connection.key() == resource
-				&& !(DatabaseResources.JPA && JpaManagers.isCustomized(this.manager))
-				&& connection.lendTo(status.getTransaction());
+		return connection != null && connection.suits(this.manager) && connection.lendTo(status.getTransaction());
 	}
 
 }

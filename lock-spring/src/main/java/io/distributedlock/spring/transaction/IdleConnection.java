@@ -20,6 +20,7 @@ import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
@@ -100,6 +101,11 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 		catch (SQLException ex) {
 			throw failure(ex);
 		}
+	}
+
+	/** Returns whether a manager would open an equivalent resource for a transaction. */
+	boolean suits(ResourceTransactionManager manager) {
+		return manager.getResourceFactory() == this.key && (isJdbc() || !JpaManagers.isCustomized(manager));
 	}
 
 	/**

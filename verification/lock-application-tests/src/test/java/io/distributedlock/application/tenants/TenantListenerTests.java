@@ -6,6 +6,8 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.LockRequest;
+import io.distributedlock.LockTemplate;
 import io.distributedlock.application.Servers;
 import io.distributedlock.spring.DistributedLock;
 import jakarta.persistence.Entity;
@@ -34,6 +36,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -101,6 +104,26 @@ class TenantListenerTests {
 	@Test
 	void initializerOfTheFactoryPreparesTheCall() {
 		assertInitializerRuns(context.getBean(AbstractEntityManagerFactoryBean.class)::setEntityManagerInitializer, 5);
+	}
+
+	@Test
+	void initializerOfAManagerThatIsNoBeanPreparesItsTransaction() {
+		List<EntityManager> prepared = new ArrayList<>();
+		JpaTransactionManager manager = new JpaTransactionManager(context.getBean(EntityManagerFactory.class));
+		manager.setEntityManagerInitializer(prepared::add);
+		TransactionTemplate separate = new TransactionTemplate(manager);
+		separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		context.getAutowireCapableBeanFactory().initializeBean(separate, "separate");
+		context.getBean(TransactionTemplate.class)
+			.executeWithoutResult((status) -> TransactionSynchronizationManager
+				.registerSynchronization(new TransactionSynchronization() {
+					@Override
+					public void afterCommit() {
+						context.getBean(LockTemplate.class)
+							.execute(LockRequest.of("notes"), (lease) -> separate.execute((inner) -> true));
+					}
+				}));
+		assertThat(prepared).hasSize(1);
 	}
 
 	private static void assertInitializerRuns(Consumer<Consumer<EntityManager>> setter, long id) {
