@@ -87,7 +87,8 @@ public final class ListenerConnections {
 	}
 
 	private boolean beginsNewTransaction(BeanMethod method) {
-		return AfterCommitListeners.beginsNewTransaction(method.method(), method.type(), this.beans);
+		return new TransactionAttributes().requiresNew(method.method(), method.type())
+				&& !AfterCommitListeners.isAsynchronous(method.method(), method.type(), this.beans);
 	}
 
 	private record Listener(BeanMethod method, List<BeanMethod> callees) {

@@ -1,6 +1,5 @@
 package io.distributedlock.spring.audit;
 
-import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -8,9 +7,6 @@ import io.distributedlock.LockMode;
 import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
-
-import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
-import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
  * Finds methods with an exclusive lock that inherit a read-only transaction from a type.
@@ -25,7 +21,7 @@ final class ReadOnlyTransactions {
 		if (!Classpath.TRANSACTIONS) {
 			return Stream.empty();
 		}
-		Attributes attributes = new Attributes();
+		TransactionAttributes attributes = new TransactionAttributes();
 		return bean.locks()
 			.stream()
 			.map(MethodLock::operation)
@@ -46,23 +42,6 @@ final class ReadOnlyTransactions {
 				"Annotate the method with @Transactional, or with @Transactional(readOnly = true) if it only reads."
 						+ " If it writes and a caller has a read-only transaction, use"
 						+ " @Transactional(propagation = Propagation.REQUIRES_NEW).");
-	}
-
-	/**
-	 * Spring's lookup, whose protected methods reveal where an attribute is declared.
-	 */
-	@SuppressWarnings("serial")
-	private static final class Attributes extends AnnotationTransactionAttributeSource {
-
-		Attributes() {
-			super(false);
-		}
-
-		boolean inheritsReadOnly(Method method, Class<?> type) {
-			TransactionAttribute effective = computeTransactionAttribute(method, type);
-			return effective != null && effective.isReadOnly() && findTransactionAttribute(method) == null;
-		}
-
 	}
 
 }

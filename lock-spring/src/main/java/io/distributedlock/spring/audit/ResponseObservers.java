@@ -2,17 +2,12 @@ package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.connection.Classpath;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.ReturnTypes;
 import io.distributedlock.text.Printable;
-
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
-import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
  * Finds locked methods that send their response before their transaction commits.
@@ -22,9 +17,6 @@ final class ResponseObservers {
 	private static final List<String> OBSERVERS = List.of("io.grpc.stub.StreamObserver",
 			"org.apache.dubbo.common.stream.StreamObserver");
 
-	private static final Set<Integer> BEGINNING = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
-			TransactionDefinition.PROPAGATION_REQUIRES_NEW, TransactionDefinition.PROPAGATION_NESTED);
-
 	private ResponseObservers() {
 	}
 
@@ -33,19 +25,13 @@ final class ResponseObservers {
 			.stream()
 			.map(MethodLock::operation)
 			.filter((operation) -> Classpath.TRANSACTIONS && hasObserver(operation.method())
-					&& commitsChanges(operation.method(), bean.type()))
+					&& new TransactionAttributes().commitsChanges(operation.method(), bean.type()))
 			.map(ResponseObservers::error);
 	}
 
 	private static boolean hasObserver(Method method) {
 		return Stream.of(method.getParameterTypes())
 			.anyMatch((type) -> OBSERVERS.stream().anyMatch((name) -> ReturnTypes.isSubtype(type, name)));
-	}
-
-	private static boolean commitsChanges(Method method, Class<?> type) {
-		TransactionAttribute attribute = new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method,
-				type);
-		return attribute != null && !attribute.isReadOnly() && BEGINNING.contains(attribute.getPropagationBehavior());
 	}
 
 	private static Finding error(LockOperation operation) {

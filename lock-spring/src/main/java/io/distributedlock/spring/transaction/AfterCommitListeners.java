@@ -42,14 +42,6 @@ public final class AfterCommitListeners {
 	}
 
 	/**
-	 * Returns whether a method has {@code REQUIRES_NEW}, and runs on its caller's thread.
-	 */
-	public static boolean beginsNewTransaction(Method method, Class<?> type, BeanFactory beans) {
-		return new DeclaredTransactions(null).of(method, type) == DeclaredTransactions.Kind.NEW
-				&& !isAsynchronous(method, type, beans);
-	}
-
-	/**
 	 * Returns why the new transaction of a method needs a second connection from a pool
 	 * in a callback, or {@code null} if it does not.
 	 */
@@ -70,7 +62,8 @@ public final class AfterCommitListeners {
 		return listener != null && listener.phase() != TransactionPhase.BEFORE_COMMIT;
 	}
 
-	private static boolean isAsynchronous(Method method, Class<?> type, BeanFactory beans) {
+	/** Returns whether a method runs on another thread than its caller. */
+	public static boolean isAsynchronous(Method method, Class<?> type, BeanFactory beans) {
 		boolean enabled = beans.containsBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
 				|| beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME);
 		return enabled && (AnnotatedElementUtils.hasAnnotation(method, Async.class)

@@ -109,7 +109,7 @@ class CallbackWarningTests {
 		public void separate(String request, ServerCallStreamObserver<String> response) {
 		}
 
-		@Transactional(readOnly = true)
+		@Transactional(readOnly = true, timeoutString = "${timeout:5}")
 		public void reading(String request, StreamObserver<String> response) {
 		}
 
