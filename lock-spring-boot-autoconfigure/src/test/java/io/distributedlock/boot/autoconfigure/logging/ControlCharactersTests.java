@@ -39,6 +39,8 @@ class ControlCharactersTests {
 			.withPropertyValues("distributed-lock.store=memory", "distributed-lock.leak-detection-threshold=50ms")
 			.run((context) -> {
 				LockTemplate locks = context.getBean(LockTemplate.class);
+				// The first lock initializes Seata, whose log line has a raw thread name.
+				locks.acquire(LockRequest.of("first")).release();
 				CompletableFuture<Void> done = new CompletableFuture<>();
 				Thread holder = new Thread(() -> {
 					Lease lease = locks
