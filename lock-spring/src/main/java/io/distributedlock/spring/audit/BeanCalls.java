@@ -57,8 +57,10 @@ final class BeanCalls {
 		if (owner.startsWith("java.") || !ClassUtils.isPresent(owner, caller.getClassLoader())) {
 			return Optional.empty();
 		}
-		List<Class<?>> types = typesOfBeans(ClassUtils.resolveClassName(owner, caller.getClassLoader()));
-		if (types.size() != 1) {
+		Class<?> receiver = ClassUtils.resolveClassName(owner, caller.getClassLoader());
+		List<Class<?>> types = typesOfBeans(receiver);
+		// A lambda or another object that is not a bean can also implement an interface.
+		if (types.size() != 1 || (receiver.isInterface() && !isInjected(receiver, caller))) {
 			return Optional.empty();
 		}
 		Class<?> type = types.get(0);
@@ -68,11 +70,18 @@ final class BeanCalls {
 			.map((method) -> new BeanMethod(type, BridgeMethodResolver.findBridgedMethod(method)));
 	}
 
-	private List<Class<?>> typesOfBeans(Class<?> supertype) {
-		return Stream.of(this.beans.getBeanNamesForType(supertype, true, false))
+	private boolean isInjected(Class<?> dependency, Class<?> caller) {
+		return namesOfBeans(dependency).flatMap((name) -> Stream.of(this.beans.getDependentBeans(name)))
 			.flatMap(this::typeOfBean)
-			.distinct()
-			.toList();
+			.anyMatch(caller::equals);
+	}
+
+	private List<Class<?>> typesOfBeans(Class<?> supertype) {
+		return namesOfBeans(supertype).flatMap(this::typeOfBean).distinct().toList();
+	}
+
+	private Stream<String> namesOfBeans(Class<?> supertype) {
+		return Stream.of(this.beans.getBeanNamesForType(supertype, true, false));
 	}
 
 	private Stream<Class<?>> typeOfBean(String name) {

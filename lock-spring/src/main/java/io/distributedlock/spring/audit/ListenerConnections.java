@@ -31,6 +31,8 @@ public final class ListenerConnections {
 
 	private final BeanCalls calls;
 
+	// Found only once, so that a lazy listener that has passed startup is never rejected
+	// at its first event, when Spring would only log the failure.
 	private final Supplier<List<Listener>> listeners = SingletonSupplier.of(this::findListeners);
 
 	public ListenerConnections(ConfigurableListableBeanFactory beans) {
@@ -49,7 +51,7 @@ public final class ListenerConnections {
 	private Stream<Finding> check(LockOperation operation, BeanMethod locked) {
 		if (isListener(locked)) {
 			return (beginsNewTransaction(locked) ? Stream.of(locked)
-					: this.calls.callees(locked).stream().filter(this::beginsNewTransaction))
+					: callees(locked).filter(this::beginsNewTransaction))
 				.flatMap((transactional) -> check(operation, locked, transactional));
 		}
 		if (!beginsNewTransaction(locked)) {
@@ -73,6 +75,13 @@ public final class ListenerConnections {
 							+ " needs a second one, because " + reason
 							+ ". Concurrent callers could exhaust the pool and lose their events.",
 					remedy + ASYNC));
+	}
+
+	private Stream<BeanMethod> callees(BeanMethod method) {
+		return this.listeners.get()
+			.stream()
+			.filter((listener) -> listener.method().equals(method))
+			.flatMap((listener) -> listener.callees().stream());
 	}
 
 	private List<Listener> findListeners() {

@@ -28,6 +28,7 @@ import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -88,6 +89,40 @@ class ListenerConnectionsTests {
 		runner(this.pool).withBean(SeparateReviews.class)
 			.withBean(UnlockedCaller.class)
 			.run(this::assertCountsEveryEvent);
+	}
+
+	@Test
+	void newTransactionBehindAnInjectedInterfaceFailsStartup() {
+		runner(new Router(this.pool)).withBean(SeparateCounter.class)
+			.withBean(CounterCaller.class)
+			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("the listener CounterCaller.on",
+					"REQUIRES_NEW on SeparateCounter.add"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void implementationOfAnInterfaceThatIsNotABeanIsAccepted(boolean lazy) {
+		runner(new Router(this.pool)).withBean(SeparateCounter.class)
+			.withUserConfiguration(LambdaApplication.class)
+			.withInitializer((context) -> {
+				if (lazy) {
+					context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
+				}
+			})
+			.run(this::assertCountsEveryEvent);
+	}
+
+	@Test
+	void lazyListenerThatHasPassedStartupReceivesItsFirstEvent() {
+		runner(new Router(this.pool)).withBean(SeparateCounter.class)
+			.withBean(CounterCaller.class)
+			.withInitializer(
+					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+			.run((context) -> {
+				context.getBean(TransactionTemplate.class)
+					.executeWithoutResult((status) -> context.publishEvent(new Reviewed()));
+				assertThat(context.getBean(Reviews.class).count()).isOne();
+			});
 	}
 
 	@Test
@@ -291,6 +326,53 @@ class ListenerConnectionsTests {
 		@DistributedLock(name = "reviews")
 		public void on(Reviewed event) {
 			this.reviews.add();
+		}
+
+	}
+
+	interface Counter {
+
+		void add();
+
+	}
+
+	static class SeparateCounter implements Counter {
+
+		private final Reviews reviews;
+
+		SeparateCounter(Reviews reviews) {
+			this.reviews = reviews;
+		}
+
+		@Override
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		public void add() {
+			this.reviews.add();
+		}
+
+	}
+
+	static class CounterCaller {
+
+		private final Counter counter;
+
+		CounterCaller(Counter counter) {
+			this.counter = counter;
+		}
+
+		@TransactionalEventListener
+		@DistributedLock(name = "reviews")
+		public void on(Reviewed event) {
+			this.counter.add();
+		}
+
+	}
+
+	static class LambdaApplication {
+
+		@Bean
+		CounterCaller listener(Reviews reviews) {
+			return new CounterCaller(reviews::add);
 		}
 
 	}
