@@ -79,7 +79,7 @@ class PageTests {
 		fill("concurrency", "32");
 		fill("clicks", "2");
 		browser.findElement(By.id("run-locked")).click();
-		awaitResult("with the lock");
+		awaitResult("with the lock, product page-run");
 		awaitText("orders", "20");
 		assertThat(text("stock-left")).isEqualTo("0");
 		assertThat(text("oversold")).isEqualTo("0");
@@ -95,7 +95,7 @@ class PageTests {
 		new WebDriverWait(browser, Duration.ofSeconds(30))
 			.until((driver) -> driver.findElement(By.id("run-unlocked")).isEnabled());
 		browser.findElement(By.id("run-unlocked")).click();
-		awaitResult("without the lock");
+		awaitResult("without the lock, product page-run");
 		awaitText("orders", text("n-ordered"));
 		assertThat(Integer.parseInt(text("oversold"))).isPositive();
 		assertThat(browser.findElement(By.id("oversold-figure")).getDomAttribute("class")).contains("bad");
@@ -204,12 +204,12 @@ class PageTests {
 	}
 
 	/**
-	 * The history can also contain the runs of other tests that share the application.
+	 * The page first shows the latest run of another test that shares the application.
 	 */
-	private static void awaitResult(String kind) {
+	private static void awaitResult(String run) {
 		new WebDriverWait(browser, Duration.ofMinutes(3)).until((driver) -> {
 			String title = text("run-title");
-			return title.contains(kind) && text("state").equals("done")
+			return title.contains(run) && text("state").equals("done")
 					&& text("history").startsWith(title.split(",")[0] + " ");
 		});
 	}
