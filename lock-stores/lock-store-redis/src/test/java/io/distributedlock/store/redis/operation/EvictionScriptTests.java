@@ -19,6 +19,7 @@ import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.ScriptClock;
 import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +64,13 @@ class EvictionScriptTests {
 	void reset() {
 		redis.command("CONFIG", "SET", "maxmemory", "1gb");
 		redis.command("FLUSHALL");
+	}
+
+	/** The store would otherwise check these locks during the next test. */
+	@AfterEach
+	void releaseLocks() {
+		store.release(KEY, this.holder);
+		store.release(KEY, this.other);
 	}
 
 	@Test
@@ -197,7 +205,7 @@ class EvictionScriptTests {
 	@Test
 	void expiredPermitIsNotPutBackAndLeavesNothing() {
 		acquirePermit(this.holder);
-		expire(RECORD);
+		expire();
 		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
 		store.release(KEY, this.other);
 		assertNothingLeft();
@@ -208,7 +216,7 @@ class EvictionScriptTests {
 		acquirePermit(this.holder);
 		LockKey live = LockKey.of("live");
 		store.acquire(live, this.holder);
-		expire(RECORD);
+		expire();
 		LockKey next = LockKey.of("next");
 		store.acquire(next, this.other);
 		assertThat(redis.command("HKEYS", COPIES).lines()).containsExactlyInAnyOrder("lock:l:live", "lock:l:next");
@@ -270,7 +278,7 @@ class EvictionScriptTests {
 	@Test
 	void expiredDetachedLockLeavesNothing() {
 		acquireDetached();
-		expireDetached();
+		expire();
 		store.acquire(LockKey.of("next"), this.other);
 		store.release(LockKey.of("next"), this.other);
 		assertNothingLeft();
@@ -279,7 +287,7 @@ class EvictionScriptTests {
 	@Test
 	void nextHolderRemovesTheTraceOfAnExpiredDetachedLock() {
 		acquireDetached();
-		expireDetached();
+		expire();
 		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
 		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
 	}
@@ -316,7 +324,7 @@ class EvictionScriptTests {
 	void queueOfAnExpiredDetachedLockHasATtlAgain() {
 		acquireDetached();
 		store.enqueue(KEY, this.other);
-		expireDetached();
+		expire();
 		store.acquire(LockKey.of("next"), AttemptId.random());
 		assertThat(redis.command("ZCARD", QUEUE)).isEqualTo(":1");
 		assertThat(Long.parseLong(redis.command("PTTL", QUEUE).substring(1))).isPositive();
@@ -340,12 +348,6 @@ class EvictionScriptTests {
 		store.store().detach(this.holder);
 	}
 
-	private static void expireDetached() {
-		redis.command("HSET", COPIES, RECORD, "0000000000001" + copy().substring(13));
-		redis.command("ZADD", EXPIRIES, "1", RECORD);
-		redis.command("DEL", RECORD);
-	}
-
 	private void renewWithoutDeclaring() {
 		String script = Ascii.text(LockScript.RENEW.text(ScriptClock.TIME, false, true).source());
 		assertThat(redis.command("EVAL", script, "1", RECORD, this.other + "60000", "lock: another")).isEqualTo("Y");
@@ -365,10 +367,13 @@ class EvictionScriptTests {
 		return redis.command("HGET", COPIES, RECORD);
 	}
 
-	private static void expire(String record) {
-		redis.command("HSET", COPIES, record, "0000000000001" + redis.command("GET", record));
-		redis.command("ZADD", EXPIRIES, "1", record);
-		redis.command("DEL", record);
+	/** Uses one script, because the store's check of a held record corrects its copy. */
+	private static void expire() {
+		redis.command("EVAL", """
+				redis.call('HSET', KEYS[2], KEYS[1], '0000000000001' .. redis.call('HGET', KEYS[2], KEYS[1]):sub(14))
+				redis.call('ZADD', KEYS[3], 1, KEYS[1])
+				redis.call('DEL', KEYS[1])
+				""", "3", RECORD, COPIES, EXPIRIES);
 	}
 
 	private static void evictAll() {
