@@ -55,13 +55,7 @@ public final class RedisClusterGroup implements AutoCloseable {
 				.command("CLUSTER", "ADDSLOTSRANGE", String.valueOf(i * SLOTS_OF_EACH), String.valueOf(last));
 			this.nodes.get(i).command("CLUSTER", "SET-CONFIG-EPOCH", String.valueOf(i + 1));
 		}
-		// Each meets each: to hear of others by gossip takes seconds.
-		for (int i = 1; i < 2 * SHARDS; i++) {
-			for (RedisServerProcess other : this.nodes.subList(0, i)) {
-				this.nodes.get(i).command("CLUSTER", "MEET", "127.0.0.1", String.valueOf(other.port()));
-			}
-		}
-		await().atMost(LONG).until(() -> this.nodes.stream().allMatch((node) -> info(node).contains("known_nodes:6")));
+		await().atMost(LONG).pollDelay(Duration.ZERO).until(this::meetUnknownNodes);
 		for (int i = 0; i < SHARDS; i++) {
 			RedisServerProcess replica = this.nodes.get(SHARDS + i);
 			String primary = id(this.nodes.get(i));
@@ -69,6 +63,25 @@ public final class RedisClusterGroup implements AutoCloseable {
 		}
 		await().atMost(LONG).until(() -> this.nodes.stream().allMatch((node) -> info(node).contains("state:ok")));
 		this.nodes.subList(0, SHARDS).forEach((primary) -> RedisGroup.awaitFollowers(primary, 1));
+	}
+
+	/**
+	 * Returns whether all nodes know each other. Gossip would take seconds, and a node
+	 * abandons a handshake if the machine pauses for the node timeout.
+	 */
+	private boolean meetUnknownNodes() {
+		boolean complete = true;
+		for (RedisServerProcess node : this.nodes) {
+			String known = node.command("CLUSTER", "NODES");
+			complete &= !known.contains("handshake");
+			for (RedisServerProcess other : this.nodes) {
+				if (!known.contains(id(other))) {
+					node.command("CLUSTER", "MEET", "127.0.0.1", String.valueOf(other.port()));
+					complete = false;
+				}
+			}
+		}
+		return complete;
 	}
 
 	private static String info(RedisServerProcess node) {
