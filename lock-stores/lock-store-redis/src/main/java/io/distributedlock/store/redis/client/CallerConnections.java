@@ -61,8 +61,8 @@ interface CallerConnections {
 	String info(String section);
 
 	/**
-	 * Checks the idle connections. Keeps one, and returns the others to their pool, which
-	 * closes those that stay unused. Never blocks.
+	 * Checks the connections that commands do not need, and returns them to their pool,
+	 * which closes those that stay unused. Keeps at least one. Never blocks.
 	 */
 	void ping();
 

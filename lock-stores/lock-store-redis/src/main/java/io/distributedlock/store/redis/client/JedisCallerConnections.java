@@ -55,6 +55,11 @@ public final class JedisCallerConnections implements CallerConnections {
 
 	private static final long POLL_MILLIS = 5;
 
+	/**
+	 * A connection that was used this recently needs no ping before the next heartbeat.
+	 */
+	private static final long RECENT = Duration.ofSeconds(3).toNanos();
+
 	private static final Logger logger = LoggerFactory.getLogger(JedisCallerConnections.class);
 
 	private final RedisConnectionFactory factory;
@@ -265,11 +270,11 @@ public final class JedisCallerConnections implements CallerConnections {
 	private Borrowed borrow() {
 		RedisConnection spring = this.factory.getConnection();
 		if (spring.getNativeConnection() instanceof Jedis jedis) {
-			return new Borrowed(jedis.getConnection(), spring);
+			return new Borrowed(jedis.getConnection(), spring, System.nanoTime());
 		}
 		try (spring) {
 			Connection connection = SharedClient.borrow(spring.getNativeConnection());
-			return new Borrowed(connection, connection);
+			return new Borrowed(connection, connection, System.nanoTime());
 		}
 	}
 
@@ -284,7 +289,7 @@ public final class JedisCallerConnections implements CallerConnections {
 	}
 
 	private void put(Borrowed borrowed) {
-		this.idle.add(borrowed);
+		this.idle.add(new Borrowed(borrowed.connection(), borrowed.handle(), System.nanoTime()));
 		if (this.closed) {
 			takeIdle().forEach(this::returnToPool);
 		}
@@ -298,11 +303,29 @@ public final class JedisCallerConnections implements CallerConnections {
 
 	@Override
 	public void ping() {
-		List<Borrowed> taken = takeIdle();
-		taken.forEach((borrowed) -> inBackground(() -> check(borrowed, borrowed == taken.get(0))));
+		List<Borrowed> taken = takeUnused();
+		boolean noneLeft = taken.size() >= this.held.get();
+		taken.forEach((borrowed) -> inBackground(() -> check(borrowed, noneLeft && borrowed == taken.get(0))));
 		if (this.held.get() == 0) {
 			requestConnection();
 		}
+	}
+
+	/**
+	 * Leaves recently used connections to the commands, which would otherwise wait for
+	 * the pings. Commands use all connections in turn, so one is taken in any case if
+	 * there are several.
+	 */
+	private List<Borrowed> takeUnused() {
+		long now = System.nanoTime();
+		List<Borrowed> taken = new ArrayList<>();
+		for (Borrowed borrowed : this.idle) {
+			boolean spare = taken.isEmpty() && this.held.get() > 1;
+			if ((spare || now - borrowed.idleSince() >= RECENT) && this.idle.remove(borrowed)) {
+				taken.add(borrowed);
+			}
+		}
+		return taken;
 	}
 
 	/**
@@ -369,8 +392,9 @@ public final class JedisCallerConnections implements CallerConnections {
 	 *
 	 * @param connection the connection
 	 * @param handle returns the connection to the pool when it is closed
+	 * @param idleSince the {@link System#nanoTime()} at which its latest use ended
 	 */
-	private record Borrowed(Connection connection, AutoCloseable handle) {
+	private record Borrowed(Connection connection, AutoCloseable handle, long idleSince) {
 	}
 
 	/**

@@ -1,0 +1,70 @@
+package io.distributedlock.store.redis.client;
+
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+import io.distributedlock.store.redis.server.RedisServerProcess;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * Tests which connections the heartbeat takes away from commands.
+ */
+@Tag("gate")
+class JedisCallerConnectionsTests {
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+	@AutoClose
+	private final RedisServerProcess redis = RedisServerProcess.start();
+
+	@AutoClose("destroy")
+	private final JedisConnectionFactory factory = new JedisConnectionFactory(
+			new RedisStandaloneConfiguration("127.0.0.1", this.redis.port()));
+
+	private final JedisCallerConnections connections = new JedisCallerConnections(this.factory, "redis", TIMEOUT);
+
+	@BeforeEach
+	void start() {
+		this.factory.afterPropertiesSet();
+	}
+
+	@AfterEach
+	void close() throws InterruptedException {
+		this.connections.close(System.nanoTime() + TIMEOUT.toNanos());
+	}
+
+	@Test
+	void commandsNeedNotWaitForTheHeartbeat() {
+		occupy(4, () -> true);
+		this.redis.command("CLIENT", "PAUSE", "1000");
+		this.connections.ping();
+		assertThat(occupy(3, () -> false)).isEqualTo(3);
+	}
+
+	@Test
+	void onlyConnectionIsPingedOnceItIsUnused() {
+		occupy(1, () -> true);
+		this.redis.command("CONFIG", "RESETSTAT");
+		await().atMost(TIMEOUT).until(() -> {
+			this.connections.ping();
+			return this.redis.command("INFO", "commandstats").contains("cmdstat_ping");
+		});
+		await().ignoreExceptions().until(() -> occupy(1, () -> false) == 1);
+	}
+
+	/** Uses several connections at the same time, and returns their number. */
+	private int occupy(int count, BooleanSupplier waits) {
+		return (count == 0) ? 0 : this.connections.whenAvailable(waits, (connection) -> 1 + occupy(count - 1, waits));
+	}
+
+}
