@@ -12,6 +12,9 @@ readonly JAVA_OPTIONS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Djava.i
 source "$MODULE/parts.sh"
 source "$MODULE/survivors.sh"
 
+# PIT kills a test JVM after a timeout, so that JVM cannot stop its MariaDB server.
+stop_servers() { pgrep -f -- "--datadir=$work/" | xargs -r kill -KILL; }
+
 join() { local IFS=$1; shift; echo "$*"; }
 
 # Prints the qualified names of classes in the first argument's directories, with commas between them.
