@@ -35,11 +35,17 @@ public final class RedisClusterGroup implements AutoCloseable {
 	 */
 	public static RedisClusterGroup start() {
 		RedisClusterGroup group = new RedisClusterGroup();
-		for (int i = 0; i < 2 * SHARDS; i++) {
-			group.nodes.add(startNode());
+		try {
+			for (int i = 0; i < 2 * SHARDS; i++) {
+				group.nodes.add(startNode());
+			}
+			group.join();
+			return group;
 		}
-		group.join();
-		return group;
+		catch (RuntimeException ex) {
+			group.close();
+			throw ex;
+		}
 	}
 
 	static RedisServerProcess startNode() {
