@@ -28,7 +28,9 @@ import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -75,7 +77,7 @@ class ListenerConnectionsTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class })
+	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class, CallerAfterFailure.class })
 	void newTransactionInAnotherBeanFailsStartup(Class<?> listener) {
 		runner(new Router(this.pool)).withBean(SeparateReviews.class)
 			.withBean(listener)
@@ -106,7 +108,7 @@ class ListenerConnectionsTests {
 			.withUserConfiguration(LambdaApplication.class)
 			.withInitializer((context) -> {
 				if (lazy) {
-					context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
+					initializeLazily(context);
 				}
 			})
 			.run(this::assertCountsEveryEvent);
@@ -116,8 +118,7 @@ class ListenerConnectionsTests {
 	void lazyListenerThatHasPassedStartupReceivesItsFirstEvent() {
 		runner(new Router(this.pool)).withBean(SeparateCounter.class)
 			.withBean(CounterCaller.class)
-			.withInitializer(
-					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+			.withInitializer(ListenerConnectionsTests::initializeLazily)
 			.run((context) -> {
 				context.getBean(TransactionTemplate.class)
 					.executeWithoutResult((status) -> context.publishEvent(new Reviewed()));
@@ -144,8 +145,7 @@ class ListenerConnectionsTests {
 	@Test
 	void lazyListenerBehindAWrapperFailsStartup() {
 		runner(new DelegatingDataSource(this.pool)).withBean(NewTransaction.class)
-			.withInitializer(
-					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+			.withInitializer(ListenerConnectionsTests::initializeLazily)
 			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("DelegatingDataSource"));
 	}
 
@@ -196,6 +196,10 @@ class ListenerConnectionsTests {
 			.withPropertyValues("distributed-lock.locks.reviews.wait-time=30s")
 			.withBean(DataSource.class, () -> dataSource)
 			.withBean(Reviews.class);
+	}
+
+	private static void initializeLazily(ConfigurableApplicationContext context) {
+		context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
 	}
 
 	private void assertCountsEveryEvent(ApplicationContext context) throws Exception {
@@ -326,6 +330,21 @@ class ListenerConnectionsTests {
 		@DistributedLock(name = "reviews")
 		public void on(Reviewed event) {
 			this.reviews.add();
+		}
+
+	}
+
+	/** A failure that affects all callers sends all of them into the catch block. */
+	record CallerAfterFailure(SeparateReviews reviews, JdbcTemplate jdbc) {
+
+		@TransactionalEventListener
+		public void on(Reviewed event) {
+			try {
+				this.jdbc.execute("SELECT * FROM missing_table");
+			}
+			catch (DataAccessException ex) {
+				this.reviews.addLocked();
+			}
 		}
 
 	}
