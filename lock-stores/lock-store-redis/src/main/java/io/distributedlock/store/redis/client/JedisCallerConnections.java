@@ -313,14 +313,16 @@ public final class JedisCallerConnections implements CallerConnections {
 
 	/**
 	 * Leaves recently used connections to the commands, which would otherwise wait for
-	 * the pings. Commands use all connections in turn, so one is taken in any case if
-	 * there are several.
+	 * the pings. Commands use all connections in turn, so even a light load would keep
+	 * all of them in use after a burst. Half of the idle ones are therefore taken in any
+	 * case, unless there is only one connection.
 	 */
 	private List<Borrowed> takeUnused() {
 		long now = System.nanoTime();
+		int spares = (this.held.get() > 1) ? Math.max(1, this.idle.size() / 2) : 0;
 		List<Borrowed> taken = new ArrayList<>();
 		for (Borrowed borrowed : this.idle) {
-			boolean spare = taken.isEmpty() && this.held.get() > 1;
+			boolean spare = taken.size() < spares;
 			if ((spare || now - borrowed.idleSince() >= RECENT) && this.idle.remove(borrowed)) {
 				taken.add(borrowed);
 			}

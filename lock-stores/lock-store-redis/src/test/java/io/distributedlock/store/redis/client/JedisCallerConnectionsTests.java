@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 
@@ -48,7 +49,18 @@ class JedisCallerConnectionsTests {
 		occupy(4, () -> true);
 		this.redis.command("CLIENT", "PAUSE", "1000");
 		this.connections.ping();
-		assertThat(occupy(3, () -> false)).isEqualTo(3);
+		assertThat(occupy(2, () -> false)).isEqualTo(2);
+	}
+
+	@Test
+	void halfOfTheConnectionsOfABurstReturnToThePool() {
+		occupy(8, () -> true);
+		this.redis.command("CONFIG", "RESETSTAT");
+		this.connections.ping();
+		await().atMost(TIMEOUT).until(() -> this.redis.command("INFO", "commandstats").contains("ping:calls=4,"));
+		try (RedisConnection other = this.factory.getConnection()) {
+			assertThat(other.ping()).isEqualTo("PONG");
+		}
 	}
 
 	@Test
