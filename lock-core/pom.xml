@@ -55,4 +55,18 @@
 			<scope>test</scope>
 		</dependency>
 	</dependencies>
+
+	<build>
+		<plugins>
+			<plugin>
+				<artifactId>maven-javadoc-plugin</artifactId>
+				<configuration>
+					<!-- With the module's descriptor, Javadoc documents all exported packages, including the internal ones. -->
+					<sourceFileExcludes>
+						<sourceFileExclude>module-info.java</sourceFileExclude>
+					</sourceFileExcludes>
+				</configuration>
+			</plugin>
+		</plugins>
+	</build>
 </project>
