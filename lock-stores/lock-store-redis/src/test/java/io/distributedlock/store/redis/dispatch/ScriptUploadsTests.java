@@ -1,0 +1,104 @@
+package io.distributedlock.store.redis.dispatch;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+import io.distributedlock.store.redis.client.Heartbeat;
+import io.distributedlock.store.redis.client.ScriptedTransport;
+import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.primary.TestPrimaries;
+import io.distributedlock.store.redis.protocol.KeyLayout;
+import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.protocol.ScriptText;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests which calls send the source of a script that the server lacks.
+ */
+class ScriptUploadsTests {
+
+	private static final String NOSCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
+
+	private final List<LockScript> sources = new ArrayList<>();
+
+	private final ScriptedTransport transport = new ScriptedTransport() {
+
+		@Override
+		public void run(ScriptText script, boolean withSource, List<byte[]> keys, List<byte[]> arguments,
+				BooleanSupplier wanted, BiConsumer<List<byte[]>, Throwable> answer) {
+			if (withSource) {
+				ScriptUploadsTests.this.sources.add(script.script());
+			}
+			super.run(script, withSource, keys, arguments, wanted, answer);
+		}
+
+	};
+
+	@AutoClose
+	private final Dispatcher dispatcher = new Dispatcher(this.transport,
+			TestPrimaries.unverified(this.transport, RedisDialect.common(new KeyLayout("lock:", false))),
+			new Heartbeat(this.transport, Duration.ofMinutes(1)));
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 500, 5000 })
+	void callsInFlightSendEachSourceOnce(int calls) {
+		List<StubOperation> operations = new ArrayList<>(send(LockScript.FAIR, calls));
+		operations.addAll(send(LockScript.SHARE, calls));
+		takeAll().forEach((call) -> call.fail(NOSCRIPT));
+		takeAll().forEach((call) -> call.reply("Y"));
+		assertThat(this.sources).containsExactly(LockScript.FAIR, LockScript.SHARE);
+		assertThat(operations).allSatisfy((operation) -> assertThat(operation).isCompleted());
+	}
+
+	@Test
+	void callSendsTheSourceIfItsServerStillLacksIt() {
+		send(LockScript.FAIR, 3);
+		takeAll().forEach((call) -> call.fail(NOSCRIPT));
+		this.transport.take().reply("Y");
+		takeAll().forEach((call) -> call.fail(NOSCRIPT));
+		assertThat(this.sources).hasSize(3);
+	}
+
+	@Test
+	void everyRestorationSendsTheSource() {
+		send(LockScript.RECOVER, 3);
+		takeAll().forEach((call) -> call.fail(NOSCRIPT));
+		assertThat(this.sources).hasSize(3);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "19, false", "20, false", "21, true" })
+	void uploadServesOnlyTheCallsThatBeganBeforeIt(long sentAt, boolean sendsSource) {
+		ScriptUploads uploads = new ScriptUploads();
+		ScriptText text = LockScript.FAIR.text(ScriptClock.TIME);
+		assertThat(uploads.claim(text, 10, 20)).isTrue();
+		assertThat(uploads.claim(text, sentAt, 30)).isEqualTo(sendsSource);
+	}
+
+	private List<StubOperation> send(LockScript script, int calls) {
+		List<StubOperation> operations = Stream.generate(() -> new StubOperation(script, false)).limit(calls).toList();
+		operations.forEach(this.dispatcher::sendAlone);
+		return operations;
+	}
+
+	private List<ScriptCall> takeAll() {
+		List<ScriptCall> calls = new ArrayList<>();
+		while (this.transport.hasCalls()) {
+			calls.add(this.transport.take());
+		}
+		return calls;
+	}
+
+}
