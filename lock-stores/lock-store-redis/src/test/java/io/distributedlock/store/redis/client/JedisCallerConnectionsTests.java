@@ -10,7 +10,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 
@@ -53,13 +52,18 @@ class JedisCallerConnectionsTests {
 	}
 
 	@Test
-	void halfOfTheConnectionsOfABurstReturnToThePool() {
+	void halfOfTheConnectionsOfABurstReturnToThePool() throws InterruptedException {
+		// These are all connections of the default pool.
 		occupy(8, () -> true);
-		this.redis.command("CONFIG", "RESETSTAT");
 		this.connections.ping();
-		await().atMost(TIMEOUT).until(() -> this.redis.command("INFO", "commandstats").contains("ping:calls=4,"));
-		try (RedisConnection other = this.factory.getConnection()) {
-			assertThat(other.ping()).isEqualTo("PONG");
+		long deadline = System.nanoTime() + TIMEOUT.toNanos();
+		JedisCallerConnections others = new JedisCallerConnections(this.factory, "redis", TIMEOUT);
+		try {
+			assertThat(occupy(others, 4, () -> deadline - System.nanoTime() > 0)).isEqualTo(4);
+			assertThat(occupy(4, () -> false)).isEqualTo(4);
+		}
+		finally {
+			others.close(deadline);
 		}
 	}
 
@@ -74,9 +78,13 @@ class JedisCallerConnectionsTests {
 		await().ignoreExceptions().until(() -> occupy(1, () -> false) == 1);
 	}
 
-	/** Uses several connections at the same time, and returns their number. */
 	private int occupy(int count, BooleanSupplier waits) {
-		return (count == 0) ? 0 : this.connections.whenAvailable(waits, (connection) -> 1 + occupy(count - 1, waits));
+		return occupy(this.connections, count, waits);
+	}
+
+	/** Uses several connections at the same time, and returns their number. */
+	private static int occupy(JedisCallerConnections from, int count, BooleanSupplier waits) {
+		return (count == 0) ? 0 : from.whenAvailable(waits, (connection) -> 1 + occupy(from, count - 1, waits));
 	}
 
 }
