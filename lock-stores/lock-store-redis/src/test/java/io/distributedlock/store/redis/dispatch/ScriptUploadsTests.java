@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.primary.Primaries;
+import io.distributedlock.store.redis.primary.ServerReport;
 import io.distributedlock.store.redis.primary.TestPrimaries;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -31,6 +33,8 @@ class ScriptUploadsTests {
 
 	private static final String NOSCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
 
+	private static final ScriptText FAIR = LockScript.FAIR.text(ScriptClock.TIME);
+
 	private final List<LockScript> sources = new ArrayList<>();
 
 	private final ScriptedTransport transport = new ScriptedTransport() {
@@ -46,9 +50,11 @@ class ScriptUploadsTests {
 
 	};
 
+	private final Primaries primaries = TestPrimaries.unverified(this.transport,
+			RedisDialect.common(new KeyLayout("lock:", false)));
+
 	@AutoClose
-	private final Dispatcher dispatcher = new Dispatcher(this.transport,
-			TestPrimaries.unverified(this.transport, RedisDialect.common(new KeyLayout("lock:", false))),
+	private final Dispatcher dispatcher = new Dispatcher(this.transport, this.primaries,
 			new Heartbeat(this.transport, Duration.ofMinutes(1)));
 
 	@ParameterizedTest
@@ -81,10 +87,35 @@ class ScriptUploadsTests {
 	@ParameterizedTest
 	@CsvSource({ "19, false", "20, false", "21, true" })
 	void uploadServesOnlyTheCallsThatBeganBeforeIt(long sentAt, boolean sendsSource) {
-		ScriptUploads uploads = new ScriptUploads();
-		ScriptText text = LockScript.FAIR.text(ScriptClock.TIME);
-		assertThat(uploads.claim(text, 10, 20)).isTrue();
-		assertThat(uploads.claim(text, sentAt, 30)).isEqualTo(sendsSource);
+		ScriptUploads uploads = new ScriptUploads(this.primaries, this.transport);
+		assertThat(uploads.claim(FAIR, 0, 10, 20)).isTrue();
+		assertThat(uploads.claim(FAIR, 0, sentAt, 30)).isEqualTo(sendsSource);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "a, a, false", "a, b, true", "a, , true", ", a, true", ", , true" })
+	void uploadToAClusterServesOnlyTheCallsOfTheSamePrimary(String first, String second, boolean sendsSource) {
+		ScriptedTransport cluster = new ScriptedTransport() {
+
+			@Override
+			public boolean cluster() {
+				return true;
+			}
+
+		};
+		Primaries shards = TestPrimaries.unverified(cluster, RedisDialect.common(new KeyLayout("lock:", true)));
+		report(shards, 0, first);
+		report(shards, 1, second);
+		ScriptUploads uploads = new ScriptUploads(shards, cluster);
+		assertThat(uploads.claim(FAIR, 0, 10, 20)).isTrue();
+		assertThat(uploads.claim(FAIR, 1, 10, 30)).isEqualTo(sendsSource);
+	}
+
+	private static void report(Primaries primaries, int bucket, String id) {
+		if (id != null) {
+			long now = System.nanoTime();
+			primaries.reported(bucket, new ServerReport(1_800_000_000_000_000L, 0, id, 0, "", ""), now, now);
+		}
 	}
 
 	private List<StubOperation> send(LockScript script, int calls) {
