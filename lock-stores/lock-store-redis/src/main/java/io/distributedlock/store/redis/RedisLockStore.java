@@ -55,6 +55,7 @@ import io.distributedlock.spi.support.BlockedCaller;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.redis.client.Signals;
 import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.dispatch.OutageCallbacks;
 import io.distributedlock.store.redis.operation.AbandonOperation;
 import io.distributedlock.store.redis.operation.AcquireOperation;
 import io.distributedlock.store.redis.operation.ClearKeptKeyOperation;
@@ -125,6 +126,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 
 	private final Connector connector;
 
+	private final OutageCallbacks callbacks = new OutageCallbacks();
+
 	private final AtomicBoolean closed = new AtomicBoolean();
 
 	private RedisLockStore(String name, RedisStartup startup, Supplier<StoreConnection> connect) {
@@ -193,7 +196,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 			.map((command) -> factory.apply(connection.context(), command))
 			.toList();
 		connection.dispatcher().sendTogether(operations);
-		return List.copyOf(operations);
+		return operations.stream().map(this.callbacks::resultOf).toList();
 	}
 
 	@Override
@@ -369,7 +372,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	 */
 	@Override
 	public void subscribe(SignalReceiver receiver) {
-		this.signals.receiver(new KeeperSignals(receiver, this::withKeeper));
+		this.signals.receiver(new KeeperSignals(receiver, this::withKeeper, this.callbacks));
 		this.connector.whenConnected((connection) -> {
 			byte[] channel = connection.dialect().layout().channel(this.instanceId);
 			connection.transport().subscribe(channel, this.signals);
@@ -458,7 +461,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 		Operation<R> operation = factory.apply(connection.context());
 		connection.dispatcher().submitForBlockedCaller(operation);
-		return operation;
+		return this.callbacks.resultOf(operation);
 	}
 
 	private <R> CompletionStage<R> send(Function<StoreContext, Operation<R>> factory) {
@@ -468,7 +471,7 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 		}
 		Operation<R> operation = factory.apply(connection.context());
 		connection.dispatcher().submit(operation);
-		return operation;
+		return this.callbacks.resultOf(operation);
 	}
 
 	@Override
@@ -490,6 +493,8 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public void close() {
 		if (this.closed.compareAndSet(false, true)) {
+			// The commands that closing ends have then failed when this method returns.
+			this.callbacks.close();
 			this.connector.close();
 		}
 	}

@@ -1,5 +1,6 @@
 package io.distributedlock.store.redis.operation;
 
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 import io.distributedlock.spi.AttemptId;
@@ -10,9 +11,11 @@ import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
  *
  * @param engine the receiver of the engine
  * @param withKeeper runs an action with the keeper, if the store has connected
+ * @param outageCallbacks notifies the engine of a reconnection, which wakes up all
+ * waiting callers
  */
-public record KeeperSignals(SignalReceiver engine,
-		Consumer<Consumer<RecordKeeper>> withKeeper) implements SignalReceiver {
+public record KeeperSignals(SignalReceiver engine, Consumer<Consumer<RecordKeeper>> withKeeper,
+		Executor outageCallbacks) implements SignalReceiver {
 
 	@Override
 	public void reserved(String keyId, AttemptId attempt) {
@@ -28,7 +31,7 @@ public record KeeperSignals(SignalReceiver engine,
 	@Override
 	public void resumed() {
 		this.withKeeper.accept(RecordKeeper::reconnected);
-		this.engine.resumed();
+		this.outageCallbacks.execute(this.engine::resumed);
 	}
 
 }

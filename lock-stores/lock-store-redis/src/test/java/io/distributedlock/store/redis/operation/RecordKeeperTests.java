@@ -449,12 +449,15 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void notificationsReachTheKeeperAndTheEngine() {
 		List<String> received = new ArrayList<>();
+		List<Runnable> outageCallbacks = new ArrayList<>();
 		KeeperSignals signals = new KeeperSignals(new RecordingReceiver(received),
-				(action) -> action.accept(this.keeper));
+				(action) -> action.accept(this.keeper), outageCallbacks::add);
 		HeldRecord record = hold("stock");
 		signals.reserved("stock", record.attempt);
 		signals.revoked("stock", record.attempt);
 		signals.resumed();
+		assertThat(received).containsExactly("reserved stock", "revoked stock");
+		outageCallbacks.forEach(Runnable::run);
 		assertThat(received).containsExactly("reserved stock", "revoked stock", "resumed");
 		assertThat(this.records.all()).isEmpty();
 		assertThat(serve()).containsExactly(VISIT);
