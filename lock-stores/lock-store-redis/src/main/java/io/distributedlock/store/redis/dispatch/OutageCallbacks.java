@@ -4,6 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -15,17 +17,22 @@ import io.distributedlock.spi.internal.DaemonThreads;
  * wait for a mutex behind a virtual thread that has no carrier. On the threads that
  * reconnect and restore the held locks, they could outlast the pause.
  * <p>
- * No callback is lost, because a closed executor finishes its queue, and runs later
- * callbacks on the calling thread. The commands in flight limit the size of the queue.
+ * No callback is lost. The thread finishes its queue after closing. A callback runs on
+ * the calling thread if it arrives later, or if the JVM cannot start a thread. It may
+ * then also have been queued, so it must tolerate a second run. The commands in flight
+ * limit the size of the queue.
  */
 public final class OutageCallbacks implements Executor, AutoCloseable {
 
-	/** Unlike other blocking queues, this one accepts a task without a mutex. */
-	private final ThreadPoolExecutor executor = new ThreadPoolExecutor(1, 1, 1, TimeUnit.SECONDS,
-			new LinkedTransferQueue<>(), (task) -> DaemonThreads.withoutValues(task, "distributed-lock-redis-outage"),
-			(task, closed) -> task.run());
+	private final ThreadPoolExecutor executor;
 
 	public OutageCallbacks() {
+		this((task) -> DaemonThreads.withoutValues(task, "distributed-lock-redis-outage"));
+	}
+
+	OutageCallbacks(ThreadFactory threads) {
+		// Unlike other blocking queues, this one accepts a task without a mutex.
+		this.executor = new ThreadPoolExecutor(1, 1, 1, TimeUnit.SECONDS, new LinkedTransferQueue<>(), threads);
 		this.executor.allowCoreThreadTimeOut(true);
 	}
 
@@ -52,7 +59,12 @@ public final class OutageCallbacks implements Executor, AutoCloseable {
 
 	@Override
 	public void execute(Runnable callback) {
-		this.executor.execute(callback);
+		try {
+			this.executor.execute(callback);
+		}
+		catch (RejectedExecutionException | OutOfMemoryError ex) {
+			callback.run();
+		}
 	}
 
 	@Override

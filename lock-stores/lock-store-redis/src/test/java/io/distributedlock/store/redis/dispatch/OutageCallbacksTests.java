@@ -53,6 +53,17 @@ class OutageCallbacksTests {
 	}
 
 	@Test
+	void failureIsDeliveredIfNoThreadCanStart() {
+		try (OutageCallbacks withoutThreads = new OutageCallbacks((task) -> {
+			throw new OutOfMemoryError("unable to create native thread");
+		})) {
+			CompletableFuture<String> result = withoutThreads.resultOf(this.operation).toCompletableFuture();
+			this.operation.completeExceptionally(this.failure);
+			assertThat(result).isCompletedExceptionally();
+		}
+	}
+
+	@Test
 	void failureAfterClosingIsDeliveredImmediately() {
 		CompletableFuture<String> result = this.callbacks.resultOf(this.operation).toCompletableFuture();
 		this.callbacks.close();
