@@ -27,6 +27,9 @@ class BusyHolderTests {
 
 	private static final LockRequest STOCK = LockRequest.of("stock", "42");
 
+	/** More calls than Jedis has command threads. */
+	private static final int CALLS = 64;
+
 	@AutoClose
 	private final RedisDeployment redis = new RedisDeployment(Topology.SINGLE_SERVER, 0);
 
@@ -43,10 +46,12 @@ class BusyHolderTests {
 					.build();
 				Lease lease = holder.acquire(STOCK)) {
 			server.freeze();
-			store.inspect(lease.key(), Duration.ofSeconds(1)).whenComplete((lock, failure) -> {
-				entered.complete(null);
-				mutex.join();
-			});
+			for (int i = 0; i < CALLS; i++) {
+				store.inspect(lease.key(), Duration.ofSeconds(1)).whenComplete((lock, failure) -> {
+					entered.complete(null);
+					mutex.join();
+				});
+			}
 			try {
 				server.kill();
 				assertThat(entered).succeedsWithin(Duration.ofSeconds(20));
