@@ -3,12 +3,15 @@ package io.distributedlock.store.redis.dispatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.server.RedisServerProcess;
@@ -34,6 +37,8 @@ class RedisRoundTripTests {
 
 	private static final Duration LONG = Duration.ofSeconds(30);
 
+	private static final Pattern SCRIPT_CALLS = Pattern.compile("cmdstat_evalsha:calls=(\\d+)");
+
 	private final RedisServerProcess redis = RedisServerProcess.start();
 
 	private final TcpProxy network = new TcpProxy(this.redis.port());
@@ -49,29 +54,31 @@ class RedisRoundTripTests {
 	void sixteenCommandsDoNotWaitForEachOthersRepliesAcrossANetwork(String client) {
 		this.network.delayRequests(() -> Duration.ofMillis(1));
 		try (RedisLockStore store = store(client)) {
-			StoreFixture.get(acquire(store, "first", 0));
-			// A command that is delayed for 200 ms, as while its connection is opened,
-			// must
-			// verify the server again, which takes a second round trip.
-			assertThat(
-					IntStream.range(0, 5).anyMatch((round) -> executesSixteenBeforeAReply(store, "concurrent" + round)))
-				.isTrue();
+			completeOneCycle(store);
+			this.redis.command("CONFIG", "RESETSTAT");
+			this.network.holdRepliesTo("concurrent");
+			List<CompletionStage<AcquireReply>> replies = IntStream.range(0, 16)
+				.mapToObj((i) -> acquire(store, LockKey.of("concurrent", i), AttemptId.random()))
+				.toList();
+			// A delayed call creates no record, because it must verify the server again.
+			await().until(() -> scriptCalls() >= 16);
+			assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
+			this.network.resume();
+			assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
 		}
 	}
 
-	private boolean executesSixteenBeforeAReply(RedisLockStore store, String name) {
-		this.network.holdRepliesTo(name);
-		List<CompletionStage<AcquireReply>> replies = IntStream.range(0, 16)
-			.mapToObj((i) -> acquire(store, name, i))
-			.toList();
-		long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
-		String records = await().until(
-				() -> this.redis.command("EVAL", "return #redis.call('KEYS', '*" + name + "*')", "0"),
-				(count) -> count.equals(":16") || System.nanoTime() - end > 0);
-		assertThat(replies).noneMatch((reply) -> reply.toCompletableFuture().isDone());
-		this.network.resume();
-		assertThat(replies).allMatch((reply) -> StoreFixture.get(reply) instanceof AcquireReply.Granted);
-		return records.equals(":16");
+	/** Loads the script, and leaves no lock whose checks would count as script calls. */
+	private static void completeOneCycle(RedisLockStore store) {
+		LockKey key = LockKey.of("first", 0);
+		AttemptId attempt = AttemptId.random();
+		StoreFixture.get(acquire(store, key, attempt));
+		StoreFixture.get(store.release(new ReleaseCommand(key, attempt, Duration.ZERO, LONG)));
+	}
+
+	private int scriptCalls() {
+		Matcher calls = SCRIPT_CALLS.matcher(this.redis.command("INFO", "commandstats"));
+		return calls.find() ? Integer.parseInt(calls.group(1)) : 0;
 	}
 
 	@ParameterizedTest
@@ -90,8 +97,8 @@ class RedisRoundTripTests {
 			.build();
 	}
 
-	private static CompletionStage<AcquireReply> acquire(RedisLockStore store, String name, int id) {
-		return store.acquire(new AcquireCommand(LockKey.of(name, id), AttemptId.random(), LONG, 1, false, LONG));
+	private static CompletionStage<AcquireReply> acquire(RedisLockStore store, LockKey key, AttemptId attempt) {
+		return store.acquire(new AcquireCommand(key, attempt, LONG, 1, false, LONG));
 	}
 
 }
