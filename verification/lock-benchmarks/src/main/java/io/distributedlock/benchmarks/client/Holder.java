@@ -50,7 +50,12 @@ public record Holder(Function<String, Optional<BooleanSupplier>> tryAcquire, Run
 		List<String> addresses = redis.ports().stream().map((port) -> "redis://127.0.0.1:" + port).toList();
 		Config config = new Config();
 		switch (topology) {
-			case SENTINEL -> config.useSentinelServers().setMasterName("main").setSentinelAddresses(addresses);
+			// With its check of the Sentinels, Redisson 4.9.0 fails to start in most
+			// runs.
+			case SENTINEL -> config.useSentinelServers()
+				.setMasterName("main")
+				.setCheckSentinelsList(false)
+				.setSentinelAddresses(addresses);
 			case CLUSTER -> config.useClusterServers().setNodeAddresses(addresses);
 			default -> config.useSingleServer().setAddress(addresses.get(0));
 		}
