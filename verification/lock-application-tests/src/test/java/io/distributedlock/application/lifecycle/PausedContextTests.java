@@ -41,6 +41,9 @@ class PausedContextTests {
 	/** Far below the shutdown timeout, for which a context would wait for the lease. */
 	private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
+	/** Outlasts a full garbage collection while another context starts. */
+	private static final Duration TTL = Duration.ofSeconds(15);
+
 	private static @Nullable RedisServerProcess redis;
 
 	private static @Nullable Lease lease;
@@ -83,7 +86,7 @@ class PausedContextTests {
 
 		@Test
 		void leavesALeaseOpen(@Autowired LockTemplate locks) {
-			lease = locks.acquireAsync(LockRequest.of("leader").withTtl(Duration.ofSeconds(3))).join();
+			lease = locks.acquireAsync(LockRequest.of("leader").withTtl(TTL)).join();
 			assertThat(lease.isHeld()).isTrue();
 		}
 
@@ -99,7 +102,8 @@ class PausedContextTests {
 			assertThat(pause).isLessThan(LONGEST_PAUSE);
 			// Only a renewal by the paused context increases the remaining time.
 			AtomicReference<Duration> previous = new AtomicReference<>(lease.remaining());
-			await().until(lease::remaining, (remaining) -> remaining.compareTo(previous.getAndSet(remaining)) > 0);
+			await().atMost(TTL)
+				.until(lease::remaining, (remaining) -> remaining.compareTo(previous.getAndSet(remaining)) > 0);
 			assertThat(locks.tryAcquire(LockRequest.of("leader").withWaitTime(Duration.ZERO))).isEmpty();
 		}
 
