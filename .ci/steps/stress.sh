@@ -4,11 +4,12 @@ source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
 if [[ ${1:-} == failover ]]; then
-  # This drill runs alone, because holders have 1.5 s to restore their locks. Together, the drills overload two cores so
-  # much that a command takes up to a second.
-  run_named_tests restoration :lock-store-redis DefaultsFailoverDrill -Dsurefire.jvm.args=-Xmx1g
-  run_named_tests failover :lock-store-redis '*FailoverDrill,RollingRestartDrill,!DefaultsFailoverDrill' -Dsurefire.jvm.args=-Xmx1g
-  require_classes failover {SentinelFailover,ClusterFailover,GroupRestartFailover,RollingRestart}Drill
+  # These drills run one at a time, because their holders must restore and renew locks within seconds. Together, the drills
+  # overload two cores so much that a command takes up to a second.
+  run_named_tests restoration :lock-store-redis DefaultsFailoverDrill,RollingRestartDrill -Dsurefire.jvm.args=-Xmx1g -Dtest.forks=1
+  require_classes restoration {DefaultsFailover,RollingRestart}Drill
+  run_named_tests failover :lock-store-redis '*FailoverDrill,!DefaultsFailoverDrill' -Dsurefire.jvm.args=-Xmx1g
+  require_classes failover {Sentinel,Cluster,GroupRestart}FailoverDrill
 else
   run_named_tests stress :lock-store-redis,:lock-store-jdbc,:lock-store-etcd 'EngineOn*Tests,RedlockEngineTests' -Dsurefire.jvm.args=-Xmx1g
   require_classes stress EngineOn{Redis,Postgres}Tests RedlockEngineTests
