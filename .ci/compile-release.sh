@@ -5,7 +5,7 @@
 #   .ci/compile-release.sh --check    only checks that this clone has the commit of the release
 set -eu -o pipefail
 
-readonly RELEASE=f66c6cbc
+readonly RELEASE=c8f33586
 readonly MODULES=lock-test,lock-spring-boot-autoconfigure,lock-spring-boot-3/lock-spring-boot-3-autoconfigure
 
 checkout=${1:?which directory}
