@@ -15,7 +15,6 @@
 	<description>Distributed lock API, store SPI and engine, without a dependency on Spring</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>io.distributedlock.core</module.name>
 		<javadoc.class-path>false</javadoc.class-path>
 	</properties>

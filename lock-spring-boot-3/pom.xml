@@ -22,7 +22,6 @@
 	</modules>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<!-- The parent imports what Spring Boot manages in this version. -->
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<shedlock.version>6.10.0</shedlock.version>

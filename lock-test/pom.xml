@@ -15,7 +15,6 @@
 	<description>An in-memory lock store for single instances and tests, a controllable clock and contract tests for lock stores</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.test</module.name>
 		<!-- The contract does not wait on a manual clock. -->
 		<quick.tags>!gate &amp; !all &amp; !timing</quick.tags>

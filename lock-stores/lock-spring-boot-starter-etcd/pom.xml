@@ -15,7 +15,6 @@
 	<description>Spring Boot starter for distributed locks in etcd</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.spring.boot.starter.etcd</module.name>
 		<empty-javadoc.phase>package</empty-javadoc.phase>
 	</properties>

@@ -15,7 +15,6 @@
 	<description>Distributed lock store for etcd, based on jetcd</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.store.etcd</module.name>
 		<quick.tags>never</quick.tags>
 		<gate.test-sources>**</gate.test-sources>

@@ -15,7 +15,6 @@
 	<description>Distributed lock store for relational databases, based on JDBC</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.store.jdbc</module.name>
 	</properties>
 

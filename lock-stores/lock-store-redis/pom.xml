@@ -15,7 +15,6 @@
 	<description>Distributed lock store for Redis, based on Spring Data Redis</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.store.redis</module.name>
 	</properties>
 

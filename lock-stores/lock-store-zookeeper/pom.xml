@@ -15,7 +15,6 @@
 	<description>Distributed lock store for Apache ZooKeeper, based on Apache Curator</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<module.name>lock.store.zookeeper</module.name>
 		<quick.tags>never</quick.tags>
 		<gate.test-sources>**</gate.test-sources>

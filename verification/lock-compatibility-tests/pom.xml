@@ -15,8 +15,6 @@
 	<description>Compares this version with the release: its documented names, and the locks that both share</description>
 
 	<properties>
-		<!-- Some of these classes run on Spring Boot 3.2. -->
-		<java.version>${library.java.version}</java.version>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>

@@ -15,7 +15,6 @@
 	<description>Server launchers for tests and benchmarks, and the fixtures that the tests of the stores share</description>
 
 	<properties>
-		<java.version>${library.java.version}</java.version>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 	</properties>
