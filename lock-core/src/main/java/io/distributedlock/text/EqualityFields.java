@@ -12,7 +12,7 @@ import java.util.List;
  * Finds the fields that the {@code equals} method of a class compares. Equal objects must
  * have the same key, so a key must not contain any other field, such as the version of an
  * entity that is compared by its id. Reflection does not reveal these fields, so they are
- * read from the class file (JVMS, chapter 4).
+ * read from the class file.
  */
 final class EqualityFields {
 
@@ -23,7 +23,8 @@ final class EqualityFields {
 				List<Field> fields = find(type);
 				return fields.stream().allMatch(Field::trySetAccessible) ? fields : List.of();
 			}
-			catch (IOException | ReflectiveOperationException | UnsupportedOperationException ex) {
+			catch (IOException | ReflectiveOperationException | IllegalArgumentException
+					| UnsupportedOperationException _) {
 				return List.of();
 			}
 		}

@@ -1,5 +1,8 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -13,9 +16,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -108,7 +108,7 @@ final class BeanCalls {
 	private record Call(String owner, String signature) {
 	}
 
-	private static final class Search extends MethodVisitor {
+	private static final class Search {
 
 		private final Method caller;
 
@@ -125,19 +125,18 @@ final class BeanCalls {
 		private final Set<Call> calls = new LinkedHashSet<>();
 
 		Search(BeanMethod caller) {
-			super(Opcodes.ASM9);
 			Class<?> type = caller.type();
 			this.caller = caller.method();
 			this.methods = new BeanMethods(type);
 			this.files = new ClassFiles(type.getClassLoader());
-			this.type = Type.getInternalName(type);
+			this.type = ClassFiles.internalName(type);
 			this.ownTypes = this.files.hierarchy(this.type);
 		}
 
 		void follow(String signature) {
 			Body body = this.followed.add(signature) ? this.files.resolve(this.type, signature) : null;
 			if (body != null && !isAsynchronous(body)) {
-				body.accept(this);
+				body.accept(this::visit);
 			}
 		}
 
@@ -148,13 +147,16 @@ final class BeanCalls {
 					&& AnnotatedElementUtils.hasAnnotation(method, Async.class);
 		}
 
-		@Override
-		public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-			if (this.ownTypes.contains(owner)) {
-				follow(name + descriptor);
-			}
-			else if (opcode == Opcodes.INVOKEVIRTUAL || opcode == Opcodes.INVOKEINTERFACE) {
-				this.calls.add(new Call(owner, name + descriptor));
+		private void visit(CodeElement element) {
+			if (element instanceof InvokeInstruction invoke) {
+				Call call = new Call(invoke.owner().asInternalName(),
+						invoke.name().stringValue() + invoke.type().stringValue());
+				if (this.ownTypes.contains(call.owner())) {
+					follow(call.signature());
+				}
+				else if (invoke.opcode() == Opcode.INVOKEVIRTUAL || invoke.opcode() == Opcode.INVOKEINTERFACE) {
+					this.calls.add(call);
+				}
 			}
 		}
 

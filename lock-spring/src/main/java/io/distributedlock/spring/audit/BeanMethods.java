@@ -1,5 +1,6 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -13,7 +14,6 @@ import io.distributedlock.spring.method.SpringCalls;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.Type;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 
@@ -32,7 +32,7 @@ final class BeanMethods {
 
 	BeanMethods(Class<?> type) {
 		this.type = type;
-		andSupertypes(type).forEach((owner) -> this.types.put(Type.getInternalName(owner), owner));
+		andSupertypes(type).forEach((owner) -> this.types.put(ClassFiles.internalName(owner), owner));
 		this.types.forEach((name, owner) -> {
 			if (!owner.isInterface()) {
 				for (Method method : owner.getDeclaredMethods()) {
@@ -43,7 +43,8 @@ final class BeanMethods {
 	}
 
 	static String signature(Method method) {
-		return method.getName() + Type.getMethodDescriptor(method);
+		return method.getName()
+				+ MethodType.methodType(method.getReturnType(), method.getParameterTypes()).descriptorString();
 	}
 
 	/**

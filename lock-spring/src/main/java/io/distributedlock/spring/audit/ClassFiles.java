@@ -2,24 +2,25 @@ package io.distributedlock.spring.audit;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayList;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.constant.MethodTypeDesc;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
 
 /**
  * Reads the methods of classes from their class files. A class of the JDK, and a class
@@ -31,10 +32,14 @@ final class ClassFiles {
 
 	private final @Nullable ClassLoader loader;
 
-	private final Map<String, ClassFile> files = new HashMap<>();
+	private final Map<String, Members> files = new HashMap<>();
 
 	ClassFiles(@Nullable ClassLoader loader) {
 		this.loader = loader;
+	}
+
+	static String internalName(Class<?> type) {
+		return type.getName().replace('.', '/');
 	}
 
 	/**
@@ -63,89 +68,89 @@ final class ClassFiles {
 	@Nullable Body resolve(String type, String signature) {
 		return hierarchy(type).stream()
 			.map((owner) -> methods(owner).get(signature))
-			.filter((body) -> body != null && (body.owner().equals(type) || !body.is(Opcodes.ACC_PRIVATE)))
+			.filter((body) -> body != null && (body.owner().equals(type) || !body.is(ClassFile.ACC_PRIVATE)))
 			.reduce((first, next) -> (first.isDefault() && !next.isDefault()) ? next : first)
 			.orElse(null);
 	}
 
-	private ClassFile file(String type) {
+	private Members file(String type) {
 		return this.files.computeIfAbsent(type, this::read);
 	}
 
-	private ClassFile read(String type) {
-		ClassFile file = new ClassFile(new ArrayList<>(), new LinkedHashMap<>());
-		open(type, (reader) -> {
-			file.supertypes().add(reader.getSuperName());
-			file.supertypes().addAll(List.of(reader.getInterfaces()));
-			visit(reader, (body) -> {
-				file.methods().put(body.signature(), body);
-				return null;
-			});
-		});
-		return file;
+	private Members read(String type) {
+		return parse(type).map(Members::of).orElseGet(() -> new Members(List.of(), Map.of()));
 	}
 
-	void open(String type, Consumer<ClassReader> action) {
+	Optional<ClassModel> parse(String type) {
 		try (InputStream in = (this.loader == null || type.startsWith("java/")) ? null
 				: this.loader.getResourceAsStream(type + ".class")) {
-			if (in != null) {
-				action.accept(new ClassReader(in));
-			}
+			return (in != null) ? Optional.of(ClassFile.of().parse(in.readAllBytes())) : Optional.empty();
 		}
 		catch (IOException | RuntimeException ex) {
 			logger.debug("The class file of {} is unreadable and is not checked", type, ex);
+			return Optional.empty();
 		}
 	}
 
-	private static void visit(ClassReader reader, Function<Body, @Nullable MethodVisitor> visitors) {
-		reader.accept(new ClassVisitor(Opcodes.ASM9) {
+	private record Members(List<String> supertypes, Map<String, Body> methods) {
 
-			@Override
-			public @Nullable MethodVisitor visitMethod(int access, String name, String descriptor,
-					@Nullable String signature, String @Nullable [] exceptions) {
-				return ((access & Opcodes.ACC_ABSTRACT) != 0) ? null
-						: visitors.apply(new Body(reader, access, name, descriptor));
-			}
+		static Members of(ClassModel file) {
+			Map<String, Body> methods = new LinkedHashMap<>();
+			file.methods()
+				.stream()
+				.map((method) -> new Body(file, method))
+				.filter((body) -> !body.is(ClassFile.ACC_ABSTRACT))
+				.forEach((body) -> methods.put(body.signature(), body));
+			return new Members(Stream.concat(file.superclass().stream(), file.interfaces().stream())
+				.map(ClassEntry::asInternalName)
+				.toList(), methods);
+		}
 
-		}, ClassReader.SKIP_FRAMES);
 	}
 
-	private record ClassFile(List<String> supertypes, Map<String, Body> methods) {
-	}
-
-	record Body(ClassReader reader, int access, String name, String descriptor) {
+	record Body(ClassModel file, MethodModel method) {
 
 		String owner() {
-			return this.reader.getClassName();
+			return this.file.thisClass().asInternalName();
+		}
+
+		String name() {
+			return this.method.methodName().stringValue();
+		}
+
+		MethodTypeDesc type() {
+			return this.method.methodTypeSymbol();
 		}
 
 		String signature() {
-			return this.name + this.descriptor;
+			return name() + this.method.methodType().stringValue();
 		}
 
 		boolean is(int anyOfFlags) {
-			return (this.access & anyOfFlags) != 0;
+			return (this.method.flags().flagsMask() & anyOfFlags) != 0;
 		}
 
 		boolean isDefault() {
-			return (this.reader.getAccess() & Opcodes.ACC_INTERFACE) != 0;
+			return (this.file.flags().flagsMask() & ClassFile.ACC_INTERFACE) != 0;
 		}
 
 		boolean isConstructor() {
-			return this.name.equals("<init>");
+			return name().equals("<init>");
 		}
 
 		// The continuation of a Kotlin suspend function only resumes the running call.
 		boolean isOfContinuation() {
-			return "kotlin/coroutines/jvm/internal/ContinuationImpl".equals(this.reader.getSuperName());
+			return this.file.superclass()
+				.filter((parent) -> parent.name().equalsString("kotlin/coroutines/jvm/internal/ContinuationImpl"))
+				.isPresent();
 		}
 
-		void accept(MethodVisitor visitor) {
+		void accept(Consumer<CodeElement> visitor) {
 			try {
-				visit(this.reader, (body) -> equals(body) ? visitor : null);
+				this.method.code().ifPresent((code) -> code.forEach(visitor));
 			}
 			catch (RuntimeException ex) {
-				logger.debug("{}.{} is unreadable and is not checked for calls through 'this'", owner(), this.name, ex);
+				logger.debug("{}.{} is unreadable and is not checked for calls through 'this'", owner(), name(), ex);
 			}
 		}
 

@@ -1,5 +1,6 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.ClassFile;
 import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
@@ -9,9 +10,6 @@ import java.util.stream.BaseStream;
 import io.distributedlock.spring.audit.ClassFiles.Body;
 import io.distributedlock.spring.audit.MethodInterpreter.Call;
 import io.distributedlock.spring.audit.Value.Known;
-
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
 
 /**
  * Finds methods whose stream may compute its elements on demand. Computing them after the
@@ -36,10 +34,10 @@ final class LazyStreams {
 	static boolean mayReturnOne(Method method, Class<?> type) {
 		ClassFiles files = new ClassFiles(type.getClassLoader());
 		// A public class has a bridge for each method of a package-private superclass.
-		Body body = files.hierarchy(Type.getInternalName(type))
+		Body body = files.hierarchy(ClassFiles.internalName(type))
 			.stream()
 			.map((owner) -> files.methods(owner).get(BeanMethods.signature(method)))
-			.filter((each) -> each != null && !each.is(Opcodes.ACC_BRIDGE))
+			.filter((each) -> each != null && !each.is(ClassFile.ACC_BRIDGE))
 			.findFirst()
 			.orElse(null);
 		if (body == null || !BaseStream.class.isAssignableFrom(method.getReturnType())) {

@@ -1,49 +1,61 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.ArrayLoadInstruction;
+import java.lang.classfile.instruction.ArrayStoreInstruction;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConvertInstruction;
+import java.lang.classfile.instruction.DiscontinuedInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.IncrementInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LineNumber;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.NopInstruction;
+import java.lang.classfile.instruction.OperatorInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 import io.distributedlock.spring.audit.Value.Expression;
 import io.distributedlock.spring.audit.Value.Instance;
 import io.distributedlock.spring.audit.Value.Known;
-import org.jspecify.annotations.Nullable;
-
-import org.springframework.asm.ConstantDynamic;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
 
 /**
- * Determines the receiver and the arguments of each call in a method. Spring's copy of
- * ASM has no analysis package, so this class simulates the operand stack and the local
- * variables, slot by slot, in one forward pass. A loop is seen as in its first iteration.
- * A lambda or method reference counts as a call at the place where it is created.
+ * Determines the receiver and the arguments of each call in a method. It simulates the
+ * operand stack and the local variables, slot by slot, in one forward pass. A loop is seen
+ * as in its first iteration. A lambda or method reference counts as a call at the place
+ * where it is created.
  */
-final class MethodInterpreter extends MethodVisitor {
-
-	/**
-	 * The slots that the opcodes from 0 to 199 pop and push, if they have no operand that
-	 * decides it. Each row has twenty opcodes.
-	 */
-	private static final String[] EFFECTS = """
-			00 01 01 01 01 01 01 01 01 02 02 01 01 01 02 02 01 01 -- --
-			-- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- --
-			-- -- -- -- -- -- 21 22 21 22 21 21 21 21 -- -- -- -- -- --
-			-- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- -- 30
-			40 30 40 30 30 30 30 10 20 -- -- -- -- -- -- -- 21 42 21 42
-			21 42 21 42 21 42 21 42 21 42 21 42 21 42 21 42 11 22 11 22
-			21 32 21 32 21 32 21 42 21 42 21 42 00 12 11 12 21 21 22 11
-			12 12 21 22 21 11 11 11 41 21 21 41 41 10 10 10 10 10 10 20
-			20 20 20 20 20 20 20 00 01 00 10 10 10 20 10 20 10 00 -- --
-			-- -- -- -- -- -- -- -- 11 11 11 10 00 11 10 10 -- -- 10 10
-			""".split("\\s+");
+final class MethodInterpreter implements Consumer<CodeElement> {
 
 	private static final Pattern COROUTINE_VARIABLE = Pattern.compile("[LIJZCBSFD]\\$\\d+");
 
@@ -73,7 +85,6 @@ final class MethodInterpreter extends MethodVisitor {
 	 * @param fields the fields of nested objects, which this method reads and updates
 	 */
 	MethodInterpreter(List<Value> slots, Map<String, Value> fields) {
-		super(Opcodes.ASM9);
 		this.fields = fields;
 		for (int i = 0; i < slots.size(); i++) {
 			this.frame.locals().put(i, slots.get(i));
@@ -96,101 +107,98 @@ final class MethodInterpreter extends MethodVisitor {
 	}
 
 	@Override
-	public void visitInsn(int opcode) {
-		if (opcode >= Opcodes.DUP && opcode <= Opcodes.DUP2_X2) {
-			List<Value> top = pop((opcode - Opcodes.DUP) / 3 + 1);
-			List<Value> below = pop((opcode - Opcodes.DUP) % 3);
-			List.of(top, below, top).forEach(this.frame.stack()::addAll);
-		}
-		else if (opcode == Opcodes.SWAP) {
-			List.of(pop(1), pop(1)).forEach(this.frame.stack()::addAll);
-		}
-		else if (opcode >= Opcodes.ICONST_M1 && opcode <= Opcodes.ICONST_5) {
-			visitLdcInsn(opcode - Opcodes.ICONST_0);
-		}
-		else if (opcode == Opcodes.ACONST_NULL) {
-			push(Known.COMPUTED_STREAM, 1);
-		}
-		else if (opcode == Opcodes.ARETURN) {
-			this.results.addAll(pop(1));
-			this.fallsThrough = false;
-		}
-		else if (opcode == Opcodes.I2L) {
-			push(pop(1).get(0), 2);
-		}
-		else {
-			pop(EFFECTS[opcode].charAt(0) - '0');
-			push(Known.NOTHING, EFFECTS[opcode].charAt(1) - '0');
-			this.fallsThrough = (opcode < Opcodes.GOTO || opcode > Opcodes.RETURN) && opcode != Opcodes.ATHROW;
+	public void accept(CodeElement element) {
+		switch (element) {
+			case Instruction instruction -> execute(instruction);
+			case LabelTarget target -> reach(target.label());
+			case ExceptionCatch block ->
+				this.handlers.computeIfAbsent(block.tryStart(), (_) -> new ArrayList<>()).add(block.handler());
+			case LineNumber number -> this.line = number.line();
+			default -> {
+			}
 		}
 	}
 
-	@Override
-	public void visitIntInsn(int opcode, int operand) {
-		if (opcode == Opcodes.NEWARRAY) {
-			visitInsn(opcode);
-		}
-		else {
-			visitLdcInsn(operand);
+	private void execute(Instruction instruction) {
+		switch (instruction) {
+			case ConstantInstruction constant -> push(value(constant), constant.typeKind().slotSize());
+			case LoadInstruction load ->
+				push(this.frame.locals().getOrDefault(load.slot(), Known.NOTHING), load.typeKind().slotSize());
+			case StoreInstruction store ->
+				this.frame.locals().put(store.slot(), pop(store.typeKind().slotSize()).getFirst());
+			case IncrementInstruction increment -> this.frame.locals().put(increment.slot(), Known.NOTHING);
+			case FieldInstruction field -> access(field);
+			case InvokeInstruction call -> invoke(call);
+			case InvokeDynamicInstruction call -> invokeDynamic(call);
+			case NewObjectInstruction created -> {
+				String type = created.className().asInternalName();
+				push(type.contains("$") ? new Instance(type) : Known.NOTHING, 1);
+			}
+			case NewPrimitiveArrayInstruction _,NewReferenceArrayInstruction _ -> replace(1, 1);
+			case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
+			case ArrayLoadInstruction load -> replace(2, load.typeKind().slotSize());
+			case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
+			case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
+			case ConvertInstruction widen when widen.opcode() == Opcode.I2L -> push(pop(1).getFirst(), 2);
+			case ConvertInstruction convert -> replace(convert.fromType().slotSize(), convert.toType().slotSize());
+			case OperatorInstruction operator -> operate(operator.opcode(), operator.typeKind().slotSize());
+			case StackInstruction stack -> rearrange(stack.opcode());
+			case MonitorInstruction _ -> pop(1);
+			case BranchInstruction branch -> branch(branch);
+			case TableSwitchInstruction table -> select(table.defaultTarget(), table.cases());
+			case LookupSwitchInstruction lookup -> select(lookup.defaultTarget(), lookup.cases());
+			case ReturnInstruction end when end.opcode() == Opcode.ARETURN -> this.results.addAll(leave(1));
+			case ReturnInstruction end -> leave(end.typeKind().slotSize());
+			case ThrowInstruction _ -> leave(1);
+			case TypeCheckInstruction _,NopInstruction _,DiscontinuedInstruction _ -> {
+			}
 		}
 	}
 
-	@Override
-	public void visitLdcInsn(Object value) {
-		if (value instanceof String text) {
+	private Value value(ConstantInstruction constant) {
+		if (constant.opcode() == Opcode.ACONST_NULL) {
+			return Known.COMPUTED_STREAM;
+		}
+		if (constant.constantValue() instanceof String text) {
 			this.strings.add(text);
-			push(new Expression("'" + text + "'"), 1);
+			return new Expression("'" + text + "'");
 		}
-		else if (value instanceof Number) {
-			push(new Expression(value.toString()), (value instanceof Long || value instanceof Double) ? 2 : 1);
-		}
-		else {
-			push(Known.NOTHING, (value instanceof ConstantDynamic constant) ? constant.getSize() : 1);
+		return (constant.constantValue() instanceof Number number) ? new Expression(number.toString()) : Known.NOTHING;
+	}
+
+	private void operate(Opcode opcode, int size) {
+		switch (opcode) {
+			case ARRAYLENGTH, INEG, LNEG, FNEG, DNEG -> replace(size, size);
+			case LSHL, LSHR, LUSHR -> replace(3, 2);
+			case LCMP, FCMPL, FCMPG, DCMPL, DCMPG -> replace(2 * size, 1);
+			default -> replace(2 * size, size);
 		}
 	}
 
-	@Override
-	public void visitVarInsn(int opcode, int index) {
-		int size = List.of(Opcodes.LLOAD, Opcodes.DLOAD, Opcodes.LSTORE, Opcodes.DSTORE).contains(opcode) ? 2 : 1;
-		if (opcode <= Opcodes.ALOAD) {
-			push(this.frame.locals().getOrDefault(index, Known.NOTHING), size);
-		}
-		else if (opcode <= Opcodes.ASTORE) {
-			this.frame.locals().put(index, pop(size).get(0));
-		}
-	}
-
-	@Override
-	public void visitIincInsn(int index, int increment) {
-		this.frame.locals().put(index, Known.NOTHING);
-	}
-
-	@Override
-	public void visitTypeInsn(int opcode, String type) {
-		if (opcode == Opcodes.NEW) {
-			push(type.contains("$") ? new Instance(type) : Known.NOTHING, 1);
-		}
-		else {
-			visitInsn(opcode);
+	private void rearrange(Opcode opcode) {
+		switch (opcode) {
+			case POP -> pop(1);
+			case POP2 -> pop(2);
+			case SWAP -> List.of(pop(1), pop(1)).forEach(this.frame.stack()::addAll);
+			default -> {
+				int variant = opcode.bytecode() - Opcode.DUP.bytecode();
+				List<Value> top = pop(variant / 3 + 1);
+				List.of(top, pop(variant % 3), top).forEach(this.frame.stack()::addAll);
+			}
 		}
 	}
 
-	@Override
-	public void visitMultiANewArrayInsn(String descriptor, int dimensions) {
-		pop(dimensions);
-		push(Known.NOTHING, 1);
-	}
-
-	@Override
-	public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-		int size = Type.getType(descriptor).getSize();
-		Value written = (opcode == Opcodes.PUTFIELD || opcode == Opcodes.PUTSTATIC) ? pop(size).get(0) : null;
-		Value object = (opcode == Opcodes.GETFIELD || opcode == Opcodes.PUTFIELD) ? pop(1).get(0) : Known.NOTHING;
+	private void access(FieldInstruction field) {
+		Opcode opcode = field.opcode();
+		String name = field.name().stringValue();
+		int size = TypeKind.from(field.typeSymbol()).slotSize();
+		Value written = (opcode == Opcode.PUTFIELD || opcode == Opcode.PUTSTATIC) ? pop(size).getFirst() : null;
+		Value object = (opcode == Opcode.GETFIELD || opcode == Opcode.PUTFIELD) ? pop(1).getFirst() : Known.NOTHING;
 		if (written == null) {
 			push(read(object, name), size);
 		}
-		else if (object instanceof Instance instance) {
-			this.fields.put(instance.type() + "." + name, written);
+		else if (object instanceof Instance(String type)) {
+			this.fields.put(type + "." + name, written);
 		}
 	}
 
@@ -204,13 +212,18 @@ final class MethodInterpreter extends MethodVisitor {
 		return (object instanceof Expression base) ? new Expression(base.text() + "." + field) : Known.NOTHING;
 	}
 
-	@Override
-	public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-		int sizes = Type.getArgumentsAndReturnSizes(descriptor);
-		List<Value> slots = pop((sizes >> 2) - ((opcode == Opcodes.INVOKESTATIC) ? 1 : 0));
-		Call call = new Call(opcode, owner, name, descriptor, slots, this.line);
+	private void invoke(InvokeInstruction invoke) {
+		MethodTypeDesc type = invoke.typeSymbol();
+		List<Value> slots = pop(parameterSlots(type) + ((invoke.opcode() == Opcode.INVOKESTATIC) ? 0 : 1));
+		Call call = new Call(invoke.opcode(), invoke.owner().asInternalName(), invoke.name().stringValue(),
+				invoke.type().stringValue(), slots, this.line);
 		this.calls.add(call);
-		push(LazyStreams.isComputed(call) ? Known.COMPUTED_STREAM : result(owner, name, descriptor, slots), sizes & 3);
+		push(LazyStreams.isComputed(call) ? Known.COMPUTED_STREAM
+				: result(call.owner(), call.name(), call.descriptor(), slots), TypeKind.from(type.returnType()).slotSize());
+	}
+
+	private static int parameterSlots(MethodTypeDesc type) {
+		return type.parameterList().stream().mapToInt((parameter) -> TypeKind.from(parameter).slotSize()).sum();
 	}
 
 	// A conversion does not change a key, and a key expression can call a getter too.
@@ -224,47 +237,41 @@ final class MethodInterpreter extends MethodVisitor {
 		return descriptor.startsWith("()") ? new Expression(first.text() + "." + name) : Known.NOTHING;
 	}
 
-	@Override
-	public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-		int sizes = Type.getArgumentsAndReturnSizes(descriptor);
-		List<Value> captured = pop((sizes >> 2) - 1);
-		if (bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory") && arguments[1] instanceof Handle body) {
-			int opcode = switch (body.getTag()) {
-				case Opcodes.H_INVOKEVIRTUAL, Opcodes.H_INVOKEINTERFACE -> Opcodes.INVOKEVIRTUAL;
-				case Opcodes.H_INVOKESPECIAL -> Opcodes.INVOKESPECIAL;
-				default -> Opcodes.INVOKESTATIC;
+	private void invokeDynamic(InvokeDynamicInstruction call) {
+		List<Value> captured = pop(parameterSlots(call.typeSymbol()));
+		if (call.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+				&& call.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
+			Opcode opcode = switch (body.kind()) {
+				case VIRTUAL, INTERFACE_VIRTUAL -> Opcode.INVOKEVIRTUAL;
+				case SPECIAL, INTERFACE_SPECIAL -> Opcode.INVOKESPECIAL;
+				default -> Opcode.INVOKESTATIC;
 			};
-			this.calls.add(new Call(opcode, body.getOwner(), body.getName(), body.getDesc(), captured, this.line));
+			String owner = body.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
+			this.calls.add(new Call(opcode, owner, body.methodName(), body.lookupDescriptor(), captured, this.line));
 		}
-		push(Known.NOTHING, sizes & 3);
+		push(Known.NOTHING, TypeKind.from(call.typeSymbol().returnType()).slotSize());
 	}
 
-	@Override
-	public void visitJumpInsn(int opcode, Label label) {
-		visitInsn(opcode);
-		jump(label, this.frame);
-	}
-
-	@Override
-	public void visitTableSwitchInsn(int min, int max, Label otherwise, Label... labels) {
-		visitLookupSwitchInsn(otherwise, new int[0], labels);
-	}
-
-	@Override
-	public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] labels) {
-		visitJumpInsn(Opcodes.LOOKUPSWITCH, otherwise);
-		for (Label label : labels) {
-			jump(label, this.frame);
+	private void branch(BranchInstruction branch) {
+		this.fallsThrough = branch.opcode() != Opcode.GOTO && branch.opcode() != Opcode.GOTO_W;
+		if (this.fallsThrough) {
+			pop(branch.opcode().name().startsWith("IF_") ? 2 : 1);
 		}
+		jump(branch.target(), this.frame);
 	}
 
-	@Override
-	public void visitTryCatchBlock(Label start, Label end, Label handler, @Nullable String type) {
-		this.handlers.computeIfAbsent(start, (same) -> new ArrayList<>()).add(handler);
+	private void select(Label otherwise, List<SwitchCase> cases) {
+		leave(1);
+		jump(otherwise, this.frame);
+		cases.forEach((each) -> jump(each.target(), this.frame));
 	}
 
-	@Override
-	public void visitLabel(Label label) {
+	private List<Value> leave(int operands) {
+		this.fallsThrough = false;
+		return pop(operands);
+	}
+
+	private void reach(Label label) {
 		Frame jumped = this.targets.remove(label);
 		if (jumped != null) {
 			this.frame = this.fallsThrough ? this.frame.merge(jumped) : jumped;
@@ -275,9 +282,9 @@ final class MethodInterpreter extends MethodVisitor {
 		}
 	}
 
-	@Override
-	public void visitLineNumber(int line, Label start) {
-		this.line = line;
+	private void replace(int popped, int pushed) {
+		pop(popped);
+		push(Known.NOTHING, pushed);
 	}
 
 	private void jump(Label label, Frame from) {
@@ -293,7 +300,7 @@ final class MethodInterpreter extends MethodVisitor {
 		List<Value> stack = this.frame.stack();
 		List<Value> popped = new ArrayList<>();
 		while (popped.size() < size) {
-			popped.add(0, stack.isEmpty() ? Known.NOTHING : stack.remove(stack.size() - 1));
+			popped.addFirst(stack.isEmpty() ? Known.NOTHING : stack.removeLast());
 		}
 		return popped;
 	}
@@ -309,10 +316,10 @@ final class MethodInterpreter extends MethodVisitor {
 	 * it captures
 	 * @param line the line in the source file, or 0
 	 */
-	record Call(int opcode, String owner, String name, String descriptor, List<Value> slots, int line) {
+	record Call(Opcode opcode, String owner, String name, String descriptor, List<Value> slots, int line) {
 
 		Value receiver() {
-			return (this.opcode == Opcodes.INVOKESTATIC || this.slots.isEmpty()) ? Known.NOTHING : this.slots.get(0);
+			return (this.opcode == Opcode.INVOKESTATIC || this.slots.isEmpty()) ? Known.NOTHING : this.slots.get(0);
 		}
 
 	}

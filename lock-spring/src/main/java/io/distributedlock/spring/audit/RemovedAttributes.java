@@ -1,5 +1,9 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.Annotation;
+import java.lang.classfile.AnnotationValue;
+import java.lang.classfile.AttributedElement;
+import java.lang.classfile.Attributes;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -7,14 +11,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.DistributedLock;
-import org.jspecify.annotations.Nullable;
 
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 
@@ -22,12 +19,9 @@ import org.springframework.core.annotation.MergedAnnotations;
  * Finds class files whose lock sets the attribute {@code keep}. Reflection omits an
  * attribute that the annotation does not declare, so duplicate requests would run.
  */
-final class RemovedAttributes extends ClassVisitor {
-
-	private boolean found;
+final class RemovedAttributes {
 
 	private RemovedAttributes() {
-		super(Opcodes.ASM9);
 	}
 
 	static List<Finding> check(AuditedBean bean) {
@@ -55,57 +49,28 @@ final class RemovedAttributes extends ClassVisitor {
 	}
 
 	private static boolean setsKeep(Class<?> type) {
-		RemovedAttributes visitor = new RemovedAttributes();
-		new ClassFiles(type.getClassLoader()).open(Type.getInternalName(type),
-				(reader) -> reader.accept(visitor, ClassReader.SKIP_CODE));
-		return visitor.found;
+		return new ClassFiles(type.getClassLoader()).parse(ClassFiles.internalName(type))
+			.stream()
+			.flatMap((file) -> Stream.<AttributedElement>concat(Stream.of(file), file.methods().stream()))
+			.flatMap((element) -> element.findAttribute(Attributes.runtimeVisibleAnnotations()).stream())
+			.flatMap((attribute) -> attribute.annotations().stream())
+			.anyMatch(RemovedAttributes::setsKeep);
 	}
 
-	@Override
-	public AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
-		return new Attributes(descriptor);
+	private static boolean setsKeep(Annotation annotation) {
+		boolean isLock = annotation.className().equalsString(DistributedLock.class.descriptorString());
+		return annotation.elements()
+			.stream()
+			.anyMatch((element) -> setsKeep(element.value(), isLock && element.name().equalsString("keep")));
 	}
 
-	@Override
-	public MethodVisitor visitMethod(int access, String name, String descriptor, @Nullable String signature,
-			String @Nullable [] exceptions) {
-		return new MethodVisitor(Opcodes.ASM9) {
-
-			@Override
-			public AnnotationVisitor visitAnnotation(String annotation, boolean visible) {
-				return new Attributes(annotation);
-			}
-
+	private static boolean setsKeep(AnnotationValue value, boolean isKeep) {
+		return switch (value) {
+			case AnnotationValue.OfString text -> isKeep && !text.stringValue().isEmpty();
+			case AnnotationValue.OfAnnotation nested -> setsKeep(nested.annotation());
+			case AnnotationValue.OfArray array -> array.values().stream().anyMatch((each) -> setsKeep(each, false));
+			default -> isKeep;
 		};
-	}
-
-	/**
-	 * Visits an annotation, and the repeated annotations that it contains.
-	 */
-	private final class Attributes extends AnnotationVisitor {
-
-		private final boolean ofLock;
-
-		Attributes(String descriptor) {
-			super(Opcodes.ASM9);
-			this.ofLock = descriptor.equals(Type.getDescriptor(DistributedLock.class));
-		}
-
-		@Override
-		public void visit(@Nullable String name, Object value) {
-			RemovedAttributes.this.found |= this.ofLock && "keep".equals(name) && !"".equals(value);
-		}
-
-		@Override
-		public AnnotationVisitor visitArray(@Nullable String name) {
-			return this;
-		}
-
-		@Override
-		public AnnotationVisitor visitAnnotation(@Nullable String name, String descriptor) {
-			return new Attributes(descriptor);
-		}
-
 	}
 
 }

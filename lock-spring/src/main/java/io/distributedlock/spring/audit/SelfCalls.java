@@ -1,10 +1,14 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,8 +28,6 @@ import io.distributedlock.spring.method.SpringCalls;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -70,7 +72,7 @@ final class SelfCalls {
 
 	private SelfCalls(AuditedBean bean) {
 		this.methods = new BeanMethods(bean.type());
-		this.internalName = Type.getInternalName(bean.type());
+		this.internalName = ClassFiles.internalName(bean.type());
 		this.interfaceProxy = bean.instance() instanceof Proxy;
 		this.files = new ClassFiles(bean.type().getClassLoader());
 		this.hierarchy = this.files.hierarchy(this.internalName);
@@ -101,7 +103,7 @@ final class SelfCalls {
 		}
 		candidates.keySet().stream().filter(candidates::get).forEach((body) -> new Entry(body).search());
 		for (Body body : candidates.keySet()) {
-			if (!this.calledUnder.containsKey(body) && !body.is(Opcodes.ACC_PRIVATE)) {
+			if (!this.calledUnder.containsKey(body) && !body.is(ClassFile.ACC_PRIVATE)) {
 				new Entry(body).search();
 			}
 		}
@@ -112,16 +114,16 @@ final class SelfCalls {
 
 	private boolean isAlwaysEntry(Body body) {
 		Method method = this.methods.find(body);
-		return body.is(Opcodes.ACC_PUBLIC) || body.isConstructor() || this.locked.containsKey(body.signature())
+		return body.is(ClassFile.ACC_PUBLIC) || body.isConstructor() || this.locked.containsKey(body.signature())
 				|| this.fallbacks.containsKey(body.signature())
 				|| (method != null && method.getDeclaredAnnotations().length > 0);
 	}
 
 	private boolean mayBeEntry(Body body) {
-		if (body.is(Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC) || (body.isDefault() && isOfLibrary(body.owner()))) {
+		if (body.is(ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC) || (body.isDefault() && isOfLibrary(body.owner()))) {
 			return false;
 		}
-		return body.isConstructor() || body.is(Opcodes.ACC_PRIVATE)
+		return body.isConstructor() || body.is(ClassFile.ACC_PRIVATE)
 				|| body.equals(this.files.resolve(this.internalName, body.signature()));
 	}
 
@@ -132,7 +134,7 @@ final class SelfCalls {
 
 	// A class-based proxy inherits a final method, in which 'this' is then the proxy.
 	private boolean runsOnProxy(Body body) {
-		Method method = body.is(Opcodes.ACC_FINAL) ? this.methods.find(body) : null;
+		Method method = body.is(ClassFile.ACC_FINAL) ? this.methods.find(body) : null;
 		return method != null && !this.interfaceProxy && !SpringCalls.isLifecycle(method)
 				&& !this.fallbacks.containsKey(body.signature());
 	}
@@ -146,9 +148,9 @@ final class SelfCalls {
 	// The receiver of the reference may never call the method.
 	private void warnIfRegistered(Body body, Call call, LockOperation lock) {
 		boolean collects = call.owner().startsWith("java/util/") && call.name().matches("(put|add).*");
-		List<Type> parameters = List.of(Type.getArgumentTypes(call.descriptor()));
+		List<ClassDesc> parameters = MethodTypeDesc.ofDescriptor(call.descriptor()).parameterList();
 		boolean callable = this.methods.supertypesWith(lock.method())
-			.anyMatch((view) -> collects || parameters.contains(Type.getType(view)));
+			.anyMatch((view) -> collects || parameters.contains(ClassDesc.of(view.getName())));
 		if (callable && this.registered.add(lock.method())) {
 			String receiver = call.name().equals("<init>")
 					? "new " + ClassUtils.getShortName(call.owner().replace('/', '.')) : call.name();
@@ -161,8 +163,10 @@ final class SelfCalls {
 
 	private static String describe(Body body) {
 		String owner = ClassUtils.getShortName(body.owner().replace('/', '.'));
-		return Arrays.stream(Type.getArgumentTypes(body.descriptor()))
-			.map((parameter) -> ClassUtils.getShortName(parameter.getClassName()))
+		return body.type()
+			.parameterList()
+			.stream()
+			.map((parameter) -> parameter.displayName().replace('$', '.'))
 			.collect(Collectors.joining(", ", (body.isConstructor() ? "new " + owner : owner + "." + body.name()) + "(",
 					")"));
 	}
@@ -188,9 +192,9 @@ final class SelfCalls {
 
 		Entry(Body entry) {
 			this.entry = entry;
-			Type[] types = Type.getArgumentTypes(entry.descriptor());
-			for (int i = 0; i < types.length; i++) {
-				this.parameters.addAll(Collections.nCopies(types[i].getSize(), new Expression("#p" + i)));
+			for (int i = 0; i < entry.type().parameterCount(); i++) {
+				int size = TypeKind.from(entry.type().parameterType(i)).slotSize();
+				this.parameters.addAll(Collections.nCopies(size, new Expression("#p" + i)));
 			}
 			this.held = SelfCalls.this.locked.getOrDefault(entry.signature(), List.of())
 				.stream()
@@ -243,7 +247,7 @@ final class SelfCalls {
 			String signature = call.name() + call.descriptor();
 			Body target = target(call, signature);
 			List<MethodLock> needed = SelfCalls.this.locked.get(signature);
-			boolean ownSuperMethod = call.opcode() == Opcodes.INVOKESPECIAL && call.name().equals(this.entry.name())
+			boolean ownSuperMethod = call.opcode() == Opcode.INVOKESPECIAL && call.name().equals(this.entry.name())
 					&& !this.held.isEmpty();
 			if (call.receiver().mayBeBean() && needed != null && !ownSuperMethod) {
 				needed.stream()
@@ -264,8 +268,8 @@ final class SelfCalls {
 
 		private @Nullable Body target(Call call, String signature) {
 			Body named = SelfCalls.this.files.resolve(call.owner(), signature);
-			boolean virtual = (call.opcode() == Opcodes.INVOKEVIRTUAL || call.opcode() == Opcodes.INVOKEINTERFACE)
-					&& (named == null || !named.is(Opcodes.ACC_PRIVATE));
+			boolean virtual = (call.opcode() == Opcode.INVOKEVIRTUAL || call.opcode() == Opcode.INVOKEINTERFACE)
+					&& (named == null || !named.is(ClassFile.ACC_PRIVATE));
 			return (virtual && call.receiver().mayBeBean())
 					? SelfCalls.this.files.resolve(SelfCalls.this.internalName, signature) : named;
 		}
@@ -273,7 +277,7 @@ final class SelfCalls {
 		// Whatever receives a nested object may call any of its methods.
 		private void visitMethodsOf(Instance instance, Set<String> acquired) {
 			for (Body body : SelfCalls.this.files.methods(instance.type()).values()) {
-				if (!body.isConstructor() && !body.is(Opcodes.ACC_STATIC | Opcodes.ACC_PRIVATE)) {
+				if (!body.isConstructor() && !body.is(ClassFile.ACC_STATIC | ClassFile.ACC_PRIVATE)) {
 					visit(body, List.of(instance), acquired);
 				}
 			}

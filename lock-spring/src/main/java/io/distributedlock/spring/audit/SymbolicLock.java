@@ -1,5 +1,6 @@
 package io.distributedlock.spring.audit;
 
+import java.lang.classfile.TypeKind;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -16,7 +17,6 @@ import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.asm.Type;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.util.ClassUtils;
 
@@ -127,9 +127,9 @@ record SymbolicLock(LockOperation operation, List<Value> slots) {
 	}
 
 	private String argument(int index) {
-		int slot = 1 + Stream.of(Type.getArgumentTypes(this.operation.method()))
+		int slot = 1 + Stream.of(this.operation.method().getParameterTypes())
 			.limit(Math.max(index, 0))
-			.mapToInt(Type::getSize)
+			.mapToInt((type) -> TypeKind.from(type).slotSize())
 			.sum();
 		return (index >= 0 && slot < this.slots.size() && this.slots.get(slot) instanceof Expression argument)
 				? argument.text() : UNKNOWN;
