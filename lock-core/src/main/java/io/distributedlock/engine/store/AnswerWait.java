@@ -1,13 +1,8 @@
 package io.distributedlock.engine.store;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether callers whose command is on its way park at once, or give the processor
@@ -43,8 +38,6 @@ public final class AnswerWait {
 	/** Yielding has to be that much better, since it costs processor time. */
 	private static final double CLEARLY = 0.9;
 
-	private static final @Nullable MethodHandle IS_VIRTUAL = isVirtual();
-
 	private enum Phase {
 
 		PARK, YIELD, PARK_AGAIN, SETTLED
@@ -63,41 +56,18 @@ public final class AnswerWait {
 
 	private volatile long nanosOfYielding;
 
-	private static @Nullable MethodHandle isVirtual() {
-		try {
-			return MethodHandles.publicLookup()
-				.findVirtual(Thread.class, "isVirtual", MethodType.methodType(boolean.class));
-		}
-		catch (ReflectiveOperationException ex) {
-			// Before JDK 21 there are none.
-			return null;
-		}
-	}
-
 	/**
 	 * Lets the calling thread yield if that is worth it, until something has happened or
 	 * it has done so often enough.
 	 * @param happened whether it has
 	 */
 	public void yieldUntil(BooleanSupplier happened) {
-		if (!this.yielding || isOnVirtualThread()) {
+		// Parking a virtual thread costs almost nothing.
+		if (!this.yielding || Thread.currentThread().isVirtual()) {
 			return;
 		}
 		for (int i = 0; i < MOST_YIELDS && !happened.getAsBoolean(); i++) {
 			Thread.yield();
-		}
-	}
-
-	/** To park one of these costs next to nothing. */
-	static boolean isOnVirtualThread() {
-		if (IS_VIRTUAL == null) {
-			return false;
-		}
-		try {
-			return (boolean) IS_VIRTUAL.invokeExact(Thread.currentThread());
-		}
-		catch (Throwable ex) {
-			return false;
 		}
 	}
 

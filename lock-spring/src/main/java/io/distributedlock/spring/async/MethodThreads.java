@@ -6,10 +6,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 import org.springframework.core.task.TaskDecorator;
-import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /**
  * The threads on which annotated methods that return a future begin, and their futures
@@ -49,25 +47,15 @@ public final class MethodThreads implements Executor {
 	 * @return the executor
 	 */
 	public static Executor executor(String prefix, boolean virtual) {
-		Executor pool = pool(nonInheritingFactory(prefix));
-		if (!virtual) {
-			return pool;
-		}
-		// A virtual thread inherits from the thread that starts it, so a thread without
-		// variables does that.
-		Executor executor = new VirtualThreadTaskExecutor(prefix);
-		return (task) -> pool.execute(() -> executor.execute(task));
-	}
-
-	private static ThreadFactory nonInheritingFactory(String prefix) {
-		AtomicInteger count = new AtomicInteger();
-		return (task) -> {
-			Thread thread = new Thread(null, task, prefix + count.incrementAndGet(), 0, false);
-			// Newer JDKs do not pass on the class loader to such a thread either.
+		Thread.Builder builder = virtual ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
+		ThreadFactory threads = builder.name(prefix, 1).inheritInheritableThreadLocals(false).factory();
+		ThreadFactory withLoader = (task) -> {
+			Thread thread = threads.newThread(task);
+			// The JDK does not pass on the class loader to such a thread either.
 			thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
-			thread.setDaemon(true);
 			return thread;
 		};
+		return virtual ? (task) -> withLoader.newThread(task).start() : pool(withLoader);
 	}
 
 	private static Executor pool(ThreadFactory factory) {

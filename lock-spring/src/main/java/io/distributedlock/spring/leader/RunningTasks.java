@@ -20,7 +20,6 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.Task;
 import org.springframework.scheduling.config.TaskExecutionOutcome;
-import org.springframework.util.ClassUtils;
 
 /**
  * The tasks that Spring's schedulers and executors had begun at one moment. An entry is
@@ -28,9 +27,6 @@ import org.springframework.util.ClassUtils;
  * Only the thread that releases the lock adds further ones.
  */
 final class RunningTasks {
-
-	/** Spring Framework 6.2 and later. */
-	private static final boolean HAS_OUTCOMES = ClassUtils.hasMethod(Task.class, "getLastExecutionOutcome");
 
 	private static final Duration RECHECK = Duration.ofMillis(10);
 
@@ -49,7 +45,7 @@ final class RunningTasks {
 		for (String name : beans.getSingletonNames()) {
 			Object bean = beans.getSingleton(name);
 			// Also covers schedulers that are not beans or have no pool.
-			if (HAS_OUTCOMES && bean instanceof ScheduledTaskHolder holder) {
+			if (bean instanceof ScheduledTaskHolder holder) {
 				holder.getScheduledTasks().forEach((scheduled) -> tasks.addRun(scheduled.getTask()));
 			}
 			if (bean instanceof Lifecycle lifecycle && threadsOf(bean) instanceof ThreadPoolExecutor threads) {

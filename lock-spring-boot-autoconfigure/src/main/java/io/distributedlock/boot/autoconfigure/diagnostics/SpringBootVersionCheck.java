@@ -29,9 +29,9 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		String[] parts = version.split("\\.");
 		int major = Integer.parseInt(parts[0]);
 		int minor = Integer.parseInt(parts[1]);
-		if (major < 3 || (major == 3 && minor < 2)) {
+		if (major < 3 || (major == 3 && minor < 5)) {
 			throw new UnsupportedSpringBootException(version,
-					"Use Spring Boot 3.2 to 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
+					"Use Spring Boot 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
 							+ " lock-spring-boot-starter.");
 		}
 		if (major == 3 && !forBoot3) {

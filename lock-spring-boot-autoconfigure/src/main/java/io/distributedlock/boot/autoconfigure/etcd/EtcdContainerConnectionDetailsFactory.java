@@ -47,13 +47,7 @@ class EtcdContainerConnectionDetailsFactory
 
 		@Override
 		public @Nullable SslBundle getSslBundle() {
-			try {
-				return super.getSslBundle();
-			}
-			catch (NoSuchMethodError ex) {
-				// Service connections support TLS since Spring Boot 3.5.
-				return null;
-			}
+			return super.getSslBundle();
 		}
 
 	}

@@ -9,19 +9,16 @@ import org.springframework.core.env.Environment;
  */
 public final class VirtualThreads {
 
-	private static final int FIRST_JAVA = 21;
-
 	private VirtualThreads() {
 	}
 
 	/**
 	 * Tells whether threads are to be virtual.
 	 * @param environment what the application has set
-	 * @return whether they are asked for, and this JVM has them
+	 * @return whether they are asked for
 	 */
 	public static boolean areWanted(Environment environment) {
-		return environment.getProperty("spring.threads.virtual.enabled", boolean.class, false)
-				&& Runtime.version().feature() >= FIRST_JAVA;
+		return environment.getProperty("spring.threads.virtual.enabled", boolean.class, false);
 	}
 
 }

@@ -18,17 +18,17 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 class SpringBootVersionCheckTests {
 
 	@ParameterizedTest
-	@CsvSource({ "3.2.0, true", "3.4.13, true", "3.5.16, true", "4.0.0, false", "4.2.0, false", "4.3.0-SNAPSHOT, false",
+	@CsvSource({ "3.5.0, true", "3.5.16, true", "4.0.0, false", "4.2.0, false", "4.3.0-SNAPSHOT, false",
 			"5.0.0-M1, false" })
 	void supportedVersionsStart(String version, boolean forBoot3) {
 		assertThatNoException().isThrownBy(() -> SpringBootVersionCheck.check(version, forBoot3));
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "2.7.18", "3.0.13", "3.1.12" })
+	@ValueSource(strings = { "2.7.18", "3.0.13", "3.4.13" })
 	void olderVersionsAreToldWhichOnesAreSupported(String version) {
-		assertThat(refusal(version, true)).contains("3.2 to 3.5", "4.0");
-		assertThat(refusal(version, false)).contains("3.2 to 3.5", "4.0");
+		assertThat(refusal(version, true)).contains("3.5", "4.0");
+		assertThat(refusal(version, false)).contains("3.5", "4.0");
 	}
 
 	@Test

@@ -172,15 +172,8 @@ public final class LettuceClient implements AutoCloseable {
 		return builder.build();
 	}
 
-	@SuppressWarnings("deprecation")
 	static SslVerifyMode verifyMode(LettuceClientConfiguration settings) {
-		try {
-			return settings.getVerifyMode();
-		}
-		catch (NoSuchMethodError ex) {
-			// Spring Data Redis 3.3 and earlier verify everything or nothing.
-			return settings.isVerifyPeer() ? SslVerifyMode.FULL : SslVerifyMode.NONE;
-		}
+		return settings.getVerifyMode();
 	}
 
 	/**
