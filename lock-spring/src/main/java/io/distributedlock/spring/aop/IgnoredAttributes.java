@@ -49,11 +49,6 @@ final class IgnoredAttributes {
 
 	private static Optional<AnnotationProblem> check(String name, MergedAnnotation<?> own, MergedAnnotation<?> lock) {
 		List<String> values = values(own, name);
-		if (name.equals("keep") && values.contains("true")) {
-			throw new AnnotationProblem(
-					"the lock ignores the attribute 'keep' of @" + own.getType().getSimpleName() + ".",
-					"Remove or rename that attribute. To keep the key after a successful call, set keepFor.");
-		}
 		boolean expression = values.stream().anyMatch(EXPRESSION.asPredicate());
 		if (lock.getDefaultValue(name).isEmpty()) {
 			if (expression && KEY.matcher(name).matches()

@@ -22,7 +22,7 @@ public final class BeanChecks {
 	private final List<Function<AuditedBean, Stream<Finding>>> checks = List.of(Interception::checkPointcut,
 			Interception::checkProxy, LifecycleMethods::check, LazyResults::check, DataLoaders::check,
 			MessageCodes::check, AdviceOrder::check, ReadOnlyTransactions::check, ResponseObservers::check,
-			WaitTimes::check, oncePerClass(SelfCalls::check), oncePerClass(RemovedAttributes::check));
+			WaitTimes::check, oncePerClass(SelfCalls::check));
 
 	public List<Finding> check(AuditedBean bean) {
 		List<Finding> findings = new ArrayList<>();

@@ -81,7 +81,7 @@ final class ClassFiles {
 		return parse(type).map(Members::of).orElseGet(() -> new Members(List.of(), Map.of()));
 	}
 
-	Optional<ClassModel> parse(String type) {
+	private Optional<ClassModel> parse(String type) {
 		try (InputStream in = (this.loader == null || type.startsWith("java/")) ? null
 				: this.loader.getResourceAsStream(type + ".class")) {
 			return (in != null) ? Optional.of(ClassFile.of().parse(in.readAllBytes())) : Optional.empty();

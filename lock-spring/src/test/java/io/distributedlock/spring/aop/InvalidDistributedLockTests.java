@@ -1,7 +1,5 @@
 package io.distributedlock.spring.aop;
 
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -68,27 +66,6 @@ class InvalidDistributedLockTests {
 
 		@DistributedLock(key = "#prodId")
 		public void buy(String productId) {
-		}
-
-	}
-
-	@Test
-	void keepOfComposedAnnotationIsRejected() {
-		assertRefused(ComposedKeep.class, "pay(String)", "ignores the attribute 'keep' of @Once", "set keepFor");
-	}
-
-	@Retention(RetentionPolicy.RUNTIME)
-	@DistributedLock(name = "payment", key = "#id")
-	@interface Once {
-
-		String keep() default "true";
-
-	}
-
-	static class ComposedKeep {
-
-		@Once
-		public void pay(String id) {
 		}
 
 	}

@@ -1,11 +1,9 @@
 package io.distributedlock.boot.autoconfigure.spelling;
 
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -87,36 +85,9 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beanFactory) {
-		if (this.environment instanceof ConfigurableEnvironment configurable) {
-			rejectKeep(ConfigurationPropertySources.from(configurable.getPropertySources()));
-			// Reflection on records would need hints for each of them there.
-			if (!NativeDetector.inNativeImage()) {
-				check(configurable, beanFactory);
-			}
-		}
-	}
-
-	/**
-	 * An unknown environment variable only causes a warning, but a lock that ignored
-	 * {@code keep} would admit duplicates.
-	 */
-	private static void rejectKeep(Iterable<ConfigurationPropertySource> sources) {
-		Set<ConfigurationPropertyName> names = new LinkedHashSet<>();
-		for (ConfigurationPropertySource source : sources) {
-			if (source instanceof IterableConfigurationPropertySource iterable) {
-				iterable.stream()
-					.filter(LOCKS::isAncestorOf)
-					.forEach((name) -> names.add(name.chop(LOCKS.getNumberOfElements() + 1).append("keep")));
-			}
-		}
-		for (ConfigurationPropertySource source : sources) {
-			for (ConfigurationPropertyName name : names) {
-				if (source.getConfigurationProperty(name) != null) {
-					throw new UnknownLockPropertyException(List.of(Printable.of("There is no property '" + name
-							+ "'. Remove it. To keep the key after a successful call, set '" + name.getParent()
-							+ ".keep-for' to a duration, such as the ttl of the lock.")));
-				}
-			}
+		// Reflection on records would need hints for each of them in a native image.
+		if (this.environment instanceof ConfigurableEnvironment configurable && !NativeDetector.inNativeImage()) {
+			check(configurable, beanFactory);
 		}
 	}
 

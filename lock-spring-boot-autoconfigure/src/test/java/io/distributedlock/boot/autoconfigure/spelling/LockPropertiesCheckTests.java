@@ -12,7 +12,6 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.memory.MemoryLockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
-import io.distributedlock.engine.LockEngine;
 import io.distributedlock.spi.StoreException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,22 +58,6 @@ class LockPropertiesCheckTests {
 			.getPropertySources()
 			.replace(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, new SystemEnvironmentPropertySource(
 					StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, variables)));
-	}
-
-	@Test
-	@Tag("gate")
-	void keepFailsStartupAndKeepForReplacesIt() {
-		ApplicationContextRunner configured = this.memory.withPropertyValues("distributed-lock.locks.pay.ttl=1m");
-		for (ApplicationContextRunner application : List.of(
-				this.memory.withPropertyValues("distributed-lock.locks.pay.keep=true"),
-				this.memory.withPropertyValues("distributed-lock.locks[Shop.pay].keep=false"),
-				withEnvironment(this.memory, Map.of("DISTRIBUTEDLOCK_LOCKS_PAY_KEEP", "true")),
-				withEnvironment(configured, Map.of("DISTRIBUTED_LOCK_LOCKS_PAY_KEEP", "true")))) {
-			application.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll(".keep'. Remove it.", ".keep-for' to a duration"));
-		}
-		withEnvironment(configured, Map.of("DISTRIBUTEDLOCK_LOCKS_PAY_KEEPFOR", "1m"))
-			.run((context) -> assertThat(context.getBean(LockEngine.class).settings("pay").keepFor()).hasMinutes(1));
 	}
 
 	@ParameterizedTest
