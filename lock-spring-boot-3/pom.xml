@@ -24,6 +24,7 @@
 	<properties>
 		<!-- The parent imports what Spring Boot manages in this version. -->
 		<spring-boot.version>3.5.16</spring-boot.version>
+		<!-- The last version that is built for Spring Framework 6. -->
 		<shedlock.version>6.10.0</shedlock.version>
 	</properties>
 

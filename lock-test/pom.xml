@@ -18,8 +18,6 @@
 		<module.name>lock.test</module.name>
 		<!-- The contract does not wait on a manual clock. -->
 		<quick.tags>!gate &amp; !all &amp; !timing</quick.tags>
-		<!-- On JDK 17, futures do not use a common pool with one thread, so SharedThreadsTests could not fail on two cores. -->
-		<common-pool.arg>-Djava.util.concurrent.ForkJoinPool.common.parallelism=2</common-pool.arg>
 	</properties>
 
 	<dependencies>
@@ -65,14 +63,14 @@
 		<profile>
 			<id>gate</id>
 			<properties>
-				<surefire.jvm.args>-Xmx1g ${common-pool.arg}</surefire.jvm.args>
+				<surefire.jvm.args>-Xmx1g</surefire.jvm.args>
 				<test.forks>3</test.forks>
 			</properties>
 		</profile>
 		<profile>
 			<id>all</id>
 			<properties>
-				<surefire.jvm.args>-Xmx1g ${common-pool.arg}</surefire.jvm.args>
+				<surefire.jvm.args>-Xmx1g</surefire.jvm.args>
 				<test.forks>3</test.forks>
 			</properties>
 		</profile>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds applications from the installed artifacts: each starter alone, on the oldest and the newest Spring Boot. With "all",
-# it builds the getting-started guide, other class paths, and a small shop (alone, in one cluster, and processed ahead of time).
+# Builds applications from the installed artifacts: each starter alone, and with Jedis, on the oldest and the newest Spring Boot.
+# With "all", it builds the getting-started guide, other class paths, and a small shop (alone, in one cluster, and processed ahead of time).
 #
 # LOCK_BOOT selects other versions (separated by commas), and LOCK_CELLS other cells of the matrix (a regular expression).
 source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
@@ -8,10 +8,10 @@ source .ci/lib/tests.sh
 
 if [[ ${1:-} == all ]]; then
   # The oldest and the newest of each major version.
-  readonly VERSIONS=${LOCK_BOOT:-3.2.0,3.5.16,4.0.0,4.2.1} TESTS='io/distributedlock/installed/*Tests'
-  readonly CELLS=${LOCK_CELLS:-'^(3.2.0|4.2.1) (redis with .*|redlock with REDISSON)$|^(3.5.16|4.0.0) (redis|jdbc) alone'}
+  readonly VERSIONS=${LOCK_BOOT:-3.5.0,3.5.16,4.0.0,4.2.1} TESTS='io/distributedlock/installed/*Tests'
+  readonly CELLS=${LOCK_CELLS:-'^(3.5.0|4.2.1) (redis with .*|redlock with REDISSON)$|^(3.5.16|4.0.0) (redis|jdbc) alone'}
 else
-  readonly VERSIONS=${LOCK_BOOT:-3.2.0,4.2.1} TESTS=ClassPathMatrixTests CELLS=${LOCK_CELLS:-' alone$'}
+  readonly VERSIONS=${LOCK_BOOT:-3.5.0,4.2.1} TESTS=ClassPathMatrixTests CELLS=${LOCK_CELLS:-' alone$| redis with JEDIS$'}
 fi
 IFS=, read -r -a SPRING_BOOT <<<"$VERSIONS"
 readonly REPOSITORY=-Dmaven.repo.local=$work/repository

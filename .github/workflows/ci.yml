@@ -32,10 +32,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          # The last version is the default.
-          java-version: |
-            17
-            25
+          java-version: 25
           cache: maven
       - uses: stCarolas/setup-maven@v5
         with:
@@ -44,7 +41,7 @@ jobs:
         if: env.LEVEL != ''
       # The runner's image includes a browser.
       - run: sudo apt-get update && sudo apt-get install -y etcd-server etcd-client pgbouncer pgpool2 prometheus spin
-      - run: JAVA17_HOME="$JAVA_HOME_17_X64" .ci/run ${LEVEL:+"$LEVEL"}
+      - run: .ci/run ${LEVEL:+"$LEVEL"}
 
   # The scripts in .ci need Linux, so this job runs the README's test command, which includes the sample's sale.
   macos:

@@ -12,7 +12,7 @@
 
 	<artifactId>lock-spring-boot-3-application-tests</artifactId>
 	<name>Distributed Lock Application Tests on Spring Boot 3</name>
-	<description>The tests of lock-application-tests, compiled and run with Spring Boot 3.2</description>
+	<description>The tests of lock-application-tests, compiled and run with Spring Boot 3.5</description>
 
 	<properties>
 		<skipTests>${skip.release-tests}</skipTests>
@@ -21,8 +21,8 @@
 		<maven.javadoc.skip>true</maven.javadoc.skip>
 		<maven.source.skip>true</maven.source.skip>
 		<!-- The oldest supported version. -->
-		<spring-boot.version>3.2.0</spring-boot.version>
-		<commons-lang3.version>3.22.0</commons-lang3.version>
+		<spring-boot.version>3.5.0</spring-boot.version>
+		<!-- Version 4 requires Spring Framework 7. -->
 		<mybatis-spring.version>3.0.5</mybatis-spring.version>
 		<shared.tests>${project.basedir}/../lock-application-tests</shared.tests>
 	</properties>
@@ -94,13 +94,6 @@
 			<groupId>io.github.resilience4j</groupId>
 			<artifactId>resilience4j-spring-boot3</artifactId>
 			<version>${resilience4j.version}</version>
-			<scope>test</scope>
-		</dependency>
-		<!-- The embedded PostgreSQL cannot unpack its binaries with the version of Spring Boot 3.2. -->
-		<dependency>
-			<groupId>org.apache.commons</groupId>
-			<artifactId>commons-lang3</artifactId>
-			<version>${commons-lang3.version}</version>
 			<scope>test</scope>
 		</dependency>
 		<!-- Runs the tests that the documentation shows. -->
@@ -203,10 +196,6 @@
 					<testExcludes>
 						<!-- A context can be paused and restarted since Spring Boot 4.0. -->
 						<testExclude>**/application/deployment/*</testExclude>
-						<!-- @MockitoBean exists since Spring Boot 3.4. -->
-						<testExclude>**/application/mocks/*</testExclude>
-						<!-- The interfaces for tenants are generic since Hibernate 6.4. -->
-						<testExclude>**/application/tenants/*</testExclude>
 					</testExcludes>
 				</configuration>
 			</plugin>

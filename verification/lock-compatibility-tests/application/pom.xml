@@ -10,8 +10,7 @@
 	<version>1</version>
 
 	<properties>
-		<!-- The application is also built on Spring Boot 3.2, which cannot read class files of Java 25. -->
-		<maven.compiler.release>17</maven.compiler.release>
+		<maven.compiler.release>25</maven.compiler.release>
 		<maven.compiler.parameters>true</maven.compiler.parameters>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 		<spring-boot.version>4.2.1</spring-boot.version>

@@ -263,7 +263,6 @@ class PoolTaskTests extends EngineFixture {
 
 	private void insideWait(Runnable task) {
 		Thread waiting = Thread.currentThread();
-		// On JDK 17, a future runs the tasks of its default executor.
 		new CompletableFuture<Boolean>() {
 
 			@Override

@@ -28,10 +28,9 @@ public final class DaemonThreads {
 
 	/** Creates a thread that inherits no values, so that any caller can start it. */
 	public static Thread withoutValues(Runnable task, String name) {
-		Thread thread = new Thread(null, task, name, 0, false);
-		// Newer JDKs do not pass on the class loader to such a thread either.
+		Thread thread = Thread.ofPlatform().name(name).daemon().inheritInheritableThreadLocals(false).unstarted(task);
+		// The JDK does not pass on the class loader to such a thread either.
 		thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
-		thread.setDaemon(true);
 		return thread;
 	}
 

@@ -3,7 +3,6 @@ package io.distributedlock.boot.autoconfigure;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -44,12 +43,11 @@ final class MissingDataSource {
 					"""
 							Add the JDBC driver of your database to the classpath, and declare a DataSource for locks:
 
-							    %s
+							    @Bean(defaultCandidate = false)
 							    @LockDataSource
 							    DataSource lockDataSource() {
 							        return DataSourceBuilder.create().url("jdbc:...").username("...").password("...").build();
-							    }"""
-						.formatted(DedicatedClients.beanAnnotation()));
+							    }""");
 		}
 	}
 

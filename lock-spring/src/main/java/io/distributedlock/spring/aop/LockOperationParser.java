@@ -25,7 +25,6 @@ import io.distributedlock.spring.expression.Confirmation;
 import io.distributedlock.spring.expression.ExpressionSite;
 import io.distributedlock.spring.expression.KeyBeans;
 import io.distributedlock.spring.expression.MethodVariables;
-import io.distributedlock.spring.method.DurationText;
 import io.distributedlock.spring.method.FallbackMethods;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
@@ -38,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -242,7 +242,7 @@ final class LockOperationParser {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" has no unit.", advice);
 		}
 		try {
-			return DurationText.parse(text);
+			return DurationFormatterUtils.detectAndParse(text);
 		}
 		catch (IllegalArgumentException ex) {
 			throw new AnnotationProblem(attribute + " = \"" + text + "\" is not a valid duration.",

@@ -7,7 +7,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
-import io.distributedlock.spring.method.DurationText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +17,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
@@ -136,7 +136,7 @@ final class ContextShutdown {
 	// Spring continues silently after a timeout or an interrupt.
 	private boolean hasTimedOut(ConfigurableApplicationContext context) {
 		// Without Spring Boot's bean, the default of Spring Framework applies.
-		Duration timeout = DurationText.parse(context.containsBeanDefinition(PROCESSOR)
+		Duration timeout = DurationFormatterUtils.detectAndParse(context.containsBeanDefinition(PROCESSOR)
 				? context.getEnvironment().getProperty(PHASE_TIMEOUT, "30s").strip() : "10s");
 		return Thread.currentThread().isInterrupted()
 				|| Duration.ofNanos(System.nanoTime() - this.beganAt).compareTo(timeout) >= 0;

@@ -86,19 +86,16 @@ record Cell(String boot, String store, String variant, Set<Option> options) {
 			case JPA -> STARTER + "data-jpa";
 			case KOTLIN -> "org.jetbrains.kotlin:kotlin-reflect";
 			case COROUTINES -> "org.jetbrains.kotlinx:kotlinx-coroutines-reactor";
-			case SHEDLOCK -> "net.javacrumbs.shedlock:shedlock-spring:" + contemporary("5.10.0", "6.10.0", "7.10.1");
+			case SHEDLOCK -> "net.javacrumbs.shedlock:shedlock-spring:" + contemporary("6.10.0", "7.12.0");
 			case INTEGRATION -> STARTER + "integration";
 			case JEDIS -> "redis.clients:jedis";
 			case REDISSON -> "org.redisson:redisson-spring-boot-starter:"
-					+ contemporary("3.27.2", "3.52.0", this.boot.startsWith("4.0.") ? "4.0.0" : "4.9.0");
+					+ contemporary("3.52.0", this.boot.startsWith("4.0.") ? "4.0.0" : "4.9.0");
 		};
 	}
 
-	private String contemporary(String beforeBoot35, String boot35, String boot4) {
-		if (!this.boot.startsWith("3.")) {
-			return boot4;
-		}
-		return this.boot.startsWith("3.5.") ? boot35 : beforeBoot35;
+	private String contemporary(String boot3, String boot4) {
+		return this.boot.startsWith("3.") ? boot3 : boot4;
 	}
 
 	private String xml(String coordinates) {

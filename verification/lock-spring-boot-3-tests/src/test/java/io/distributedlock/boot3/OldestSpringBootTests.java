@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 
 import javax.management.ObjectName;
+import javax.management.ReflectionException;
 import javax.sql.DataSource;
 
 import io.distributedlock.Lease;
@@ -20,7 +21,6 @@ import io.distributedlock.spring.cache.LockingCaches;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -29,11 +29,8 @@ import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfigurat
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetailsFactories;
 import org.springframework.boot.jdbc.DataSourceBuilder;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Primary;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -42,7 +39,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /**
- * Features that rely on different mechanisms before Spring Boot 3.4 or 3.5.
+ * Features that depend on the version of Spring Boot, on the oldest supported one.
  */
 @Tag("gate")
 class OldestSpringBootTests {
@@ -61,7 +58,7 @@ class OldestSpringBootTests {
 					.isThrownBy(() -> ManagementFactory.getPlatformMBeanServer()
 						.invoke(new ObjectName("org.springframework.boot:type=Endpoint,name=Locks"), "forceRelease",
 								new Object[] { "stock", "42", lease.fencingToken(), null, null }, new String[0]))
-					.withStackTraceContaining("management.endpoint.locks.access=unrestricted");
+					.isInstanceOf(ReflectionException.class);
 				assertThat(locks.current(LockRequest.of("stock", "42"))).isPresent();
 				lease.assertHeld();
 			}
@@ -94,18 +91,6 @@ class OldestSpringBootTests {
 	}
 
 	@Test
-	@ExtendWith(OutputCaptureExtension.class)
-	@Tag("long")
-	void accessLevelNoneIsReportedAsIneffective(CapturedOutput output) {
-		WebApplicationContextRunner none = this.runner.withPropertyValues("distributed-lock.store=memory",
-				"management.endpoints.web.exposure.include=locks", "management.endpoint.locks.access=none");
-		none.run((context) -> assertThat(context).hasBean("locksEndpoint"));
-		assertThat(output).contains("Set management.endpoint.locks.enabled=false");
-		none.withPropertyValues("management.endpoint.locks.enabled=false")
-			.run((context) -> assertThat(context).doesNotHaveBean("locksEndpoint"));
-	}
-
-	@Test
 	@Tag("long")
 	void disabledFeaturesCreateNoBeans() {
 		this.runner
@@ -121,14 +106,12 @@ class OldestSpringBootTests {
 	@Test
 	@Tag("long")
 	void remedyForADedicatedDataSourceWorks() {
-		WebApplicationContextRunner jdbc = this.runner.withUserConfiguration(LockDatabase.class)
-			.withPropertyValues("distributed-lock.redis.enabled=false", "spring.datasource.url=jdbc:h2:mem:orders",
-					"distributed-lock.jdbc.initialize-schema=always");
-		jdbc.run((context) -> assertThat(context).getFailure()
-			.hasMessageContaining("@Bean @LockDataSource")
-			.hasMessageContaining("@Bean @Primary")
-			.hasMessageNotContaining("defaultCandidate"));
-		jdbc.withUserConfiguration(OrderDatabase.class).run((context) -> {
+		WebApplicationContextRunner jdbc = this.runner.withPropertyValues("distributed-lock.redis.enabled=false",
+				"spring.datasource.url=jdbc:h2:mem:orders", "distributed-lock.jdbc.initialize-schema=always");
+		jdbc.withUserConfiguration(LockDatabase.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContaining("@Bean(defaultCandidate = false) @LockDataSource"));
+		jdbc.withUserConfiguration(DedicatedLockDatabase.class).run((context) -> {
 			assertThat(context.getBean(LockTemplate.class).execute(LockRequest.of("stock"), Lease::isHeld)).isTrue();
 			assertThat(lockTables(context.getBean(JdbcTemplate.class))).isZero();
 			assertThat(lockTables(new JdbcTemplate(context.getBean("lockDataSource", DataSource.class)))).isPositive();
@@ -173,12 +156,12 @@ class OldestSpringBootTests {
 
 	}
 
-	static class OrderDatabase {
+	static class DedicatedLockDatabase {
 
-		@Bean
-		@Primary
-		DataSource dataSource() {
-			return DataSourceBuilder.create().url("jdbc:h2:mem:orders").build();
+		@Bean(defaultCandidate = false)
+		@LockDataSource
+		DataSource lockDataSource() {
+			return DataSourceBuilder.create().url("jdbc:h2:mem:locks").build();
 		}
 
 	}

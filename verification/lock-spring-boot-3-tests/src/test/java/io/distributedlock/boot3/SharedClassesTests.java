@@ -27,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The classes that were compiled for Spring Boot 4 find all that they use on Spring Boot
- * 3.2.0. A method that is missing there would be an error in the middle of somebody's
+ * 3.5.0. A method that is missing there would be an error in the middle of somebody's
  * work.
  */
 @Tag("gate")
@@ -48,7 +48,7 @@ class SharedClassesTests {
 
 	@Test
 	void everyMemberThatTheyUseIsThere() throws IOException {
-		assertThat(SpringBootVersion.getVersion()).isEqualTo("3.2.0");
+		assertThat(SpringBootVersion.getVersion()).isEqualTo("3.5.0");
 		JavaClasses classes = new ClassFileImporter()
 			.withImportOption(
 					(location) -> !location.contains("/lock-test-support/") && !location.contains("/test-classes/"))

@@ -31,7 +31,7 @@ final class SpringBootVersionCheck implements ApplicationListener<ApplicationEnv
 		int minor = Integer.parseInt(parts[1]);
 		if (major < 3 || (major == 3 && minor < 5)) {
 			throw new UnsupportedSpringBootException(version,
-					"Use Spring Boot 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
+					"Upgrade Spring Boot. Use version 3.5 with lock-spring-boot-3-starter, or 4.0 and later with"
 							+ " lock-spring-boot-starter.");
 		}
 		if (major == 3 && !forBoot3) {

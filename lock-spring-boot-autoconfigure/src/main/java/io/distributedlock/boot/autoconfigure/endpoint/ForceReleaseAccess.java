@@ -15,42 +15,25 @@ import org.springframework.core.env.Environment;
  * is {@code unrestricted}. A default for all endpoints is not sufficient, because this
  * operation takes locks away from running code.
  */
-final class ForceReleaseAccess {
+@Configuration(proxyBeanMethods = false)
+class ForceReleaseAccess {
 
 	private static final String PROPERTY = "management.endpoint.locks.access";
 
-	private ForceReleaseAccess() {
+	@Bean
+	OperationFilter<WebOperation> locksEndpointWebOperationFilter(Environment environment) {
+		return filter(environment);
 	}
 
-	private static boolean permits(Environment environment, EndpointId endpoint, OperationType type) {
-		return type == OperationType.READ || !endpoint.equals(EndpointId.of("locks"))
-				|| access(environment).equalsIgnoreCase("unrestricted");
+	@Bean
+	OperationFilter<JmxOperation> locksEndpointJmxOperationFilter(Environment environment) {
+		return filter(environment);
 	}
 
-	private static String access(Environment environment) {
-		return environment.getProperty(PROPERTY, "").trim();
-	}
-
-	/**
-	 * Removes the operation.
-	 */
-	@Configuration(proxyBeanMethods = false)
-	static class Filters {
-
-		@Bean
-		OperationFilter<WebOperation> locksEndpointWebOperationFilter(Environment environment) {
-			return filter(environment);
-		}
-
-		@Bean
-		OperationFilter<JmxOperation> locksEndpointJmxOperationFilter(Environment environment) {
-			return filter(environment);
-		}
-
-		private static <O extends Operation> OperationFilter<O> filter(Environment environment) {
-			return (operation, endpoint, defaultAccess) -> permits(environment, endpoint, operation.getType());
-		}
-
+	private static <O extends Operation> OperationFilter<O> filter(Environment environment) {
+		return (operation, endpoint, _) -> operation.getType() == OperationType.READ
+				|| !endpoint.equals(EndpointId.of("locks"))
+				|| environment.getProperty(PROPERTY, "").trim().equalsIgnoreCase("unrestricted");
 	}
 
 }

@@ -24,8 +24,7 @@ public enum KnownStore {
 	/** A database. */
 	JDBC("the dependency " + starter()
 			+ "-jdbc, and a DataSource, for example from spring.datasource.url. With R2DBC, Spring Boot does"
-			+ " not create a DataSource, so declare one with " + DedicatedClients.beanAnnotation()
-			+ " @LockDataSource"),
+			+ " not create a DataSource, so declare one with @Bean(defaultCandidate = false) @LockDataSource"),
 
 	/** An etcd cluster. */
 	ETCD("the dependency io.distributedlock:lock-spring-boot-starter-etcd, and distributed-lock.etcd.endpoints"),

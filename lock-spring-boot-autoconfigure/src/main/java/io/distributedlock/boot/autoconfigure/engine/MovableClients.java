@@ -34,10 +34,10 @@ public final class MovableClients {
 	private static final List<Kind> KINDS = List.of(
 			new Kind("org.springframework.data.redis.connection.RedisConnectionFactory", "Redis connection factory",
 					"Declare a dedicated singleton connection factory for locks with "
-							+ DedicatedClients.declaration("LockRedisConnectionFactory")),
+							+ "@Bean(defaultCandidate = false) @LockRedisConnectionFactory"),
 			new Kind("javax.sql.DataSource", "DataSource",
 					"Declare a dedicated singleton DataSource for locks with "
-							+ DedicatedClients.declaration("LockDataSource")),
+							+ "@Bean(defaultCandidate = false) @LockDataSource"),
 			new Kind("io.etcd.jetcd.Client", "etcd client", UNSCOPED),
 			new Kind(PACKAGE + "etcd.EtcdConnectionDetails", "etcd connection details bean", UNSCOPED),
 			new Kind(PACKAGE + "redlock.RedlockConnections", "Redlock connections bean", UNSCOPED),

@@ -5,7 +5,6 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +74,7 @@ final class RoutingDataSources {
 				"The DataSource does not provide a connection to the threads of the lock store (" + reason
 						+ "). It may select the database based on the calling thread, for example by tenant.",
 				"Configure a default target database, or declare a dedicated DataSource for locks" + " with "
-						+ DedicatedClients.declaration("LockDataSource")
+						+ "@Bean(defaultCandidate = false) @LockDataSource"
 						+ ". Tenants share the locks in that database, unless the tenant is part of the key.",
 				cause);
 	}

@@ -6,7 +6,6 @@ import java.util.Objects;
 import java.util.Optional;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.LockStoreSetupException;
-import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import io.distributedlock.boot.autoconfigure.spelling.LockValues;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -103,8 +102,7 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 	}
 
 	private String remedy() {
-		return "To reserve the bean for locks, declare it with "
-				+ DedicatedClients.declaration(this.mark.getSimpleName()) + ".";
+		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @" + this.mark.getSimpleName() + ".";
 	}
 
 }

@@ -4,13 +4,13 @@ import java.lang.annotation.Annotation;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.engine.DedicatedClients;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 
 /**
  * A bean that leads to a server, as the rest of the application sees it.
@@ -52,7 +52,7 @@ record ServerBean(String name, boolean marked, boolean injected, boolean open, b
 			return new ServerBean(name, marked, true, true, false);
 		}
 		boolean injected = definition.isAutowireCandidate();
-		boolean open = injected && DedicatedClients.isDefaultCandidate(definition);
+		boolean open = injected && (!(definition instanceof AbstractBeanDefinition known) || known.isDefaultCandidate());
 		return new ServerBean(name, marked, injected, open, definition.isPrimary());
 	}
 

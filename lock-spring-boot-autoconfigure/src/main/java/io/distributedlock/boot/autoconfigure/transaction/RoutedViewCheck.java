@@ -115,10 +115,10 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 		}
 	}
 
-	// The field has no getter, and exists since Spring 6.1.2.
+	// The field has no getter.
 	private static boolean hasReplica(DelegatingDataSource wrapper) {
 		DirectFieldAccessor fields = new DirectFieldAccessor(wrapper);
-		return wrapper instanceof LazyConnectionDataSourceProxy && fields.isReadableProperty("readOnlyDataSource")
+		return wrapper instanceof LazyConnectionDataSourceProxy
 				&& fields.getPropertyValue("readOnlyDataSource") != null;
 	}
 

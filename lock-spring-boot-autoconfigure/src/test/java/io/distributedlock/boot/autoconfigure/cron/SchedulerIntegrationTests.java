@@ -16,8 +16,6 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
@@ -66,7 +64,6 @@ class SchedulerIntegrationTests {
 	}
 
 	@Test
-	@EnabledForJreRange(min = JRE.JAVA_21)
 	void virtualThreadsRunATriggerOnce() throws InterruptedException {
 		fireOnTwoInstances(List.of(Plain.class), "spring.threads.virtual.enabled=true");
 		assertThat(this.runs).singleElement().asString().startsWith("VirtualThread");

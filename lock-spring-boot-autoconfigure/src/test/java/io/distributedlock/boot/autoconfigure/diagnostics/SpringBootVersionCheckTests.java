@@ -25,7 +25,7 @@ class SpringBootVersionCheckTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "2.7.18", "3.0.13", "3.4.13" })
+	@ValueSource(strings = { "2.7.18", "3.2.12", "3.3.13", "3.4.13" })
 	void olderVersionsAreToldWhichOnesAreSupported(String version) {
 		assertThat(refusal(version, true)).contains("3.5", "4.0");
 		assertThat(refusal(version, false)).contains("3.5", "4.0");

@@ -15,7 +15,6 @@ import io.distributedlock.spring.aop.AspectSettings;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.test.InMemoryLockServer;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,7 +82,6 @@ class TenantTemplatesTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void methodThreadDoesNotInheritATenant(boolean virtual) {
-		Assumptions.assumeTrue(!virtual || Runtime.version().feature() >= 21);
 		this.inherited.set("acme");
 		try (LockEngine engine = engine(this.inherited::get)) {
 			Orders orders = orders(engine, virtual);

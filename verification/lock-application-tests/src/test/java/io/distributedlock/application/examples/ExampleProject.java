@@ -159,8 +159,7 @@ final class ExampleProject {
 	private void compile(List<Path> sources) throws IOException {
 		JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 		StringWriter messages = new StringWriter();
-		// Spring Boot 3.2 cannot read class files of the current JDK.
-		List<String> options = List.of("-source", "17", "-target", "17", "-parameters", "-proc:none", "-d",
+		List<String> options = List.of("-parameters", "-proc:none", "-d",
 				this.directory.toString());
 		try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
 			List<Path> classPath = new ArrayList<>(this.libraries);

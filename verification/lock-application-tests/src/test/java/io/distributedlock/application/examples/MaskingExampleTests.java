@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Runs the manual's example that masks keys. The tag "long" also selects it on Spring
- * Boot 3.2, whose {@code SanitizingFunction} has fewer methods.
+ * Boot 3.
  */
 @Tag("gate")
 @Tag("long")

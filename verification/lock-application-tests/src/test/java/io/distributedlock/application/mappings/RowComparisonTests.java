@@ -507,7 +507,6 @@ class RowComparisonTests {
 	@Test
 	void reorderedListInJsonIsAConflict() {
 		Evening evening = saved(new Evening());
-		// Hibernate 6.3 does not detect a change inside the value.
 		evening.program = new Model.Program();
 		evening.program.title = "gala";
 		this.other.update("UPDATE m_evening SET program = '{\"acts\": [\"b\", \"a\"]}'");

@@ -1,19 +1,19 @@
 package io.distributedlock.application.reload;
 
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.FieldBuilder;
+import java.lang.classfile.FieldElement;
+import java.lang.classfile.attribute.RuntimeVisibleAnnotationsAttribute;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
+import jakarta.persistence.Version;
 import org.hibernate.bytecode.enhance.spi.DefaultEnhancementContext;
 import org.hibernate.bytecode.enhance.spi.Enhancer;
 import org.hibernate.bytecode.internal.BytecodeProviderInitiator;
 
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.ClassWriter;
-import org.springframework.asm.FieldVisitor;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.core.OverridingClassLoader;
 import org.springframework.util.ClassUtils;
 
@@ -49,33 +49,22 @@ final class SampleLoader extends OverridingClassLoader {
 	@Override
 	protected byte[] transformIfNecessary(String name, byte[] bytes) {
 		byte[] enhanced = (this.enhancer != null) ? this.enhancer.enhance(name, bytes) : null;
-		ClassWriter writer = new ClassWriter(0);
-		new ClassReader((enhanced != null) ? enhanced : bytes)
-			.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION, writer) {
-				@Override
-				public FieldVisitor visitField(int access, String field, String type, String signature, Object value) {
-					return new Annotations(super.visitField(access, field, type, signature, value));
-				}
-			}, 0);
-		return writer.toByteArray();
+		byte[] result = (enhanced != null) ? enhanced : bytes;
+		ClassFile files = ClassFile.of();
+		return this.versioned ? result
+				: files.transformClass(files.parse(result), ClassTransform.transformingFields(SampleLoader::omitVersion));
 	}
 
-	private final class Annotations extends FieldVisitor {
-
-		Annotations(FieldVisitor next) {
-			super(SpringAsmInfo.ASM_VERSION, next);
+	private static void omitVersion(FieldBuilder field, FieldElement element) {
+		if (element instanceof RuntimeVisibleAnnotationsAttribute attribute) {
+			field.with(RuntimeVisibleAnnotationsAttribute.of(attribute.annotations()
+				.stream()
+				.filter((annotation) -> !annotation.className().equalsString(Version.class.descriptorString()))
+				.toList()));
 		}
-
-		// The JVM ignores an annotation whose class is missing.
-		@Override
-		public AnnotationVisitor visitAnnotation(String type, boolean visible) {
-			if (type.endsWith("/Version;") && !SampleLoader.this.versioned) {
-				return null;
-			}
-			return super.visitAnnotation(
-					type.endsWith("SoftDeleteIfAvailable;") ? "Lorg/hibernate/annotations/SoftDelete;" : type, visible);
+		else {
+			field.with(element);
 		}
-
 	}
 
 }

@@ -1,8 +1,6 @@
 package io.distributedlock.application.reload;
 
 import java.io.Serializable;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,6 +39,7 @@ import org.hibernate.annotations.ColumnDefault;
 import org.hibernate.annotations.DynamicInsert;
 import org.hibernate.annotations.Formula;
 import org.hibernate.annotations.JdbcTypeCode;
+import org.hibernate.annotations.SoftDelete;
 import org.hibernate.type.SqlTypes;
 
 /**
@@ -53,12 +52,6 @@ final class Samples {
 
 	static List<String> sorted(Collection<?> values) {
 		return values.stream().map(String::valueOf).sorted().toList();
-	}
-
-	/** Becomes {@code @SoftDelete}, which Spring Boot 3.2 lacks. */
-	@Retention(RetentionPolicy.RUNTIME)
-	@interface SoftDeleteIfAvailable {
-
 	}
 
 	@MappedSuperclass
@@ -362,7 +355,6 @@ final class Samples {
 		@Override
 		public IntConsumer editor() {
 			List<Bean> retained = this.content;
-			// Hibernate 6.3 does not detect a change inside an element.
 			return (amount) -> {
 				Bean next = new Bean();
 				next.amount = retained.get(0).amount + amount;
@@ -737,7 +729,7 @@ final class Samples {
 	static class SoftLinks extends Base {
 
 		@ManyToMany(cascade = CascadeType.PERSIST)
-		@SoftDeleteIfAvailable
+		@SoftDelete
 		Set<Part> content = new HashSet<>(Set.of(new Part().add(1), new Part().add(2), new Part().add(4)));
 
 		@Override

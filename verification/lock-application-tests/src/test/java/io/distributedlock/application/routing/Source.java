@@ -8,7 +8,6 @@ import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
-import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -36,9 +35,8 @@ enum Source {
 				LAZY_KEY.create(pools, () -> TransactionSynchronizationManager.isCurrentTransactionReadOnly()
 						? Database.REPLICA : Database.DEFAULT);
 			case READ_ONLY_DATA_SOURCE -> {
-				DataSource proxy = LAZY.create(pools, key);
-				// This class is also compiled with Spring 6.1.1, which lacks the setter.
-				new BeanWrapperImpl(proxy).setPropertyValue("readOnlyDataSource", pools.get(Database.REPLICA));
+				LazyConnectionDataSourceProxy proxy = new LazyConnectionDataSourceProxy(pool);
+				proxy.setReadOnlyDataSource(pools.get(Database.REPLICA));
 				yield proxy;
 			}
 			case KEY -> router(pools, key);

@@ -187,7 +187,7 @@ class PoolMatrixTests {
 		}
 	}
 
-	// On Spring Boot 3.2, a Redis cache loads only one value at a time.
+	// On Spring Boot 3, a Redis cache loads only one value at a time.
 	private void load(String key, Runnable work) {
 		application.context.getBean(CacheManager.class).getCache(key).get(key, () -> {
 			assertThat(LockContext.leases()).hasSize(1);

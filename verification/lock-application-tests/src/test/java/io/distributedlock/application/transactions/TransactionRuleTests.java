@@ -40,7 +40,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.support.SimpleCacheManager;
-import org.springframework.core.SpringVersion;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -58,7 +57,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /**
  * The parts of the transaction rule that {@link TransactionMatrixTests} does not vary.
@@ -227,7 +225,6 @@ class TransactionRuleTests {
 
 	@Test
 	void repeatedCallInOneTransactionIsNotAcquiredUnlessTheFirstWasRolledBack() {
-		assumeFalse(SpringVersion.getVersion().startsWith("6.1."), "Spring 6.1 does not report manual savepoints");
 		String id = jdbc.openAccount();
 		LockRequest payment = LockRequest.of("payment", id).withKeepFor(Duration.ofMinutes(1));
 		jdbc.transaction().executeWithoutResult((status) -> {

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * H2 2.2.224 or later.
+ * H2 2.3.232 or later.
  */
 final class H2Dialect implements SqlDialect {
 
