@@ -110,24 +110,22 @@ final class Downgrade {
 		boolean held = true;
 		Grant grant = this.gate.grantOf(this);
 		if (grant != null) {
-			if (result.reply() instanceof DowngradeReply.Downgraded done) {
-				// Nobody may set the ttl of the exclusive grant any more.
-				if (grant.confirmed(result.ttl(), result.sentAt(), this.gate.now())) {
-					this.gate.goOnReading(this, done.token(), effects);
+			switch (result.reply()) {
+				case DowngradeReply.Downgraded done -> {
+					// Nobody may set the ttl of the exclusive grant any more.
+					if (grant.confirmed(result.ttl(), result.sentAt(), this.gate.now())) {
+						this.gate.goOnReading(this, done.token(), effects);
+					}
+					else {
+						this.gate.lose(grant, LossReason.EXPIRED, effects);
+					}
 				}
-				else {
-					this.gate.lose(grant, LossReason.EXPIRED, effects);
+				case DowngradeReply.NotOwner _ -> {
+					held = false;
+					this.gate.lose(grant, LossReason.NOT_OWNER, effects);
 				}
-			}
-			else if (result.reply() instanceof DowngradeReply.NotOwner) {
-				held = false;
-				this.gate.lose(grant, LossReason.NOT_OWNER, effects);
-			}
-			else if (result.reply() instanceof DowngradeReply.NotSupported) {
-				stayAlone(grant, effects);
-			}
-			else {
-				failed(grant, result.ttl(), result.requireFailure(), effects);
+				case DowngradeReply.NotSupported _ -> stayAlone(grant, effects);
+				case null -> failed(grant, result.ttl(), result.requireFailure(), effects);
 			}
 		}
 		boolean told = held;

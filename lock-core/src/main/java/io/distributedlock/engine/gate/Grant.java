@@ -339,14 +339,26 @@ class Grant extends TimerWheel.Entry {
 		 * @param silence why there was none, null if that is not known
 		 */
 		static Outcome of(@Nullable Object reply, @Nullable StoreException silence) {
-			if (reply instanceof RenewReply.Failed failed) {
-				return of(null, failed.cause());
-			}
-			if (reply == null) {
-				return (silence == null || silence.mayHaveExecuted()) ? UNKNOWN : WITHOUT_EFFECT;
-			}
-			boolean executed = reply instanceof RenewReply.Renewed || reply instanceof ExtendReply.Extended;
-			return executed ? CONFIRMED : WITHOUT_EFFECT;
+			return switch (reply) {
+				case null -> (silence == null || silence.mayHaveExecuted()) ? UNKNOWN : WITHOUT_EFFECT;
+				case RenewReply renewal -> ofRenewal(renewal);
+				default -> ofExtension((ExtendReply) reply);
+			};
+		}
+
+		private static Outcome ofRenewal(RenewReply reply) {
+			return switch (reply) {
+				case RenewReply.Renewed _ -> CONFIRMED;
+				case RenewReply.NotOwner _ -> WITHOUT_EFFECT;
+				case RenewReply.Failed failed -> of(null, failed.cause());
+			};
+		}
+
+		private static Outcome ofExtension(ExtendReply reply) {
+			return switch (reply) {
+				case ExtendReply.Extended _ -> CONFIRMED;
+				case ExtendReply.Yield _, ExtendReply.NotOwner _ -> WITHOUT_EFFECT;
+			};
 		}
 
 	}

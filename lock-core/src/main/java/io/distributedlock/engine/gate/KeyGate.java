@@ -754,7 +754,11 @@ public abstract class KeyGate {
 			return;
 		}
 		Hold closed = lease.hold;
-		boolean lost = result.reply() instanceof ReleaseReply.NotOwner;
+		boolean lost = switch (result.reply()) {
+			case ReleaseReply.NotOwner _ -> true;
+			case ReleaseReply.Released _, ReleaseReply.Succeeded _, ReleaseReply.Queued _, ReleaseReply.Passed _ -> false;
+			case null -> false;
+		};
 		StoreException silence = result.failure();
 		if (lost) {
 			// A release that was sent in time may be executed when the ttl is over.

@@ -113,13 +113,18 @@ final class LeaseExtension {
 	private void answered(Grant grant, long ttl, long sentAt, RenewReply reply) {
 		boolean certain = grant.certain(ttl) == ttl;
 		boolean prolonged = grant.endTtlCommand(Grant.Outcome.of(reply, null), ttl, sentAt, now());
-		if (reply instanceof RenewReply.Failed silent) {
-			this.result.completeExceptionally(failed(silent.cause()));
-		}
-		else if (!prolonged || !this.lease.hold.isHeld(now())) {
-			if (reply instanceof RenewReply.NotOwner) {
+		switch (reply) {
+			case RenewReply.Renewed _ -> renewed(prolonged, certain);
+			case RenewReply.NotOwner _ -> {
 				grant.gate.lost(grant, LossReason.NOT_OWNER);
+				refuse();
 			}
+			case RenewReply.Failed silent -> this.result.completeExceptionally(failed(silent.cause()));
+		}
+	}
+
+	private void renewed(boolean prolonged, boolean certain) {
+		if (!prolonged || !this.lease.hold.isHeld(now())) {
 			refuse();
 		}
 		else if (certain) {

@@ -382,14 +382,10 @@ final class ReaderGate extends LineGate {
 			return;
 		}
 		this.flight = null;
-		if (result.reply() instanceof AcquireReply.Granted granted) {
-			granted(asked, result, granted.firstToken(), effects);
-		}
-		else if (result.reply() instanceof AcquireReply.Refused no) {
-			refused(no, effects);
-		}
-		else {
-			failed(result, effects);
+		switch (result.reply()) {
+			case AcquireReply.Granted granted -> granted(asked, result, granted.firstToken(), effects);
+			case AcquireReply.Refused no -> refused(no, effects);
+			case null -> failed(result, effects);
 		}
 		dieIfIdle();
 	}

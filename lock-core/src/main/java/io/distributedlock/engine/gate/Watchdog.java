@@ -289,15 +289,14 @@ public final class Watchdog implements Runnable {
 			if (grant.ended) {
 				continue;
 			}
-			if (reply instanceof RenewReply.Renewed) {
-				renewed++;
-			}
-			else if (reply instanceof RenewReply.NotOwner) {
-				refused++;
-				grant.gate.lost(grant, LossReason.NOT_OWNER);
-			}
-			else {
-				failed++;
+			switch (reply) {
+				case RenewReply.Renewed _ -> renewed++;
+				case RenewReply.NotOwner _ -> {
+					refused++;
+					grant.gate.lost(grant, LossReason.NOT_OWNER);
+				}
+				case RenewReply.Failed _ -> failed++;
+				case null -> failed++;
 			}
 		}
 		if (failed > 0 && failure != null) {

@@ -8,6 +8,7 @@ import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StorePausedException;
 
 /**
@@ -54,28 +55,32 @@ public final class StoreProbe {
 		AttemptId attempt = AttemptId.random();
 		AcquireCommand command = new AcquireCommand(this.key, attempt, this.ttl, 1, false, this.timeout);
 		this.calls.call(() -> this.calls.store().acquire(command)).whenComplete((reply, thrown) -> {
-			if (reply instanceof AcquireReply.Granted) {
-				answers.answering(sentAt);
-				abandon(command);
-			}
-			else if (reply != null) {
+			switch (reply) {
+				case AcquireReply.Granted _ -> {
+					answers.answering(sentAt);
+					abandon(command);
+				}
 				// The record of an earlier probe could not be removed. This reply does
 				// not show that locks can be acquired, and waiting for the record to
 				// expire would delay the recovery.
-				this.key = newKey();
-			}
-			else if (this.calls.failure(thrown) instanceof StorePausedException paused) {
-				answers.failed(paused, sentAt);
-			}
-			else {
-				answers.classify(this.calls.failure(thrown));
-				answers.probeFailed(sentAt);
-				if (this.calls.failure(thrown).mayHaveExecuted()) {
-					abandon(command);
-				}
+				case AcquireReply.Refused _ -> this.key = newKey();
+				case null -> failed(command, this.calls.failure(thrown), sentAt);
 			}
 			schedule();
 		});
+	}
+
+	private void failed(AcquireCommand command, StoreException failure, long sentAt) {
+		StoreAnswers answers = this.calls.answers();
+		if (failure instanceof StorePausedException) {
+			answers.failed(failure, sentAt);
+			return;
+		}
+		answers.classify(failure);
+		answers.probeFailed(sentAt);
+		if (failure.mayHaveExecuted()) {
+			abandon(command);
+		}
 	}
 
 	// If this command fails, the record expires after its ttl.

@@ -42,10 +42,10 @@ final class Shares {
 		if (this.parts.isEmpty()) {
 			return true;
 		}
-		if (share instanceof Share.Permits permits) {
-			return this.kind instanceof Share.Permits && this.parts.size() < permits.limit();
-		}
-		return this.kind instanceof Share.Readers;
+		return switch (share) {
+			case Share.Permits permits -> this.kind instanceof Share.Permits && this.parts.size() < permits.limit();
+			case Share.Readers _ -> this.kind instanceof Share.Readers;
+		};
 	}
 
 	boolean holds(AttemptId attempt) {

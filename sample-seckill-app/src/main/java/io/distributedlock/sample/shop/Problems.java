@@ -58,28 +58,20 @@ public class Problems extends ResponseEntityExceptionHandler {
 
 	@ExceptionHandler
 	ResponseEntity<ProblemDetail> refused(ShopException ex) {
-		if (ex instanceof ShopException.StaleToken) {
-			log.warn("Rejected a stale fencing token: {}", ex.getMessage());
-			return problem(HttpStatus.CONFLICT, "stale-token", "Stale fencing token",
-					"Another request acquired the lock in the meantime. The order was not created. Try again.");
-		}
-		if (ex instanceof ShopException.SoldOut) {
-			return problem(HttpStatus.CONFLICT, "sold-out", "Sold out", ex.getMessage());
-		}
-		if (ex instanceof ShopException.BoughtAlready) {
-			return problem(HttpStatus.CONFLICT, "bought-already", "Already purchased", ex.getMessage());
-		}
-		if (ex instanceof ShopException.IdReused) {
-			return problem(HttpStatus.CONFLICT, "id-reused", "The id is already in use", ex.getMessage());
-		}
-		if (ex instanceof ShopException.TooManyRequests limit) {
-			return retryAfter(limit.window(),
+		return switch (ex) {
+			case ShopException.StaleToken _ -> {
+				log.warn("Rejected a stale fencing token: {}", ex.getMessage());
+				yield problem(HttpStatus.CONFLICT, "stale-token", "Stale fencing token",
+						"Another request acquired the lock in the meantime. The order was not created. Try again.");
+			}
+			case ShopException.SoldOut _ -> problem(HttpStatus.CONFLICT, "sold-out", "Sold out", ex.getMessage());
+			case ShopException.BoughtAlready _ -> problem(HttpStatus.CONFLICT, "bought-already", "Already purchased", ex.getMessage());
+			case ShopException.IdReused _ -> problem(HttpStatus.CONFLICT, "id-reused", "The id is already in use", ex.getMessage());
+			case ShopException.TooManyRequests limit -> retryAfter(limit.window(),
 					problem(HttpStatus.TOO_MANY_REQUESTS, "rate-limited", "Too many requests", ex.getMessage()));
-		}
-		if (ex instanceof ShopException.NotFound) {
-			return problem(HttpStatus.NOT_FOUND, "not-found", "Not found", ex.getMessage());
-		}
-		return problem(HttpStatus.NOT_FOUND, "unknown-product", "Unknown product", ex.getMessage());
+			case ShopException.NotFound _ -> problem(HttpStatus.NOT_FOUND, "not-found", "Not found", ex.getMessage());
+			case ShopException.UnknownProduct _ -> problem(HttpStatus.NOT_FOUND, "unknown-product", "Unknown product", ex.getMessage());
+		};
 	}
 
 	@ExceptionHandler

@@ -305,11 +305,9 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 	}
 
 	private void repeated(AcquireReply reply) {
-		if (reply instanceof AcquireReply.Granted granted) {
-			complete(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
-		}
-		else {
-			nothing();
+		switch (reply) {
+			case AcquireReply.Granted granted -> complete(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
+			case AcquireReply.Refused _ -> nothing();
 		}
 	}
 

@@ -50,7 +50,7 @@ public final class ShareScripts {
 		}
 		boolean granted = existing != null;
 		if (!granted && queues) {
-			draft.enqueue(attempt, (share instanceof Share.Permits) ? QueueEntry.Kind.PERMIT : QueueEntry.Kind.READERS,
+			draft.enqueue(attempt, kindOf(share),
 					share);
 			draft.serve((place) -> place.attempt().equals(attempt));
 			granted = draft.shares.containsKey(attempt);
@@ -176,6 +176,13 @@ public final class ShareScripts {
 			return true;
 		}
 
+	}
+
+	private static QueueEntry.Kind kindOf(Share share) {
+		return switch (share) {
+			case Share.Permits _ -> QueueEntry.Kind.PERMIT;
+			case Share.Readers _ -> QueueEntry.Kind.READERS;
+		};
 	}
 
 }

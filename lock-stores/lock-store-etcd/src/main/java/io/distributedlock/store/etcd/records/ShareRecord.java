@@ -126,10 +126,10 @@ public record ShareRecord(ByteSequence key, AttemptId attempt, String instance, 
 		if (other == null) {
 			return true;
 		}
-		if (share instanceof Share.Permits permits) {
-			return other.share instanceof Share.Permits && taken < permits.limit();
-		}
-		return other.share instanceof Share.Readers;
+		return switch (share) {
+			case Share.Permits permits -> other.share instanceof Share.Permits && taken < permits.limit();
+			case Share.Readers _ -> other.share instanceof Share.Readers;
+		};
 	}
 
 }

@@ -128,19 +128,13 @@ public final class SnapshotDecisions implements Route {
 
 	private boolean write(Session session, Decision decision, LockRow row, boolean wait, long deadline)
 			throws SQLException {
-		if (decision instanceof Decision.Refresh refresh) {
-			return this.snapshots.refresh(session, row.key(), refresh.entry(), deadline);
-		}
-		if (decision instanceof Decision.Join join && this.writes != null) {
-			return !session.isReserve() && this.writes.join(session, row, join.entry(), deadline);
-		}
-		if (decision instanceof Decision.Handover handover && this.writes != null) {
-			return this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
-		}
-		if (decision instanceof Decision.EndOfShare end && this.writes != null) {
-			return this.writes.endShare(session, row, end.share(), wait, deadline);
-		}
-		return decision instanceof Decision.NoWrite;
+		return switch (decision) {
+			case Decision.NoWrite _ -> true;
+			case Decision.Refresh refresh -> this.snapshots.refresh(session, row.key(), refresh.entry(), deadline);
+			case Decision.Join join -> this.writes != null && !session.isReserve() && this.writes.join(session, row, join.entry(), deadline);
+			case Decision.Handover handover -> this.writes != null && this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
+			case Decision.EndOfShare end -> this.writes != null && this.writes.endShare(session, row, end.share(), wait, deadline);
+		};
 	}
 
 }

@@ -100,7 +100,10 @@ public record Claim(Kind kind, State state, String instance, String attempt, int
 		}
 
 		static Kind of(Share share) {
-			return (share instanceof Share.Permits) ? PERMITS : READERS;
+			return switch (share) {
+				case Share.Permits _ -> PERMITS;
+				case Share.Readers _ -> READERS;
+			};
 		}
 
 		public static Kind of(String code) {

@@ -73,12 +73,14 @@ public final class ExchangeTask extends KeyTask<ReleaseReply> {
 		}
 		AcquireTask again = new AcquireTask(this.context, new AcquireCommand(this.key, this.successor.attempt(),
 				this.successor.ttl(), this.successor.tokens(), true, this.command.timeout()), waits, this.keeper);
-		return connection(this.keeper).thenCompose((session) -> workOf(again)).thenApply((answer) -> {
-			if (answer instanceof AcquireReply.Granted granted) {
-				return new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens());
-			}
-			return new ReleaseReply.Queued(((AcquireReply.Refused) answer).queued());
-		});
+		return connection(this.keeper).thenCompose((session) -> workOf(again)).thenApply(ExchangeTask::asReleaseReply);
+	}
+
+	private static ReleaseReply asReleaseReply(AcquireReply ofSuccessor) {
+		return switch (ofSuccessor) {
+			case AcquireReply.Granted granted -> new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens());
+			case AcquireReply.Refused refused -> new ReleaseReply.Queued(refused.queued());
+		};
 	}
 
 	private CompletableFuture<ReleaseReply> look(Grant grant, Session session) {
@@ -140,10 +142,7 @@ public final class ExchangeTask extends KeyTask<ReleaseReply> {
 				// The first half was executed, whatever became of the second.
 				throw this.context.failures().unknown(this.context.failures().unexpected(thrown).getMessage());
 			}
-			if (answer instanceof AcquireReply.Granted granted) {
-				return new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens());
-			}
-			return new ReleaseReply.Queued(((AcquireReply.Refused) answer).queued());
+			return asReleaseReply(answer);
 		});
 	}
 

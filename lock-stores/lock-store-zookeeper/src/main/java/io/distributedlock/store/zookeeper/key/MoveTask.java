@@ -99,11 +99,10 @@ public final class MoveTask extends KeyTask<List<RenewReply>> {
 	 */
 	public CompletableFuture<Boolean> workWithin(LocalKey local) {
 		submitted(local);
-		return work().thenApply((replies) -> {
-			if (replies.get(0) instanceof RenewReply.Failed failed) {
-				throw failed.cause();
-			}
-			return replies.get(0) == RenewReply.RENEWED;
+		return work().thenApply((replies) -> switch (replies.get(0)) {
+			case RenewReply.Renewed _ -> true;
+			case RenewReply.NotOwner _ -> false;
+			case RenewReply.Failed failed -> throw failed.cause();
 		});
 	}
 

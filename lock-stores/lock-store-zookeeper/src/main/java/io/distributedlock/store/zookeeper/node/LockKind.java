@@ -20,7 +20,10 @@ public record LockKind(Form form, int limit) {
 	public static final LockKind READERS = new LockKind(Form.READERS, 0);
 
 	public static LockKind of(Share share) {
-		return (share instanceof Share.Permits permits) ? new LockKind(Form.PERMIT, permits.limit()) : READERS;
+		return switch (share) {
+			case Share.Permits permits -> new LockKind(Form.PERMIT, permits.limit());
+			case Share.Readers _ -> READERS;
+		};
 	}
 
 	/** Tells whether each attempt has a place of its own. */
