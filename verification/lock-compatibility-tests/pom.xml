@@ -92,7 +92,7 @@
 			<version>${snappy-java.version}</version>
 			<scope>test</scope>
 		</dependency>
-		<!-- The package javax.xml.bind, which japicmp's types are annotated with. -->
+		<!-- The package javax.xml.bind, which japicmp's types are annotated with. Later versions renamed it. -->
 		<dependency>
 			<groupId>jakarta.xml.bind</groupId>
 			<artifactId>jakarta.xml.bind-api</artifactId>
