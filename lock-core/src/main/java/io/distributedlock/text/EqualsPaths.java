@@ -8,6 +8,7 @@ import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;
 import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LabelTarget;
@@ -232,7 +233,7 @@ final class EqualsPaths {
 			case NOP, I2L, CHECKCAST -> state.next(0);
 			case ACONST_NULL -> state.next(0, Symbol.NULL);
 			case ICONST_M1, ICONST_0, ICONST_1, ICONST_2, ICONST_3, ICONST_4, ICONST_5 ->
-				state.next(0, opcode.bytecode() - Opcode.ICONST_0.bytecode());
+				state.next(0, ConstantInstruction.ofIntrinsic(opcode).constantValue());
 			case LCONST_0, LCONST_1, BIPUSH, SIPUSH, LDC, LDC_W, LDC2_W, GETSTATIC -> state.next(0, Symbol.UNKNOWN);
 			case POP -> state.next(1);
 			case DUP -> state.next(0, state.peek(0));

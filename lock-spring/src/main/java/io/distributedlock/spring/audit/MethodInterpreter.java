@@ -180,12 +180,19 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case POP -> pop(1);
 			case POP2 -> pop(2);
 			case SWAP -> List.of(pop(1), pop(1)).forEach(this.frame.stack()::addAll);
-			default -> {
-				int variant = opcode.bytecode() - Opcode.DUP.bytecode();
-				List<Value> top = pop(variant / 3 + 1);
-				List.of(top, pop(variant % 3), top).forEach(this.frame.stack()::addAll);
-			}
+			case DUP -> duplicate(1, 0);
+			case DUP_X1 -> duplicate(1, 1);
+			case DUP_X2 -> duplicate(1, 2);
+			case DUP2 -> duplicate(2, 0);
+			case DUP2_X1 -> duplicate(2, 1);
+			case DUP2_X2 -> duplicate(2, 2);
+			default -> throw new IllegalArgumentException(opcode + " is not a stack instruction");
 		}
+	}
+
+	private void duplicate(int size, int depth) {
+		List<Value> top = pop(size);
+		List.of(top, pop(depth), top).forEach(this.frame.stack()::addAll);
 	}
 
 	private void access(FieldInstruction field) {

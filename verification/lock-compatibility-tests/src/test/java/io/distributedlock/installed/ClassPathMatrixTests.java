@@ -21,6 +21,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.zookeeper.server.ZooKeeperServerProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +90,18 @@ class ClassPathMatrixTests {
 			}
 		}
 		return tests;
+	}
+
+	@Test
+	void olderSpringBootFailsAtStartupAndNamesTheSupportedVersions() throws Exception {
+		List<Cell> cells = Stream.of("3.2.12", "3.4.13").map((boot) -> Cell.row(boot, "redis").getFirst()).toList();
+		copyApplication();
+		resolve(this.directory, cells, List.of());
+		for (Cell cell : cells) {
+			assertThat(run(this.directory, cell)).as(cell.name())
+				.contains("not compatible with Spring Boot " + cell.boot(), "Use version 3.5", "or 4.0 and later")
+				.doesNotContain("Unsupported class file", "Locked in");
+		}
 	}
 
 	private void copyApplication() throws Exception {
