@@ -161,7 +161,8 @@ final class EqualsPaths {
 			}
 			require(++this.steps < MAX_STEPS);
 			if (instruction instanceof ReturnInstruction end) {
-				outcomes.add(new Outcome((end.opcode() == Opcode.RETURN) ? Symbol.UNKNOWN : state.peek(0), state.facts()));
+				outcomes
+					.add(new Outcome((end.opcode() == Opcode.RETURN) ? Symbol.UNKNOWN : state.peek(0), state.facts()));
 			}
 			else if (visited.add(state)) {
 				open.addAll(step(code, instruction, state, depth));
@@ -198,7 +199,8 @@ final class EqualsPaths {
 		List<Object> operands = state.stack().subList(state.stack().size() - count, state.stack().size());
 		boolean isVoid = TypeKind.from(call.typeSymbol().returnType()) == TypeKind.VOID;
 		return call(call, operands, state.facts(), depth + 1).stream()
-			.map((outcome) -> (isVoid ? state.next(count) : state.next(count, outcome.value())).knowing(outcome.facts()))
+			.map((outcome) -> (isVoid ? state.next(count) : state.next(count, outcome.value()))
+				.knowing(outcome.facts()))
 			.toList();
 	}
 

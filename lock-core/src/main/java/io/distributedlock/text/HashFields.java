@@ -75,7 +75,7 @@ final class HashFields {
 					follow(call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue(),
 							call.opcode() == Opcode.INVOKEVIRTUAL);
 				// The generated method of a record is a dynamic call.
-				case InvokeDynamicInstruction _,TableSwitchInstruction _,LookupSwitchInstruction _ ->
+				case InvokeDynamicInstruction _, TableSwitchInstruction _, LookupSwitchInstruction _ ->
 					throw new UnsupportedOperationException();
 				default -> {
 				}

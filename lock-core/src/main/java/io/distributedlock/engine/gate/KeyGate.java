@@ -756,7 +756,8 @@ public abstract class KeyGate {
 		Hold closed = lease.hold;
 		boolean lost = switch (result.reply()) {
 			case ReleaseReply.NotOwner _ -> true;
-			case ReleaseReply.Released _, ReleaseReply.Succeeded _, ReleaseReply.Queued _, ReleaseReply.Passed _ -> false;
+			case ReleaseReply.Released _, ReleaseReply.Succeeded _, ReleaseReply.Queued _, ReleaseReply.Passed _ ->
+				false;
 			case null -> false;
 		};
 		StoreException silence = result.failure();

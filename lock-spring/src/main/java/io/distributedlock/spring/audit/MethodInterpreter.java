@@ -51,9 +51,9 @@ import io.distributedlock.spring.audit.Value.Known;
 
 /**
  * Determines the receiver and the arguments of each call in a method. It simulates the
- * operand stack and the local variables, slot by slot, in one forward pass. A loop is seen
- * as in its first iteration. A lambda or method reference counts as a call at the place
- * where it is created.
+ * operand stack and the local variables, slot by slot, in one forward pass. A loop is
+ * seen as in its first iteration. A lambda or method reference counts as a call at the
+ * place where it is created.
  */
 final class MethodInterpreter implements Consumer<CodeElement> {
 
@@ -134,7 +134,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 				String type = created.className().asInternalName();
 				push(type.contains("$") ? new Instance(type) : Known.NOTHING, 1);
 			}
-			case NewPrimitiveArrayInstruction _,NewReferenceArrayInstruction _ -> replace(1, 1);
+			case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> replace(1, 1);
 			case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
 			case ArrayLoadInstruction load -> replace(2, load.typeKind().slotSize());
 			case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
@@ -150,7 +150,7 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 			case ReturnInstruction end when end.opcode() == Opcode.ARETURN -> this.results.addAll(leave(1));
 			case ReturnInstruction end -> leave(end.typeKind().slotSize());
 			case ThrowInstruction _ -> leave(1);
-			case TypeCheckInstruction _,NopInstruction _,DiscontinuedInstruction _ -> {
+			case TypeCheckInstruction _, NopInstruction _, DiscontinuedInstruction _ -> {
 			}
 		}
 	}
@@ -226,7 +226,8 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 				invoke.type().stringValue(), slots, this.line);
 		this.calls.add(call);
 		push(LazyStreams.isComputed(call) ? Known.COMPUTED_STREAM
-				: result(call.owner(), call.name(), call.descriptor(), slots), TypeKind.from(type.returnType()).slotSize());
+				: result(call.owner(), call.name(), call.descriptor(), slots),
+				TypeKind.from(type.returnType()).slotSize());
 	}
 
 	private static int parameterSlots(MethodTypeDesc type) {

@@ -120,7 +120,8 @@ final class SelfCalls {
 	}
 
 	private boolean mayBeEntry(Body body) {
-		if (body.is(ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC) || (body.isDefault() && isOfLibrary(body.owner()))) {
+		if (body.is(ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC)
+				|| (body.isDefault() && isOfLibrary(body.owner()))) {
 			return false;
 		}
 		return body.isConstructor() || body.is(ClassFile.ACC_PRIVATE)

@@ -65,12 +65,15 @@ public class Problems extends ResponseEntityExceptionHandler {
 						"Another request acquired the lock in the meantime. The order was not created. Try again.");
 			}
 			case ShopException.SoldOut _ -> problem(HttpStatus.CONFLICT, "sold-out", "Sold out", ex.getMessage());
-			case ShopException.BoughtAlready _ -> problem(HttpStatus.CONFLICT, "bought-already", "Already purchased", ex.getMessage());
-			case ShopException.IdReused _ -> problem(HttpStatus.CONFLICT, "id-reused", "The id is already in use", ex.getMessage());
+			case ShopException.BoughtAlready _ ->
+				problem(HttpStatus.CONFLICT, "bought-already", "Already purchased", ex.getMessage());
+			case ShopException.IdReused _ ->
+				problem(HttpStatus.CONFLICT, "id-reused", "The id is already in use", ex.getMessage());
 			case ShopException.TooManyRequests limit -> retryAfter(limit.window(),
 					problem(HttpStatus.TOO_MANY_REQUESTS, "rate-limited", "Too many requests", ex.getMessage()));
 			case ShopException.NotFound _ -> problem(HttpStatus.NOT_FOUND, "not-found", "Not found", ex.getMessage());
-			case ShopException.UnknownProduct _ -> problem(HttpStatus.NOT_FOUND, "unknown-product", "Unknown product", ex.getMessage());
+			case ShopException.UnknownProduct _ ->
+				problem(HttpStatus.NOT_FOUND, "unknown-product", "Unknown product", ex.getMessage());
 		};
 	}
 

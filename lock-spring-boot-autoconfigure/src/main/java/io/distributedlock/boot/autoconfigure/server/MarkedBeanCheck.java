@@ -102,7 +102,8 @@ public final class MarkedBeanCheck implements BeanFactoryPostProcessor, Environm
 	}
 
 	private String remedy() {
-		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @" + this.mark.getSimpleName() + ".";
+		return "To reserve the bean for locks, declare it with @Bean(defaultCandidate = false) @"
+				+ this.mark.getSimpleName() + ".";
 	}
 
 }

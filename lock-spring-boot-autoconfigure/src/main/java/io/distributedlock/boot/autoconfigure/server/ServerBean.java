@@ -52,7 +52,8 @@ record ServerBean(String name, boolean marked, boolean injected, boolean open, b
 			return new ServerBean(name, marked, true, true, false);
 		}
 		boolean injected = definition.isAutowireCandidate();
-		boolean open = injected && (!(definition instanceof AbstractBeanDefinition known) || known.isDefaultCandidate());
+		boolean open = injected
+				&& (!(definition instanceof AbstractBeanDefinition known) || known.isDefaultCandidate());
 		return new ServerBean(name, marked, injected, open, definition.isPrimary());
 	}
 

@@ -159,8 +159,7 @@ final class ExampleProject {
 	private void compile(List<Path> sources) throws IOException {
 		JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 		StringWriter messages = new StringWriter();
-		List<String> options = List.of("-parameters", "-proc:none", "-d",
-				this.directory.toString());
+		List<String> options = List.of("-parameters", "-proc:none", "-d", this.directory.toString());
 		try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
 			List<Path> classPath = new ArrayList<>(this.libraries);
 			classPath.add(this.directory);

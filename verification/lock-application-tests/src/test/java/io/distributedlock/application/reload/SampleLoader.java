@@ -51,8 +51,8 @@ final class SampleLoader extends OverridingClassLoader {
 		byte[] enhanced = (this.enhancer != null) ? this.enhancer.enhance(name, bytes) : null;
 		byte[] result = (enhanced != null) ? enhanced : bytes;
 		ClassFile files = ClassFile.of();
-		return this.versioned ? result
-				: files.transformClass(files.parse(result), ClassTransform.transformingFields(SampleLoader::omitVersion));
+		return this.versioned ? result : files.transformClass(files.parse(result),
+				ClassTransform.transformingFields(SampleLoader::omitVersion));
 	}
 
 	private static void omitVersion(FieldBuilder field, FieldElement element) {

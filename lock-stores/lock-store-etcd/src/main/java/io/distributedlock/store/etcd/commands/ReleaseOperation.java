@@ -306,7 +306,8 @@ public final class ReleaseOperation extends Operation<ReleaseReply> {
 
 	private void repeated(AcquireReply reply) {
 		switch (reply) {
-			case AcquireReply.Granted granted -> complete(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
+			case AcquireReply.Granted granted ->
+				complete(new ReleaseReply.Succeeded(granted.firstToken(), granted.tokens()));
 			case AcquireReply.Refused _ -> nothing();
 		}
 	}

@@ -50,8 +50,7 @@ public final class ShareScripts {
 		}
 		boolean granted = existing != null;
 		if (!granted && queues) {
-			draft.enqueue(attempt, kindOf(share),
-					share);
+			draft.enqueue(attempt, kindOf(share), share);
 			draft.serve((place) -> place.attempt().equals(attempt));
 			granted = draft.shares.containsKey(attempt);
 		}

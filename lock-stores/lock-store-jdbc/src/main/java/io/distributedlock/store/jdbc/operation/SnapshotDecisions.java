@@ -131,9 +131,12 @@ public final class SnapshotDecisions implements Route {
 		return switch (decision) {
 			case Decision.NoWrite _ -> true;
 			case Decision.Refresh refresh -> this.snapshots.refresh(session, row.key(), refresh.entry(), deadline);
-			case Decision.Join join -> this.writes != null && !session.isReserve() && this.writes.join(session, row, join.entry(), deadline);
-			case Decision.Handover handover -> this.writes != null && this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
-			case Decision.EndOfShare end -> this.writes != null && this.writes.endShare(session, row, end.share(), wait, deadline);
+			case Decision.Join join ->
+				this.writes != null && !session.isReserve() && this.writes.join(session, row, join.entry(), deadline);
+			case Decision.Handover handover -> this.writes != null
+					&& this.writes.handOver(session, row, handover.waiter(), handover.successor(), wait, deadline);
+			case Decision.EndOfShare end ->
+				this.writes != null && this.writes.endShare(session, row, end.share(), wait, deadline);
 		};
 	}
 
