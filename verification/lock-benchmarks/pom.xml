@@ -22,8 +22,8 @@
 		<hdrhistogram.version>2.2.2</hdrhistogram.version>
 		<jmh.version>1.37</jmh.version>
 		<lock4j.version>2.2.7</lock4j.version>
-		<!-- The latest version for which both measured providers, Redis and JDBC, could be obtained. -->
-		<shedlock.version>7.10.1</shedlock.version>
+		<!-- Both providers are measured in the same version. -->
+		<shedlock.version>${shedlock-redis.version}</shedlock.version>
 		<!-- Peers run in their newest version, also if Spring Boot manages an older one. -->
 		<spring-integration-peer.version>7.2.1</spring-integration-peer.version>
 	</properties>
