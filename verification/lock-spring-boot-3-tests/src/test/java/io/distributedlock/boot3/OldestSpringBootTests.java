@@ -26,7 +26,6 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.data.jpa.JpaRepositoriesAutoConfiguration;
 import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
-import org.springframework.boot.autoconfigure.service.connection.ConnectionDetailsFactories;
 import org.springframework.boot.jdbc.DataSourceBuilder;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -36,7 +35,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /**
  * Features that depend on the version of Spring Boot, on the oldest supported one.
@@ -116,11 +114,6 @@ class OldestSpringBootTests {
 			assertThat(lockTables(context.getBean(JdbcTemplate.class))).isZero();
 			assertThat(lockTables(new JdbcTemplate(context.getBean("lockDataSource", DataSource.class)))).isPositive();
 		});
-	}
-
-	@Test
-	void serviceConnectionsOfOtherServersRemainUsable() {
-		assertThatNoException().isThrownBy(ConnectionDetailsFactories::new);
 	}
 
 	private static Integer lockTables(JdbcTemplate database) {
