@@ -9,6 +9,7 @@ import java.lang.classfile.instruction.ArrayLoadInstruction;
 import java.lang.classfile.instruction.ArrayStoreInstruction;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConstantInstruction.IntrinsicConstantInstruction;
 import java.lang.classfile.instruction.ConvertInstruction;
 import java.lang.classfile.instruction.DiscontinuedInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
@@ -158,6 +159,11 @@ final class MethodInterpreter implements Consumer<CodeElement> {
 	private Value value(ConstantInstruction constant) {
 		if (constant.opcode() == Opcode.ACONST_NULL) {
 			return Known.COMPUTED_STREAM;
+		}
+		// 0L is often the initial value of a variable, whose later values one pass
+		// misses.
+		if (constant instanceof IntrinsicConstantInstruction && constant.typeKind() != TypeKind.INT) {
+			return Known.NOTHING;
 		}
 		if (constant.constantValue() instanceof String text) {
 			this.strings.add(text);

@@ -46,6 +46,33 @@ class DefiniteCallTests {
 			});
 	}
 
+	@Test
+	void initialValueOfALongVariableIsNotRegardedAsTheKey() {
+		AuditedApplications.runner().withBean(Compensating.class).run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	static class Compensating {
+
+		@DistributedLock(name = "order", key = "#id")
+		public void place(long id, Runnable payment) {
+			long reserved = 0;
+			try {
+				reserved = id;
+				payment.run();
+			}
+			catch (RuntimeException ex) {
+				if (reserved != 0) {
+					cancel(reserved);
+				}
+			}
+		}
+
+		@DistributedLock(name = "order", key = "#id")
+		public void cancel(long id) {
+		}
+
+	}
+
 	static class Shop {
 
 		@DistributedLock(name = "stock", key = "#sku")
