@@ -1,5 +1,6 @@
 package io.distributedlock.store.jdbc;
 
+import java.sql.DatabaseMetaData;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +46,20 @@ class CompatibleDatabasesTests {
 			assertThat(fixture.store.check()).isEmpty();
 			assertThat(lockingQueriesOfRelease(fixture)).singleElement().asString().endsWith(SKIP_LOCKED);
 		}
+	}
+
+	@Test
+	void olderH2IsRejectedWithTheRequiredVersion() {
+		DataSource older = Proxies.connections(h2(), (connection, method, arguments) -> {
+			if (!method.getName().equals("getMetaData")) {
+				return method.invoke(connection, arguments);
+			}
+			return Proxies.of(DatabaseMetaData.class,
+					(query, values) -> query.getName().equals("getDatabaseMinorVersion") ? 2
+							: query.invoke(connection.getMetaData(), values));
+		});
+		assertThatExceptionOfType(StoreException.class).isThrownBy(() -> StoreFixture.builder(older).build())
+			.withMessageContainingAll("H2 2.3.232 or later", "Upgrade com.h2database:h2");
 	}
 
 	@Test
