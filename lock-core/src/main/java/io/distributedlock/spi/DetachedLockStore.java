@@ -25,7 +25,7 @@ public interface DetachedLockStore extends LockStore {
 
 	/**
 	 * Discards what this client keeps in memory for an acquired lock, because another
-	 * client may release it. The lock remains held. The call may block for one command.
+	 * client may release it. The lock remains held.
 	 * @param holder the attempt that has acquired a detached lock
 	 */
 	default void detach(AttemptId holder) {

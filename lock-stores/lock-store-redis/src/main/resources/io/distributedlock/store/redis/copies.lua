@@ -1,9 +1,7 @@
 -- Runs the function 'script' on a server that evicts keys. Each record has a copy in a hash without a ttl, which the
 -- volatile policies never evict. An evicted record is put back before the script can find its lock free.
 -- A copy is the expiry time in milliseconds (13), followed by the record. A sorted set orders the copies by that time.
--- An older version leaves the copy behind when it ends a lock of another instance. A second line of the copy, its trace,
--- distinguishes that from an eviction. For a detached lock, it is a member of the queue, which a release removes. For a
--- kept key, it is the time of the latest clear.
+-- A second line can follow, which only instances of c8f33586 evaluate.
 -- Last keys: the hash and the sorted set. Without them, the script updates copies but creates none, because a Cluster
 -- cannot finish the migration of a slot if both nodes have a key.
 -- Last argument: what the keys of the bucket begin with, a space, and the instance
@@ -14,7 +12,7 @@ local may_create = KEYS[#KEYS] == expiries
 if may_create then KEYS[#KEYS], KEYS[#KEYS - 1] = nil, nil end
 local time = call('TIME')
 local millis = time[1] * 1000 + math.floor(time[2] / 1000)
-local MOST_DISCARDED, DETACHED = 256, '!detached'
+local MOST_DISCARDED = 256
 
 local function read(...)
   local value = pcall(...)
@@ -23,47 +21,28 @@ end
 
 local function key_of(kind, record_key) return base .. kind .. sub(record_key, #records + 1) end
 
-local function record_and_trace(copy) return string.match(copy, '^([^\n]*)\n?(.*)$', 14) end
-
-local function has_ended(key, record, trace)
-  local kind = sub(record, 2, 2)
-  if kind == 's' then return pcall('ZCARD', key_of('h:', key)) == 0 end
-  if kind == 'c' then return (read('GET', key_of('c:', key)) or trace) ~= trace end
-  return trace == DETACHED and not pcall('ZSCORE', key_of('q:', key), DETACHED)
-end
-
 local function put_back(key, copy)
   local left = tonumber(sub(copy, 1, 13)) - millis
   if left <= 0 or pcall('GET', key) then return end
-  local record, trace = record_and_trace(copy)
-  if has_ended(key, record, trace) then return end
+  local record = string.match(copy, '^[^\n]*', 14)
+  if sub(record, 2, 2) == 's' and pcall('ZCARD', key_of('h:', key)) == 0 then return end
   -- Redis permits this write at maxmemory, and then permits SET.
   call('DEL', key)
   call('SET', key, record, 'PX', string.format('%.0f', left))
 end
 
-local function is_detached(copy) return sub(copy, -#DETACHED - 1) == '\n' .. DETACHED end
-
 local function is_same_attempt(copy, record) return sub(copy, 16, 37) == sub(record, 3, 24) end
 
--- Returns the second line of the copy.
-local function leave_trace(key, record, detached)
-  if sub(record, 2, 2) == 'c' then
-    local cleared = read('GET', key_of('c:', key))
-    return cleared and '\n' .. cleared or ''
-  end
-  if not detached then return '' end
-  if may_create then
-    -- A waiting caller gives the queue a ttl, or removes the member.
-    pcall('PERSIST', key_of('q:', key))
-    pcall('ZADD', key_of('q:', key), 0, DETACHED)
-  end
-  return '\n' .. DETACHED
+-- c8f33586 puts a kept key back only if its copy has the time of the latest clear.
+local function second_line(key, record)
+  local cleared = sub(record, 2, 2) == 'c' and read('GET', key_of('c:', key))
+  return cleared and '\n' .. cleared or ''
 end
 
--- The queue of a detached lock has no ttl. It gets that of its entries, or is deleted if there are none.
-local function remove_trace(key)
-  pcall('ZREM', key_of('q:', key), DETACHED)
+-- For a detached lock, c8f33586 has added a member to the queue, and removed the ttl of the queue.
+local function migrate_queue(key, copy)
+  if not string.find(copy, '\n!detached$') then return end
+  pcall('ZREM', key_of('q:', key), '!detached')
   pcall('PEXPIRE', key_of('q:', key), tonumber(pcall('PTTL', key_of('e:', key))) or 0)
 end
 
@@ -79,14 +58,12 @@ local function needs_copy(record, copy)
 end
 
 -- Returns whether it has written a copy.
-local function update(key, copy, detaching)
+local function update(key, copy)
   local record = read('GET', key)
-  local detached = copy and is_detached(copy)
-  if detached and not is_same_attempt(copy, record or '') then
-    remove_trace(key)
-    detached = false
+  if copy then
+    migrate_queue(key, copy)
+    delete_shares(key, copy, record)
   end
-  if copy then delete_shares(key, copy, record) end
   if not record or not needs_copy(record, copy) then
     if copy then
       pcall('HDEL', copies, key)
@@ -100,7 +77,7 @@ local function update(key, copy, detaching)
     pcall('PERSIST', key_of('h:', key))
     pcall('PERSIST', key_of('o:', key))
   end
-  local text = record .. leave_trace(key, record, detaching or detached)
+  local text = record .. second_line(key, record)
   local expiry = millis + call('PTTL', key)
   -- TIME and PTTL do not read the clock at the same moment.
   if copy and sub(copy, 14) == text and math.abs(expiry - sub(copy, 1, 13)) <= 2 then return false end
@@ -112,7 +89,7 @@ end
 
 -- The record can outlive its copy by a millisecond, or by a renewal of an instance that keeps no copies.
 local function discard_related_keys(key, copy)
-  if is_detached(copy) then remove_trace(key) end
+  migrate_queue(key, copy)
   local record = read('GET', key)
   delete_shares(key, copy, record)
   if sub(record or '', 2, 2) == 's' then
@@ -146,6 +123,6 @@ end
 local reply = script()
 
 local written = false
-for i, key in ipairs(keys) do written = update(key, found[i], reply == 'Detached') or written end
+for i, key in ipairs(keys) do written = update(key, found[i]) or written end
 if may_create and (written or #keys == 0) then discard_expired() end
 return reply

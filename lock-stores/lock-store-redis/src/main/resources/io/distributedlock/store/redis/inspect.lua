@@ -20,11 +20,11 @@ end
 for i = 1, #waiters, 2 do
   local entry = pcall('HGET', KEYS[3], waiters[i])
   if type(entry) == 'table' then return { 'E' .. entry.err } end
-  -- That member is the trace of copies.lua.
-  if waiters[i] ~= '!detached' then
+  -- A member without an entry is not a waiter.
+  if entry then
     answer[#answer + 1] = waiters[i]
     answer[#answer + 1] = waiters[i + 1]
-    answer[#answer + 1] = entry or ''
+    answer[#answer + 1] = entry
   end
 end
 return answer

@@ -105,20 +105,7 @@ public final class RecordKeeper {
 		HeldRecord record = this.records.remove(attempt);
 		if (record != null) {
 			this.context.keepIfUnreplicated(record);
-			if (this.primaries.keepsCopies()) {
-				markCopy(record);
-			}
 		}
-	}
-
-	/**
-	 * Waits until the deadline at most, because the token must not reach another instance
-	 * earlier. After a failure, the unmarked copy still protects the lock.
-	 */
-	private void markCopy(HeldRecord record) {
-		DetachOperation detach = new DetachOperation(this.context, record, System.nanoTime() + this.timeout);
-		this.dispatcher.sendAlone(detach);
-		detach.exceptionally((failure) -> false).join();
 	}
 
 	/**

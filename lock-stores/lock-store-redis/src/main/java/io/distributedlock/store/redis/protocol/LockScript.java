@@ -41,9 +41,6 @@ public enum LockScript {
 	/** Identifies the primary, and restores the records that a new one lacks. */
 	RECOVER("record", "clock", "next", "held", "server", "recover"),
 
-	/** Marks the copy of a record as that of a detached lock. */
-	DETACH("record", "detach"),
-
 	/** Gives the replicas a write to acknowledge. */
 	REPLICATE("replicate"),
 

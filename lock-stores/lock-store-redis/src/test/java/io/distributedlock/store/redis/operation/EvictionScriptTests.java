@@ -258,15 +258,12 @@ class EvictionScriptTests {
 	}
 
 	@Test
-	void detachedLockThatWasReleasedWithoutRemovingItsCopyDoesNotReturn() {
+	void detachedLockOfThePreviousReleaseIsPutBackAndMigrated() {
 		acquireDetached();
-		store.renew(KEY, this.holder, StoreFixture.TTL.multipliedBy(2));
-		assertThat(redis.command("GET", RECORD)).as("a release of any version empties the queue").startsWith("1w");
-		redis.command("DEL", RECORD, QUEUE);
-		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
 		evictAll();
-		assertThat(store.acquire(KEY, AttemptId.random())).as("the next holder has no trace")
-			.isInstanceOf(Refused.class);
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Refused.class);
+		assertThat(redis.command("GET", RECORD)).isEqualTo(copy().substring(13)).doesNotContain("!detached");
+		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
 	}
 
 	@Test
@@ -285,19 +282,10 @@ class EvictionScriptTests {
 	}
 
 	@Test
-	void nextHolderRemovesTheTraceOfAnExpiredDetachedLock() {
+	void nextHolderRemovesTheQueueOfAnExpiredDetachedLock() {
 		acquireDetached();
 		expire();
 		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
-		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
-	}
-
-	@Test
-	void scriptThatDoesNotDeclareTheCopiesCreatesNoQueue() {
-		redis.command("SET", RECORD, recordOfAnotherInstance(), "PX", "10000");
-		redis.command("HSET", COPIES, RECORD, "0000000000001" + recordOfAnotherInstance() + "\n!detached");
-		renewWithoutDeclaring();
-		assertThat(copy()).endsWith("!detached");
 		assertThat(redis.command("EXISTS", QUEUE)).isEqualTo(":0");
 	}
 
@@ -322,8 +310,9 @@ class EvictionScriptTests {
 
 	@Test
 	void queueOfAnExpiredDetachedLockHasATtlAgain() {
-		acquireDetached();
+		store.acquire(KEY, this.holder);
 		store.enqueue(KEY, this.other);
+		detachAsThePreviousRelease();
 		expire();
 		store.acquire(LockKey.of("next"), AttemptId.random());
 		assertThat(redis.command("ZCARD", QUEUE)).isEqualTo(":1");
@@ -331,21 +320,35 @@ class EvictionScriptTests {
 	}
 
 	@Test
-	void keptKeyThatWasClearedWithoutRemovingItsCopyDoesNotReturn() {
+	void copyOfAKeptKeyHasTheTimeOfTheLatestClearForThePreviousRelease() {
 		redis.command("SET", CLEARED, "1");
 		store.acquire(KEY, this.holder);
+		assertThat(copy()).doesNotContain("\n");
 		store.release(KEY, this.holder, StoreFixture.TTL);
+		String record = redis.command("GET", RECORD);
+		assertThat(copy()).endsWith(record + "\n1");
 		evictAll();
-		assertThat(store.acquire(KEY, this.other)).as("after the clear of an earlier period")
-			.isInstanceOf(Refused.class);
-		redis.command("SET", CLEARED, "2");
-		redis.command("DEL", RECORD);
-		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Granted.class);
+		assertThat(store.acquire(KEY, this.other)).isInstanceOf(Refused.class);
+		assertThat(redis.command("GET", RECORD)).isEqualTo(record);
 	}
 
 	private void acquireDetached() {
 		store.acquire(KEY, this.holder);
+		detachAsThePreviousRelease();
+	}
+
+	/** Writes what c8f33586 stores for a detached lock. */
+	private void detachAsThePreviousRelease() {
 		store.store().detach(this.holder);
+		redis.command("EVAL",
+				"""
+						local record = '1w' .. redis.call('GET', KEYS[1]):sub(3)
+						redis.call('SET', KEYS[1], record, 'KEEPTTL')
+						redis.call('HSET', KEYS[2], KEYS[1], redis.call('HGET', KEYS[2], KEYS[1]):sub(1, 13) .. record .. '\\n!detached')
+						redis.call('PERSIST', KEYS[3])
+						redis.call('ZADD', KEYS[3], 0, '!detached')
+						""",
+				"3", RECORD, COPIES, QUEUE);
 	}
 
 	private void renewWithoutDeclaring() {

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 import io.distributedlock.spi.AttemptId;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 class RecordKeeperTests extends KeeperFixture {
 
@@ -394,19 +392,10 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
-	void detachWaitsUntilAnEvictingServerHasMarkedTheCopy() {
+	void detachSendsNothingToAnEvictingServer() {
 		this.primaries.reported(0, new ServerReport(TIME, TIME + 1, "a", 0, "volatile-lru", ""), this.now, this.now);
-		HeldRecord record = hold("stock");
-		CompletableFuture<Void> detached = CompletableFuture.runAsync(() -> this.keeper.detach(record.attempt));
-		await().atMost(Duration.ofSeconds(5)).until(() -> this.transport.hasCalls() || detached.isDone());
-		ScriptCall call = this.transport.take();
-		this.dispatcher.start();
-		// The timeout of this visit follows a check of the deadlines.
-		assertThat(this.keeper.visit(0, System.nanoTime()).handle((report, failure) -> failure))
-			.succeedsWithin(TIMEOUT);
-		assertThat(detached).isNotDone();
-		assertThat(serve(call)).containsExactly("DETACH stock");
-		assertThat(detached).succeedsWithin(TIMEOUT);
+		this.keeper.detach(hold("stock").attempt);
+		assertThat(serve()).isEmpty();
 	}
 
 	@Test
