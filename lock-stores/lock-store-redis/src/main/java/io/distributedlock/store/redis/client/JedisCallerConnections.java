@@ -163,20 +163,15 @@ public final class JedisCallerConnections implements CallerConnections {
 	private static CommandArguments command(ScriptText script, boolean withSource, List<byte[]> keys,
 			List<byte[]> arguments) {
 		CommandArguments command = new CommandArguments(withSource ? Command.EVAL : Command.EVALSHA);
-		add(command, withSource ? script.source() : script.digest());
-		add(command, Ascii.bytes(keys.size()));
+		command.add(new Bytes(withSource ? script.source() : script.digest()));
+		command.add(new Bytes(Ascii.bytes(keys.size())));
 		for (int i = 0; i < keys.size(); i++) {
-			add(command, keys.get(i));
+			command.add(new Bytes(keys.get(i)));
 		}
 		for (int i = 0; i < arguments.size(); i++) {
-			add(command, arguments.get(i));
+			command.add(new Bytes(arguments.get(i)));
 		}
 		return command;
-	}
-
-	// Jedis 5.0 has no overload for Rawable.
-	private static void add(CommandArguments command, byte[] argument) {
-		command.add((Object) new Bytes(argument));
 	}
 
 	private <T> T use(Borrowed borrowed, long timeoutNanos, Function<Connection, T> commands) {

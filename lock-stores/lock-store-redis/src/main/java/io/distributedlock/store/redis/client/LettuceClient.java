@@ -20,7 +20,6 @@ import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SocketOptions;
-import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.ClusterClientOptions;
@@ -158,22 +157,12 @@ public final class LettuceClient implements AutoCloseable {
 					(factory) -> builder.redisCredentialsProviderFactory(new LettuceCredentials(factory, configured)));
 		if (theirs.isUseSsl()) {
 			LettuceClientConfiguration.LettuceSslClientConfigurationBuilder ssl = builder.useSsl();
-			SslVerifyMode mode = verifyMode(theirs);
-			if (mode == SslVerifyMode.NONE) {
-				ssl.disablePeerVerification();
-			}
-			else if (mode != SslVerifyMode.FULL) {
-				ssl.verifyPeer(mode);
-			}
+			ssl.verifyPeer(theirs.getVerifyMode());
 			if (theirs.isStartTls()) {
 				ssl.startTls();
 			}
 		}
 		return builder.build();
-	}
-
-	static SslVerifyMode verifyMode(LettuceClientConfiguration settings) {
-		return settings.getVerifyMode();
 	}
 
 	/**

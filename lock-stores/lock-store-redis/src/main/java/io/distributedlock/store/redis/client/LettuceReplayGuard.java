@@ -14,9 +14,10 @@ import io.netty.channel.ChannelPromise;
 
 /**
  * Prevents Lettuce from carrying scripts and messages over to the next connection.
- * Lettuce 6.5 and earlier resend every unanswered command after a reconnect, and have no
- * option to disable that. A repeated script would report the result of its second
- * execution, and could run on another server.
+ * Lettuce resends every unanswered command after a reconnect. Its replay filter is no
+ * substitute in any version, because it drops commands without completing them. A
+ * repeated script would report the result of its second execution, and could run on
+ * another server.
  * <p>
  * This is safe because Lettuce never writes a completed command. The guard fails the
  * unanswered commands when the channel closes, before Lettuce moves them to its buffer. A

@@ -65,7 +65,7 @@ public final class LettuceSentinel implements Sentinel {
 		RedisURI all = LettuceConverters.sentinelConfigurationToRedisURI(configuration);
 		for (RedisURI uri : all.getSentinels()) {
 			uri.setSsl(settings.isUseSsl());
-			uri.setVerifyPeer(LettuceClient.verifyMode(settings));
+			uri.setVerifyPeer(settings.getVerifyMode());
 			uri.setStartTls(settings.isStartTls());
 			uri.setTimeout(LettuceClient.connectTimeout(application, timeout));
 			settings.getClientName().ifPresent(uri::setClientName);
