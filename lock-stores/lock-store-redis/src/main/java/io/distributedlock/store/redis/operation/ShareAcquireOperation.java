@@ -23,7 +23,10 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
-		int permits = (this.command.share() instanceof Share.Permits limited) ? limited.limit() : 0;
+		int permits = switch (this.command.share()) {
+			case Share.Permits(int limit) -> limit;
+			case Share.Readers() -> 0;
+		};
 		arguments.add(Ascii.bytes(this.command.attempt().toString()));
 		arguments.add(Ascii.bytes((permits > 0) ? "+" : "*"));
 		arguments.add(Ascii.bytes(permits));
@@ -47,7 +50,10 @@ public final class ShareAcquireOperation extends ShareOperation<AcquireReply> {
 		switch (answer.kind()) {
 			case 'g' -> {
 				context().clock(bucket()).observe(answer.number(2), sentAt, receivedAt);
-				char kind = (this.command.share() instanceof Share.Permits) ? HeldRecord.PERMIT : HeldRecord.READER;
+				char kind = switch (this.command.share()) {
+					case Share.Permits _ -> HeldRecord.PERMIT;
+					case Share.Readers _ -> HeldRecord.READER;
+				};
 				hold(kind, this.command.attempt(), answer.number(0), 1, sentAt, this.command.ttl());
 				complete(new AcquireReply.Granted(answer.number(0), 1));
 			}

@@ -94,12 +94,9 @@ final class RedlockAcquire {
 			return node
 				.acquire(new AcquireCommand(asked.key(), attempt(), asked.ttl(), asked.tokens(),
 						asked.repeated() || this.number > 0, asked.timeout()), until)
-				.thenApply((reply) -> {
-					if (reply instanceof AcquireReply.Granted granted) {
-						return Offer.of(granted.firstToken(), granted.tokens());
-					}
-					AcquireReply.Refused refused = (AcquireReply.Refused) reply;
-					return Offer.none(refused.holder(), refused.freeIn());
+				.thenApply((reply) -> switch (reply) {
+					case AcquireReply.Granted granted -> Offer.of(granted.firstToken(), granted.tokens());
+					case AcquireReply.Refused refused -> Offer.none(refused.holder(), refused.freeIn());
 				});
 		}
 

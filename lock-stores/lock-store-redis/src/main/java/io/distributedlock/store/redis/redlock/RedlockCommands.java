@@ -125,15 +125,13 @@ public final class RedlockCommands implements AutoCloseable {
 	private CompletionStage<AcquireReply> acquireAgain(AcquireCommand command, AcquireReply granted) {
 		RedlockAcquire vote = new RedlockAcquire(this.context, command);
 		RenewCommand renewal = new RenewCommand(command.key(), command.attempt(), command.ttl(), command.timeout());
-		return renew(List.of(renewal)).thenCompose((replies) -> {
-			if (replies.get(0) instanceof RenewReply.Failed failed) {
-				throw failed.cause();
+		return renew(List.of(renewal)).thenCompose((replies) -> switch (replies.getFirst()) {
+			case RenewReply.Renewed() -> CompletableFuture.completedFuture(granted);
+			case RenewReply.Failed(StoreException cause) -> throw cause;
+			case RenewReply.NotOwner() -> {
+				this.context.attempts().replace(command.attempt());
+				yield vote.start();
 			}
-			if (replies.get(0) instanceof RenewReply.Renewed) {
-				return CompletableFuture.completedFuture(granted);
-			}
-			this.context.attempts().replace(command.attempt());
-			return vote.start();
 		});
 	}
 

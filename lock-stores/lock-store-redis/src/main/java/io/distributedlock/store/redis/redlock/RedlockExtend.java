@@ -38,16 +38,13 @@ final class RedlockExtend extends RedlockRound {
 	CompletableFuture<Offer> ask(RedlockNode node, long until) {
 		return node
 			.extend(new ExtendCommand(key(), attempt(), ttl(), this.command.tokens(), this.command.timeout()), until)
-			.thenApply((reply) -> {
-				if (reply instanceof ExtendReply.Extended extended) {
-					return Offer.of(extended.firstToken(), extended.tokens());
-				}
-				if (reply instanceof ExtendReply.Yield) {
+			.thenApply((reply) -> switch (reply) {
+				case ExtendReply.Extended extended -> Offer.of(extended.firstToken(), extended.tokens());
+				case ExtendReply.NotOwner() -> Offer.none(null, ttl());
+				case ExtendReply.Yield() ->
 					throw StoreFailures.notExecuted("One server has a queue for this lock, which Redlock never creates."
 							+ " The server is probably also used as a separate Redis store."
 							+ " Configure a dedicated prefix for Redlock. [server " + node + "]", null);
-				}
-				return Offer.none(null, ttl());
 			});
 	}
 
