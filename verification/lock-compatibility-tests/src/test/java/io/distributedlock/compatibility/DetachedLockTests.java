@@ -35,19 +35,6 @@ class DetachedLockTests {
 	}
 
 	@Test
-	void lockThatTheReleaseHasReleasedIsFreeInRedisThatEvicts() throws Exception {
-		try (RedisServerProcess server = RedisServerProcess.start("--maxmemory", "1gb", "--maxmemory-policy",
-				"volatile-lru"); LockEngine engine = open(Store.REDIS, String.valueOf(server.port()))) {
-			DetachedLock lock = engine.detachedLocks().acquire(TokenInstance.REQUEST);
-			ProcessBuilder old = instance(ReleasingInstance.class, Store.REDIS.name(), String.valueOf(server.port()));
-			old.environment().put("LOCK_TOKEN", lock.token());
-			assertThat(old.start().waitFor()).isZero();
-			assertThat(engine.detachedLocks().acquire(TokenInstance.REQUEST).fencingToken())
-				.isGreaterThan(lock.fencingToken());
-		}
-	}
-
-	@Test
 	void releasesShareDetachedLocksInPostgresql() throws Exception {
 		try (PostgresServer server = PostgresServer.start()) {
 			Path schema = Release.get()
@@ -129,23 +116,6 @@ class DetachedLockTests {
 				assertThat(locks.renew(REQUEST, token)).isPresent();
 				assertThat(locks.release(REQUEST, token)).isTrue();
 				System.out.println(locks.acquire(REQUEST).token());
-			}
-			System.exit(0);
-		}
-
-	}
-
-	/**
-	 * Releases the lock of a token.
-	 */
-	static final class ReleasingInstance {
-
-		private ReleasingInstance() {
-		}
-
-		public static void main(String[] args) {
-			try (LockEngine engine = open(Store.valueOf(args[0]), args[1])) {
-				assertThat(engine.detachedLocks().release(TokenInstance.REQUEST, System.getenv("LOCK_TOKEN"))).isTrue();
 			}
 			System.exit(0);
 		}

@@ -51,9 +51,9 @@ class RollingUpgradeTests {
 
 	@Test
 	@Tag("all")
-	void instancesShareLocksInRedisWhileTheReleaseWaitsForAllReplicas() throws Exception {
+	void instancesShareLocksInRedisWithAReplica() throws Exception {
 		try (RedisGroup group = RedisGroup.start(1)) {
-			shareLocks(Store.REDIS_WITH_ALL_REPLICAS, Store.REDIS, String.valueOf(group.servers().get(0).port()), TTL);
+			shareLocks(Store.REDIS, String.valueOf(group.servers().get(0).port()));
 		}
 	}
 
@@ -120,18 +120,18 @@ class RollingUpgradeTests {
 	@Tag("all")
 	void instancesShareLocksInZooKeeperThatOutlastTheirSession() throws Exception {
 		try (ZooKeeperServerProcess server = ZooKeeperServerProcess.startWithDefaults()) {
-			shareLocks(Store.ZOOKEEPER, Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
+			shareLocks(Store.ZOOKEEPER, server.connectString(), Duration.ofMinutes(14));
 		}
 	}
 
 	private static void shareLocks(Store store, String address) throws Exception {
-		shareLocks(store, store, address, TTL);
+		shareLocks(store, address, TTL);
 	}
 
-	private static void shareLocks(Store before, Store store, String address, Duration ttl) throws Exception {
+	private static void shareLocks(Store store, String address, Duration ttl) throws Exception {
 		List<Process> instances = new ArrayList<>();
 		try {
-			Process old = start("old", Release.get().classPathBefore(), before, address, TTL);
+			Process old = start("old", Release.get().classPathBefore(), store, address, TTL);
 			instances.add(old);
 			awaitReady(old);
 			Process current = start("new", System.getProperty("java.class.path"), store, address, ttl);

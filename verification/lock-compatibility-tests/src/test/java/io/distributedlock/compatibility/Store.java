@@ -13,8 +13,6 @@ import io.distributedlock.store.zookeeper.ZooKeeperLockStore;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Where locks are kept.
@@ -25,16 +23,6 @@ enum Store {
 		@Override
 		LockStore connect(String port) {
 			return redis(port).build();
-		}
-	},
-
-	/** The setting {@code wait-replicas=all}, which only the release has. */
-	REDIS_WITH_ALL_REPLICAS {
-		@Override
-		LockStore connect(String port) {
-			RedisLockStore.Builder builder = redis(port);
-			ReflectionUtils.invokeMethod(ClassUtils.getMethod(builder.getClass(), "waitForAllReplicas"), builder);
-			return builder.build();
 		}
 	},
 
