@@ -64,9 +64,9 @@ part_recovery() {
   local code=(Primary Primaries OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
     ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler KeeperSignals HeldRecord HeldRecords UnreplicatedRecords EndingRecord
     {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' 'StoreContext.(mayRestore|mayBeUnreplicated|keepIfUnreplicated)'
-    Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf)
+    Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
   local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
-    {RecordKeeper,RecordSampler,HeldRecords,UnreplicatedRecords,RecordLifecycle,ScriptUploads,OutageCallbacks}Tests)
+    {RecordKeeper,RecordSampler,HeldRecords,UnreplicatedRecords,RecordLifecycle,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
   timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }
 

@@ -98,6 +98,14 @@ class EvictionScriptTests {
 	}
 
 	@Test
+	void copyFollowsASmallProlongation() {
+		store.acquire(KEY, this.holder);
+		long before = Long.parseLong(copy().substring(0, 13));
+		store.renew(KEY, this.holder, StoreFixture.TTL.plusMillis(100));
+		assertThat(Long.parseLong(copy().substring(0, 13))).isGreaterThan(before + 90);
+	}
+
+	@Test
 	void copyFollowsNewTokens() {
 		store.acquire(KEY, this.holder, StoreFixture.TTL.multipliedBy(2), StoreFixture.TIMEOUT, false);
 		store.extend(KEY, this.holder, 5);
