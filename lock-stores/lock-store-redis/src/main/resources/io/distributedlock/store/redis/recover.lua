@@ -12,6 +12,18 @@ local id, now_text = sub(view, 1, 24), format('%.0f', now())
 local MANY, PROLONGATION = 64, 500000
 local restored, last_token = 0, nil
 
+local function decode(argument)
+  return {
+    kind = sub(argument, 1, 1),
+    attempt = sub(argument, 2, 23),
+    first_token = sub(argument, 24, 39),
+    last_token = sub(argument, 40, 55),
+    primary = sub(argument, 56, 79),
+    not_after = sub(argument, 80, 95),
+    ttl = sub(argument, 96)
+  }
+end
+
 local function highest_token(record_key, record)
   if sub(record, 2, 2) ~= 's' then return sub(record, 25, 40) end
   local _, owners = shares_of(record_key, id_offset)
@@ -37,10 +49,9 @@ end
 local function write(record_key, holder, kind, shared, ttl)
   -- Redis permits this write at maxmemory, and then all others.
   if not last_token then call('PEXPIRE', record_key, ttl) end
-  local last = sub(holder, 40, 55)
-  if not last_token or last > last_token then last_token = last end
+  if not last_token or holder.last_token > last_token then last_token = holder.last_token end
   if kind == 'w' then
-    call('SET', record_key, '1w' .. sub(holder, 2, 55) .. instance, 'PX', ttl)
+    call('SET', record_key, '1w' .. holder.attempt .. holder.first_token .. holder.last_token .. instance, 'PX', ttl)
     return
   end
   if kind == 'c' then
@@ -48,16 +59,15 @@ local function write(record_key, holder, kind, shared, ttl)
     return
   end
   local holders, owners = shares_of(record_key, id_offset)
-  local attempt = sub(holder, 2, 23)
-  local letter, member, state = share_of(kind, attempt)
+  local letter, member, state = share_of(kind, holder.attempt)
   if not shared then begin_sharing(record_key, holders, owners, letter, instance, ttl) end
   if kind == 'p' then
     -- The server may have missed the release that has kept the permit.
-    call('ZREM', holders, attempt)
-    call('HDEL', owners, attempt)
+    call('ZREM', holders, holder.attempt)
+    call('HDEL', owners, holder.attempt)
     put_share(holders, owners, member, state, '0000000000000000', '', ttl)
   else
-    put_share(holders, owners, member, state, sub(holder, 24, 39), instance, ttl)
+    put_share(holders, owners, member, state, holder.first_token, instance, ttl)
   end
   keep_record(record_key, holders, owners)
 end
@@ -65,18 +75,18 @@ end
 -- A record without a holder can be released by any instance. It was, if this server has received its acquisition and the
 -- former holder is gone too. The kind d is a detached lock.
 local function was_released(record_key, holder)
-  local former_kind = ({ d = 'w', c = 'w', p = '+' })[sub(holder, 1, 1)]
-  if not former_kind or (tonumber(sub(inherited, 2)) or 0) < tonumber(sub(holder, 24, 39)) then return false end
-  return not held_for(record_key, former_kind, sub(holder, 2, 23))
+  local former_kind = ({ d = 'w', c = 'w', p = '+' })[holder.kind]
+  if not former_kind or (tonumber(sub(inherited, 2)) or 0) < tonumber(holder.first_token) then return false end
+  return not held_for(record_key, former_kind, holder.attempt)
 end
 
 local function recover(record_key, holder)
-  local kind, ttl = string.gsub(sub(holder, 1, 1), 'd', 'w'), sub(holder, 96)
-  local left, record, failure = held_for(record_key, kind, sub(holder, 2, 23))
+  local kind, ttl = string.gsub(holder.kind, 'd', 'w'), holder.ttl
+  local left, record, failure = held_for(record_key, kind, holder.attempt)
   if failure then return failure end
   -- A primary that has had the record did not lose it in a restart or failover.
-  if sub(holder, 56, 79) == id then return left and 'Y' or 'M' end
-  if now_text > sub(holder, 80, 95) then return 'L' end
+  if holder.primary == id then return left and 'Y' or 'M' end
+  if now_text > holder.not_after then return 'L' end
   local shared = record and sub(record, 2, 3) == 's' .. share_of(kind, '')
   if left then
     -- The record may lack its latest renewal.
@@ -84,7 +94,7 @@ local function recover(record_key, holder)
   else
     -- After the pause, another holder may have come and gone.
     if now() >= pause_end or was_released(record_key, holder) then return 'M' end
-    if record and not shared and is_later(record_key, record, kind, sub(holder, 24, 39)) then return 'M' end
+    if record and not shared and is_later(record_key, record, kind, holder.first_token) then return 'M' end
     restored = restored + 1
   end
   write(record_key, holder, kind, shared, ttl)
@@ -96,7 +106,7 @@ for i = 3, #ARGV do
   if ARGV[i] == '' then
     answers[i - 1] = 'Y'
   else
-    answers[i - 1] = recover(KEYS[k], ARGV[i])
+    answers[i - 1] = recover(KEYS[k], decode(ARGV[i]))
     k = next_record(k)
   end
 end
