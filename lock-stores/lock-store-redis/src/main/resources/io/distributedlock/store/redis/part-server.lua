@@ -24,6 +24,8 @@ local function meet_server(mark_key, server_key, time, known)
   local stored_id, ends, limit, inherited = string.match(stored or '', '^(%w+),(%d+),(%d+)(,?%d*)$')
   if stored_id ~= id then inherited = string.match(',' .. tostring(redis.pcall('GET', mark_key)), '^,%d+$') or '' end
   local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
+  -- Such an end was measured before the clock was set back. It would prolong the pause until the clock has caught up.
+  if known_end and known_end > time + PAUSE then known_end = 0 end
   if stored_id == id then
     ends = tonumber(ends)
     if time < ends then ends = math.max(ends, known_end or starting and 0 or tonumber(limit)) end

@@ -153,6 +153,16 @@ class RecoveryScriptTests {
 		assertThat(visit("r").pauseEnd()).isEqualTo(report.pauseEnd());
 	}
 
+	@Test
+	void endThatAClientLearnedBeforeTheClockWasSetBackDoesNotProlongThePause() {
+		String known = "r" + id + "=" + (now() + 40_000_000) + ",";
+		redis.command("SET", SERVER, id + "," + FUTURE + "," + FUTURE);
+		long end = visit(known).pauseEnd();
+		assertThat(visit(known).pauseEnd()).isEqualTo(end);
+		redis.command("FLUSHALL");
+		assertThat(visit(known).pauseEnd()).as("in a bucket that was not used before").isZero();
+	}
+
 	@ParameterizedTest
 	@ValueSource(strings = { "8000000000000000", "foreign" })
 	void pauseDoesNotLowerOrReplaceTheMark(String mark) {
