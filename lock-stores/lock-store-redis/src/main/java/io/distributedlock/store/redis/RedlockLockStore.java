@@ -51,7 +51,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * many servers say so that no majority can have it. Anything else is unknown.</li>
  * </ul>
  *
- * <h2>Restarts</h2> A server that has restarted does not vote for 1.5 s, and the holders
+ * <h2>Restarts</h2> A server that has restarted does not vote for 5 s, and the holders
  * restore their records in that pause. A holder that is paused or cut off from the server
  * at that time can lose its lock to a second caller. Keys that are kept after their
  * release are not restored. {@code appendfsync always} prevents both. Tokens rise even

@@ -1,5 +1,6 @@
 -- Identifies the primary. One that has restarted or was promoted may lack the records of live holders, so it grants nothing
--- for 1.5 s after a script first meets it. The holders restore their records in that pause (recover.lua).
+-- for a while after a script first meets it. The holders restore their records in that pause (recover.lua). The pause is
+-- longer after a restart, because clients return from an outage at different times, and the server is busy then.
 -- The server key contains the id of the primary that was met last, the end of its pause, and the latest possible end. Last is
 -- the mark that the primary had when it was first met, if it had one.
 -- 'known' is s if the client is starting, else r, and then "id=end of the pause," for each primary that the client knows.
@@ -7,7 +8,7 @@
 -- eviction policy, and in a Cluster the node), the end of the pause, whether it has written anything, and that mark with a
 -- leading comma. If the server cannot be identified, it returns only the reply to the client.
 local function meet_server(mark_key, server_key, time, known)
-  local PAUSE, FIRST_PAUSE, YOUNG_SECONDS = 1500000, 500000, 30
+  local PAUSE, RESTART_PAUSE, YOUNG_SECONDS = 1500000, 5000000, 30
   local info = redis.pcall('INFO')
   if type(info) ~= 'string' then return '?' .. tostring(info.err) end
   local function field(name)
@@ -19,13 +20,15 @@ local function meet_server(mark_key, server_key, time, known)
   if field('role') == 'slave' then return redis.error_reply('READONLY This server is a replica') end
   -- A restart changes the first half, and a promotion the second.
   local id = string.sub(run_id, 1, 12) .. string.sub(former_id, 1, 12)
+  local young = (tonumber(field('uptime_in_seconds')) or 0) < YOUNG_SECONDS
+  local full_pause = young and RESTART_PAUSE or PAUSE
 
   local stored = redis.call('GET', server_key)
   local stored_id, ends, limit, inherited = string.match(stored or '', '^(%w+),(%d+),(%d+)(,?%d*)$')
   if stored_id ~= id then inherited = string.match(',' .. tostring(redis.pcall('GET', mark_key)), '^,%d+$') or '' end
   local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
   -- Such an end was measured before the clock was set back. It would prolong the pause until the clock has caught up.
-  if known_end and known_end > time + PAUSE then known_end = 0 end
+  if known_end and known_end > time + RESTART_PAUSE then known_end = 0 end
   if stored_id == id then
     ends = tonumber(ends)
     if time < ends then ends = math.max(ends, known_end or starting and 0 or tonumber(limit)) end
@@ -34,13 +37,12 @@ local function meet_server(mark_key, server_key, time, known)
     ends, limit = known_end, known_end
   elseif starting and not stored then
     -- This is a first start, unless a running instance reconnects and lengthens the pause.
-    local recent = (tonumber(field('uptime_in_seconds')) or 0) < YOUNG_SECONDS or string.find(former_id, '[^0]')
-    ends, limit = recent and time + FIRST_PAUSE or 0, time + PAUSE
+    ends, limit = (young or string.find(former_id, '[^0]')) and time + PAUSE or 0, time + full_pause
   else
-    ends, limit = time + PAUSE, time + PAUSE
+    ends, limit = time + full_pause, time + full_pause
   end
   -- The clock may have been set back.
-  ends, limit = math.min(ends, time + PAUSE), math.min(limit, time + PAUSE)
+  ends, limit = math.min(ends, time + RESTART_PAUSE), math.min(limit, time + RESTART_PAUSE)
 
   local state = string.format('%s,%.0f,%.0f%s', id, ends, limit, inherited)
   if state ~= stored then

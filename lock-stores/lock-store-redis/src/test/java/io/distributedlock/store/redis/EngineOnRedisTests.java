@@ -159,7 +159,8 @@ class EngineOnRedisTests {
 		logger.info("Redis killed and restarted under 32 threads: {}, longest call {} ms", outcomes,
 				longest.get() / 1_000_000);
 		assertThat(unexpected).isEmpty();
-		assertThat(Duration.ofNanos(longest.get())).isLessThan(TestTimes.TIMEOUT.dividedBy(2));
+		// A call can wait for the pause of five seconds, but not for the command timeout.
+		assertThat(Duration.ofNanos(longest.get())).isLessThan(TestTimes.TIMEOUT.minusSeconds(1));
 		await().atMost(Duration.ofSeconds(10)).until(() -> this.redis.command("KEYS", "lock:[^ms]*").isBlank());
 	}
 

@@ -39,7 +39,7 @@ public final class RecordKeeper {
 	/** Each record is checked in every second period. */
 	private static final long CHECK_AGE = PERIOD * 3 / 2;
 
-	/** As long as a pause, after which a restoration is useless. */
+	/** As long as the shortest pause. A restoration that times out is repeated. */
 	private static final long RESTORE_TIMEOUT = Duration.ofMillis(1500).toNanos();
 
 	/** Further records wait without a deadline, so that no operation times out unsent. */

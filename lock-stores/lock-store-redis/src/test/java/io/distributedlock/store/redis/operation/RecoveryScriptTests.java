@@ -43,16 +43,36 @@ class RecoveryScriptTests {
 
 	private static final long PAUSE = 1_500_000;
 
+	private static final long RESTART_PAUSE = 5_000_000;
+
 	private static final long FUTURE = 8_000_000_000_000_000L;
 
 	private static final long TOKEN = 1_000_000_000_000_000L;
 
 	private static final int TTL = 60_000;
 
+	private static final String OLD = "uptime_in_seconds:30";
+
+	private static final String YOUNG = "uptime_in_seconds:29";
+
+	private static final String PROMOTED = OLD + "\\nmaster_replid2:" + "a".repeat(40);
+
+	private static final String WITH_INFO = """
+			local original = redis
+			local redis = { call = original.call, error_reply = original.error_reply }
+			function redis.pcall(command, ...)
+			  local reply = original.pcall(command, ...)
+			  return command == 'INFO' and type(reply) == 'string' and '\\n%s\\n' .. reply or reply
+			end
+			""";
+
 	@AutoClose
 	private static RedisServerProcess redis;
 
 	private static String id;
+
+	/** The lines that scripts find before those of {@code INFO}. */
+	private static String info;
 
 	private final String holder = AttemptId.random().toString();
 
@@ -61,11 +81,13 @@ class RecoveryScriptTests {
 	@BeforeAll
 	static void start() {
 		redis = RedisServerProcess.start();
+		info = OLD;
 		id = visit("s").id();
 	}
 
 	@BeforeEach
 	void reset() {
+		info = OLD;
 		redis.command("CONFIG", "SET", "maxmemory", "0", "maxmemory-policy", "noeviction");
 		redis.command("ACL", "SETUSER", "default", "+info");
 		redis.command("FLUSHALL");
@@ -106,14 +128,31 @@ class RecoveryScriptTests {
 	}
 
 	@Test
+	void restartedServerPausesLongerThanAPromotedOne() {
+		info = YOUNG;
+		Report report = visit("r");
+		assertThat(report.pause()).isEqualTo(RESTART_PAUSE);
+		redis.command("FLUSHALL");
+		assertThat(visit("r" + id + "=" + report.pauseEnd() + ",").pauseEnd()).as("in another bucket")
+			.isEqualTo(report.pauseEnd());
+		info = PROMOTED;
+		assertThat(visit("r").pause()).isEqualTo(PAUSE);
+	}
+
+	@Test
 	void firstStartOnAYoungServerLeavesTimeForRunningClients() {
-		try (RedisServerProcess young = RedisServerProcess.start()) {
-			Report report = Report
-				.of(eval(young, LockScript.RECOVER, false, List.of(MARK, SERVER), "8", "one", "", "s"));
-			assertThat(report.pause()).isEqualTo(PAUSE / 3);
-			assertThat(young.command("GET", SERVER)).endsWith("," + (report.time() + PAUSE));
-			assertThat(report.id()).isNotEqualTo(id);
-		}
+		info = YOUNG;
+		Report report = visit("s");
+		assertThat(report.pause()).isEqualTo(PAUSE);
+		assertThat(redis.command("GET", SERVER)).endsWith("," + (report.time() + RESTART_PAUSE));
+	}
+
+	@Test
+	void firstStartOnAnOldServerPausesOnlyIfItWasPromoted() {
+		assertThat(visit("s").pauseEnd()).isZero();
+		redis.command("FLUSHALL");
+		info = PROMOTED;
+		assertThat(visit("s").pause()).isEqualTo(PAUSE);
 	}
 
 	@Test
@@ -149,7 +188,7 @@ class RecoveryScriptTests {
 	void clockThatWasSetBackDoesNotLengthenThePause() {
 		redis.command("SET", SERVER, id + "," + FUTURE + "," + FUTURE);
 		Report report = visit("r");
-		assertThat(report.pause()).isEqualTo(PAUSE);
+		assertThat(report.pause()).isEqualTo(RESTART_PAUSE);
 		assertThat(visit("r").pauseEnd()).isEqualTo(report.pauseEnd());
 	}
 
@@ -527,7 +566,8 @@ class RecoveryScriptTests {
 	private static String eval(RedisServerProcess server, LockScript script, boolean guarded, List<String> keys,
 			String... arguments) {
 		List<String> words = new ArrayList<>(List.of("EVAL",
-				Ascii.text(script.text(ScriptClock.TIME, guarded, false).source()), String.valueOf(keys.size())));
+				WITH_INFO.formatted(info) + Ascii.text(script.text(ScriptClock.TIME, guarded, false).source()),
+				String.valueOf(keys.size())));
 		words.addAll(keys);
 		words.addAll(List.of(arguments));
 		return server.command(words.toArray(String[]::new));

@@ -66,6 +66,39 @@ class RestartTests {
 	}
 
 	@BothClients
+	void holderRestoresItsLocksAfterTheRestartedServerHasHungForTwoSeconds(String client) throws InterruptedException {
+		TcpProxy link = this.deployment.linkTo(this.redis);
+		List<Lease> leases = Deployment.holdEachKind(this.deployment.instance(client, link.port()));
+		LockEngine rival = instance(client);
+		link.refuseConnections();
+		restart();
+		CompletableFuture.runAsync(() -> Deployment.lockEventually(rival), Thread::startVirtualThread);
+		awaitPause();
+		this.redis.freeze();
+		link.restore();
+		// The duration of the fault.
+		Thread.sleep(2000);
+		this.redis.thaw();
+		Deployment.assertExcludeUntilReleased(leases, rival);
+	}
+
+	@BothClients
+	@Tag("timing")
+	void instanceThatStartsBeforeTheHolderReconnectsFindsTheLocksHeld(String client) throws InterruptedException {
+		TcpProxy link = this.deployment.linkTo(this.redis);
+		List<Lease> leases = Deployment.holdEachKind(this.deployment.instance(client, link.port()));
+		link.refuseConnections();
+		restart();
+		CompletableFuture<LockEngine> rival = CompletableFuture.supplyAsync(() -> instance(client),
+				Thread::startVirtualThread);
+		awaitPause();
+		// The duration of the fault.
+		Thread.sleep(600);
+		link.restore();
+		Deployment.assertExcludeUntilReleased(leases, rival.join());
+	}
+
+	@BothClients
 	void callsWithoutAWaitTimeWaitForTheEndOfThePause(String client) {
 		LockEngine instance = instance(client);
 		restart();
