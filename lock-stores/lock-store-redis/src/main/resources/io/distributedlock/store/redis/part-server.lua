@@ -15,15 +15,18 @@ local function meet_server(mark_key, server_key, time, known)
     local _, colon = string.find(info, '\n' .. name .. ':', 1, true)
     return colon and string.match(info, '^[^\r\n]*', colon + 1)
   end
-  local run_id, former_id = field('run_id'), field('master_replid2')
-  if not run_id or not former_id then return '?INFO reports no run_id or no master_replid2' end
+  -- Azure Cache for Redis reports no replication ids. A promoted replica still has another run_id.
+  local process, former_id = string.sub(field('run_id') or '', 1, 12), field('master_replid2') or '000000000000'
+  if #process < 12 then return '?INFO reports no run_id' end
   if field('role') == 'slave' then return redis.error_reply('READONLY This server is a replica') end
-  -- A restart changes the first half, and a promotion the second.
-  local id = string.sub(run_id, 1, 12) .. string.sub(former_id, 1, 12)
   local young = (tonumber(field('uptime_in_seconds')) or 0) < YOUNG_SECONDS
   local full_pause = young and RESTART_PAUSE or PAUSE
 
   local stored = redis.call('GET', server_key)
+  -- A restart changes the first half, and a promotion the second.
+  local id, promoted = process .. string.sub(former_id, 1, 12), string.find(former_id, '[^0]')
+  -- A primary clears master_replid2 when it frees its backlog, and a promotion never does. It then keeps its id.
+  if not promoted then id = string.match((stored or '') .. ',' .. known, process .. '%w+') or id end
   local stored_id, ends, limit, inherited = string.match(stored or '', '^(%w+),(%d+),(%d+)(,?%d*)$')
   if stored_id ~= id then inherited = string.match(',' .. tostring(redis.pcall('GET', mark_key)), '^,%d+$') or '' end
   local starting, known_end = string.sub(known, 1, 1) == 's', tonumber(string.match(known, id .. '=(%d+)'))
@@ -37,7 +40,7 @@ local function meet_server(mark_key, server_key, time, known)
     ends, limit = known_end, known_end
   elseif starting and not stored then
     -- This is a first start, unless a running instance reconnects and lengthens the pause.
-    ends, limit = (young or string.find(former_id, '[^0]')) and time + PAUSE or 0, time + full_pause
+    ends, limit = (young or promoted) and time + PAUSE or 0, time + full_pause
   else
     ends, limit = time + full_pause, time + full_pause
   end

@@ -246,14 +246,32 @@ class RecoveryScriptTests {
 		}
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "run_id", "master_replid2" })
-	void serverWithAnIncompleteInfoIsReported(String onlyField) {
-		String incompleteInfo = "local redis = { call = redis.call, pcall = function() return '\\n" + onlyField
-				+ ":1' end }\n";
+	@Test
+	void serverNeedsOnlyARunIdToBeIdentified() {
+		assertThat(visitWithOnly("master_replid2:" + FORMER)).isEqualTo("?INFO reports no run_id");
+		assertThat(visitWithOnly("run_id:1")).isEqualTo("?INFO reports no run_id");
+		assertThat(Report.of(visitWithOnly("run_id:" + FORMER)).id()).isEqualTo("f".repeat(12) + "0".repeat(12));
+	}
+
+	private static String visitWithOnly(String field) {
+		String shortInfo = "local redis = { call = redis.call, pcall = function() return '\\n" + field + "' end }\n";
 		String script = Ascii.text(LockScript.RECOVER.text(ScriptClock.TIME, false, false).source());
-		assertThat(redis.command("EVAL", incompleteInfo + script, "2", MARK, SERVER, "8", "one", "", "s"))
-			.startsWith("?INFO reports no");
+		return redis.command("EVAL", shortInfo + script, "2", MARK, SERVER, "8", "one", "", "s");
+	}
+
+	@Test
+	void promotedPrimaryKeepsItsIdWhenItFreesItsBacklog() {
+		info = PROMOTED;
+		String promoted = visit("s").id();
+		redis.command("SET", SERVER, promoted + ",0,0");
+		info = OLD;
+		Report report = visit("s");
+		assertThat(report.id()).isEqualTo(promoted).isNotEqualTo(id);
+		assertThat(report.pauseEnd()).isZero();
+		redis.command("FLUSHALL");
+		Report otherBucket = visit("r" + FORMER + "=0," + promoted + "=0,");
+		assertThat(otherBucket.id()).isEqualTo(promoted);
+		assertThat(otherBucket.pauseEnd()).isZero();
 	}
 
 	@Test

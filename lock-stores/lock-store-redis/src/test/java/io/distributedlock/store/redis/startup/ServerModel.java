@@ -25,8 +25,14 @@ enum ServerModel implements UnaryOperator<String> {
 			end
 			"""),
 
-	/** Azure Cache for Redis lacks the commands and options of Redis 6.2 and later. */
+	/**
+	 * Azure Cache for Redis lacks the commands and options of Redis 6.2 and later, and
+	 * the replication ids in {@code INFO}.
+	 */
 	REDIS_6_0("""
+			if command == 'INFO' then
+			  return (string.gsub(original.call(command, ...), 'master_replid2?:%w+', ''))
+			end
 			if string.find(' GETDEL GETEX ZMSCORE ZRANGESTORE COPY PEXPIRETIME ', ' ' .. command .. ' ', 1, true) then
 			  return { err = 'ERR Unknown Redis command called from Lua script' }
 			end
