@@ -44,8 +44,9 @@ class PreparedCall extends Call {
 			operations.get(i).body(this.keys, this.arguments);
 		}
 		// A server that lacks the script may be a new one.
-		this.view = createsHolder() ? primaries.view(bucket(), sentAt(), mustVerify || this.missedScript) : null;
-		this.text = primaries.complete(script(), bucket(), this.view, this.keys, this.arguments);
+		this.view = createsHolder() ? primaries.arguments().view(bucket(), sentAt(), mustVerify || this.missedScript)
+				: null;
+		this.text = primaries.arguments().complete(script(), bucket(), this.view, this.keys, this.arguments);
 		return this.text;
 	}
 

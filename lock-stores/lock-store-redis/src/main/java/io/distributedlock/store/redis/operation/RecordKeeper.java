@@ -116,7 +116,7 @@ public final class RecordKeeper {
 		HeldRecord record = this.records.remove(attempt);
 		if (record != null) {
 			this.records.released(record);
-			if (this.primaries.keepsCopies()) {
+			if (this.primaries.eviction().keepsCopies()) {
 				release(List.of(record));
 			}
 		}

@@ -1,25 +1,22 @@
 package io.distributedlock.store.redis.primary;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-import io.distributedlock.store.redis.protocol.Ascii;
-import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisDialect;
-import io.distributedlock.store.redis.protocol.ScriptText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows the primary of each bucket, and adapts the scripts to it (rules R18 and R19).
+ * Knows the primary of each bucket (rule R18).
  * <p>
  * The server decides about every pause and every restoration, and rejects a call whose
  * {@link View} is outdated. Outdated knowledge here therefore costs a round trip. Reports
@@ -29,14 +26,13 @@ public final class Primaries {
 
 	private static final Logger logger = LoggerFactory.getLogger(Primaries.class);
 
-	/** Limits the trust after a slot has moved, if scripts cannot identify the node. */
-	private static final long BUCKET_TRUST = Duration.ofSeconds(10).toNanos();
-
 	private final RedisDialect dialect;
 
 	private final String address;
 
-	private final String instanceId;
+	private final ScriptArguments arguments;
+
+	private final Eviction eviction = new Eviction(this::areIdentifiable);
 
 	private final Replication replication;
 
@@ -53,16 +49,13 @@ public final class Primaries {
 
 	private volatile boolean starting = true;
 
-	/** Never reset, because a release that ignored the copies would leave one behind. */
-	private volatile boolean evicting;
-
 	public Primaries(RedisDialect dialect, String address, String instanceId, Replication replication) {
 		this.dialect = dialect;
 		this.address = address;
-		this.instanceId = instanceId;
 		this.replication = replication;
 		this.buckets = new AtomicReferenceArray<>(dialect.layout().buckets());
 		this.identifiable = new AtomicBoolean(true);
+		this.arguments = new ScriptArguments(this, instanceId);
 	}
 
 	public RedisDialect dialect() {
@@ -71,6 +64,14 @@ public final class Primaries {
 
 	public Replication replication() {
 		return this.replication;
+	}
+
+	public Eviction eviction() {
+		return this.eviction;
+	}
+
+	public ScriptArguments arguments() {
+		return this.arguments;
 	}
 
 	/**
@@ -94,21 +95,14 @@ public final class Primaries {
 	}
 
 	/**
-	 * Returns whether a {@code maxmemory-policy} can evict locks despite their copies.
-	 */
-	public boolean evictsLocks(String policy) {
-		return areIdentifiable() ? policy.startsWith("allkeys-") : !policy.equals("noeviction");
-	}
-
-	public boolean keepsCopies() {
-		return this.evicting;
-	}
-
-	/**
 	 * Ends the startup. From now on, an unknown primary may have lost locks.
 	 */
 	public void started() {
 		this.starting = false;
+	}
+
+	boolean isStarting() {
+		return this.starting;
 	}
 
 	/**
@@ -128,6 +122,14 @@ public final class Primaries {
 	public @Nullable Primary of(int bucket) {
 		Bucket current = this.buckets.get(bucket);
 		return (current != null) ? current.primary() : null;
+	}
+
+	@Nullable Bucket bucket(int bucket) {
+		return this.buckets.get(bucket);
+	}
+
+	Set<Primary> known() {
+		return this.known.keySet();
 	}
 
 	/**
@@ -161,49 +163,6 @@ public final class Primaries {
 	public boolean hasLostReplicas(int bucket) {
 		Primary primary = of(bucket);
 		return primary != null && this.replication.hasLostReplicas(primary);
-	}
-
-	/**
-	 * Returns the view for a call that can create a holder, or null if none is needed.
-	 * @param mustVerify whether a recent verification is not sufficient
-	 */
-	public @Nullable View view(int bucket, long now, boolean mustVerify) {
-		if (!areIdentifiable()) {
-			return null;
-		}
-		Bucket current = this.buckets.get(bucket);
-		if (current == null) {
-			return new View(null, Ascii.bytes("0 " + knowledge()), true);
-		}
-		Primary primary = current.primary();
-		View trusted = (!mustVerify && now - current.verifiedAt() < BUCKET_TRUST) ? primary.trusted(now) : null;
-		return (trusted != null) ? trusted
-				: new View(primary, Ascii.bytes("0" + primary.view() + ' ' + knowledge()), true);
-	}
-
-	private String knowledge() {
-		Map<Primary, Integer> current = this.known;
-		StringBuilder text = new StringBuilder((this.starting || current.isEmpty()) ? "s" : "r");
-		current.keySet()
-			.forEach((primary) -> text.append(primary.id()).append('=').append(primary.pauseEnd()).append(','));
-		return text.toString();
-	}
-
-	/**
-	 * Adds the keys and arguments that the server requires, and selects the text.
-	 */
-	public ScriptText complete(LockScript script, int bucket, @Nullable View view, List<byte[]> keys,
-			List<byte[]> arguments) {
-		this.dialect.complete(script, bucket, keys);
-		if (view != null || script == LockScript.RECOVER) {
-			keys.add(this.dialect.layout().server(bucket));
-			arguments.add((view != null) ? view.argument() : Ascii.bytes(knowledge()));
-		}
-		boolean copies = this.evicting;
-		if (copies) {
-			this.dialect.addCopies(script, bucket, this.instanceId, keys, arguments);
-		}
-		return script.text(this.dialect.clock(), view != null, copies);
 	}
 
 	/**
@@ -271,8 +230,7 @@ public final class Primaries {
 		if (isNew && former != null) {
 			this.lastReplaced = former.id();
 		}
-		boolean beginsToEvict = !this.evicting && !report.evictionPolicy().isEmpty();
-		this.evicting |= beginsToEvict;
+		boolean beginsToEvict = this.eviction.reported(report.evictionPolicy());
 		if ((isNew || beginsToEvict) && !this.starting) {
 			this.changes.incrementAndGet();
 		}
@@ -294,7 +252,7 @@ public final class Primaries {
 		return first;
 	}
 
-	private record Bucket(Primary primary, long verifiedAt) {
+	record Bucket(Primary primary, long verifiedAt) {
 	}
 
 }

@@ -97,8 +97,8 @@ public final class ServerInfo {
 					Duration.ofSeconds(Long.parseLong(field(info, "uptime_in_seconds"))),
 					!info.getOrDefault("second_repl_offset", "-1").equals("-1"), replicas,
 					this.primaries.replication().demandedOf(replicas), field(info, "aof_enabled").equals("1"),
-					this.primaries.evictsLocks(policy) ? policy : null, Long.parseLong(field(info, "evicted_keys")),
-					calls(info, "flushall") + calls(info, "flushdb"));
+					this.primaries.eviction().evictsLocks(policy) ? policy : null,
+					Long.parseLong(field(info, "evicted_keys")), calls(info, "flushall") + calls(info, "flushdb"));
 		}
 		catch (NumberFormatException ex) {
 			throw StoreFailures.notExecuted(

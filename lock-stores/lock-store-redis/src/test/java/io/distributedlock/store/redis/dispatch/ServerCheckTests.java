@@ -44,7 +44,7 @@ class ServerCheckTests {
 	private final StubOperation recovery = new StubOperation(LockScript.RECOVER, false);
 
 	private View view() {
-		return this.primaries.view(0, NOW, false);
+		return this.primaries.arguments().view(0, NOW, false);
 	}
 
 	private boolean accepts(String reply) {

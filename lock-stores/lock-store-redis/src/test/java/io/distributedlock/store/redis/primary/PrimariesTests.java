@@ -32,7 +32,7 @@ class PrimariesTests extends PrimaryFixture {
 	}
 
 	private View view(int bucket, long now) {
-		return this.primaries.view(bucket, now, false);
+		return this.primaries.arguments().view(bucket, now, false);
 	}
 
 	private String argument(int bucket, long now) {
@@ -66,7 +66,7 @@ class PrimariesTests extends PrimaryFixture {
 	void verifiedPrimaryIsTrustedUnlessItLacksTheScript() {
 		meet(0, report("a", 0));
 		assertThat(view(0, NOW).verifies()).isFalse();
-		assertThat(this.primaries.view(0, NOW, true).verifies()).isTrue();
+		assertThat(this.primaries.arguments().view(0, NOW, true).verifies()).isTrue();
 	}
 
 	@Test
@@ -182,9 +182,10 @@ class PrimariesTests extends PrimaryFixture {
 	@Test
 	void copiesProtectFromVolatilePoliciesOnlyOnAnIdentifiableServer() {
 		List<String> policies = List.of("noeviction", "volatile-lru", "allkeys-lru");
-		assertThat(policies).filteredOn(this.primaries::evictsLocks).containsExactly("allkeys-lru");
+		assertThat(policies).filteredOn(this.primaries.eviction()::evictsLocks).containsExactly("allkeys-lru");
 		this.primaries.unidentifiable("no INFO");
-		assertThat(policies).filteredOn(this.primaries::evictsLocks).containsExactly("volatile-lru", "allkeys-lru");
+		assertThat(policies).filteredOn(this.primaries.eviction()::evictsLocks)
+			.containsExactly("volatile-lru", "allkeys-lru");
 	}
 
 	@Test
@@ -247,7 +248,7 @@ class PrimariesTests extends PrimaryFixture {
 	private Parameters complete(LockScript script, @Nullable View view) {
 		List<byte[]> keys = new ArrayList<>();
 		List<byte[]> arguments = new ArrayList<>();
-		ScriptText text = this.primaries.complete(script, 3, view, keys, arguments);
+		ScriptText text = this.primaries.arguments().complete(script, 3, view, keys, arguments);
 		return new Parameters(text, ScriptedTransport.texts(keys), ScriptedTransport.texts(arguments));
 	}
 
