@@ -32,7 +32,7 @@ public final class Primaries {
 
 	private final ScriptArguments arguments;
 
-	private final Eviction eviction = new Eviction(this::areIdentifiable);
+	private final Eviction eviction;
 
 	private final Replication replication;
 
@@ -55,6 +55,7 @@ public final class Primaries {
 		this.replication = replication;
 		this.buckets = new AtomicReferenceArray<>(dialect.layout().buckets());
 		this.identifiable = new AtomicBoolean(true);
+		this.eviction = new Eviction(address, this.identifiable::get);
 		this.arguments = new ScriptArguments(this, instanceId);
 	}
 
@@ -222,6 +223,9 @@ public final class Primaries {
 			.findFirst()
 			.orElseGet(() -> new Primary(report));
 		boolean isNew = !this.known.containsKey(primary);
+		if (!this.starting && !report.evictionPolicy().equals(primary.evictionPolicy())) {
+			this.eviction.changed(report.evictionPolicy());
+		}
 		primary.reported(report, sentAt, receivedAt);
 		this.buckets.set(bucket, new Bucket(primary, sentAt));
 		if (primary != former) {

@@ -40,6 +40,8 @@ public final class Primary {
 	/** Limits the trust to one Cluster node, because calls follow redirections. */
 	private volatile String node = "";
 
+	private volatile String evictionPolicy = "";
+
 	Primary(ServerReport report) {
 		this.id = report.id();
 		this.view = report.view();
@@ -54,6 +56,7 @@ public final class Primary {
 		this.pauseEnd.accumulateAndGet(report.pauseEnd(), Math::max);
 		this.replicas.reported(report.replicas());
 		this.node = report.node();
+		this.evictionPolicy = report.evictionPolicy();
 		this.view = report.view();
 	}
 
@@ -101,6 +104,10 @@ public final class Primary {
 
 	OnlineReplicas replicas() {
 		return this.replicas;
+	}
+
+	String evictionPolicy() {
+		return this.evictionPolicy;
 	}
 
 	long pauseEnd() {

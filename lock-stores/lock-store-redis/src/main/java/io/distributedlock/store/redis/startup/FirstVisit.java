@@ -9,7 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.store.redis.client.RedisTransport;
 import io.distributedlock.store.redis.operation.RecordKeeper;
 import io.distributedlock.store.redis.primary.Primaries;
@@ -42,7 +41,7 @@ public record FirstVisit(RedisTransport transport, Primaries primaries, RecordKe
 			return;
 		}
 		List<ServerReport> reports = visitSamples();
-		reports.forEach(this::checkEvictionPolicy);
+		reports.stream().map(ServerReport::evictionPolicy).forEach(this.primaries.eviction()::requireSafe);
 		reports.stream().map(ServerReport::pause).max(Comparator.naturalOrder()).ifPresent(this::awaitPause);
 		this.transport.await(this.primaries.replication().trial(), LIMIT);
 		this.primaries.started();
@@ -86,16 +85,6 @@ public record FirstVisit(RedisTransport transport, Primaries primaries, RecordKe
 			this.transport.await(
 					new CompletableFuture<Boolean>().completeOnTimeout(true, pause.toNanos(), TimeUnit.NANOSECONDS),
 					LIMIT);
-		}
-	}
-
-	private void checkEvictionPolicy(ServerReport report) {
-		if (report.evictionPolicy().startsWith("allkeys-")) {
-			throw StoreFailures.notExecuted("Redis at " + this.transport.address() + " has maxmemory-policy "
-					+ report.evictionPolicy() + ", so it can evict a held lock and admit a second holder. Set"
-					+ " maxmemory-policy to " + report.evictionPolicy().replace("allkeys", "volatile")
-					+ " or noeviction on every server, or keep the locks on another server with"
-					+ " distributed-lock.redis.url.", null);
 		}
 	}
 

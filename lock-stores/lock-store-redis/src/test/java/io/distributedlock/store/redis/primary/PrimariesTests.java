@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 class PrimariesTests extends PrimaryFixture {
 
@@ -186,6 +188,27 @@ class PrimariesTests extends PrimaryFixture {
 		this.primaries.unidentifiable("no INFO");
 		assertThat(policies).filteredOn(this.primaries.eviction()::evictsLocks)
 			.containsExactly("volatile-lru", "allkeys-lru");
+	}
+
+	@Test
+	void policyThatEvictsEveryKeyIsLoggedOncePerChangeAndPrimary() {
+		meet(0, new ServerReport(TIME, 0, "a", 0, "allkeys-lfu", ""));
+		this.primaries.started();
+		for (String policy : List.of("volatile-lru", "allkeys-lru", "allkeys-lru", "", "allkeys-lru")) {
+			meet(0, new ServerReport(TIME, 0, "a", 0, policy, ""));
+			meet(1, report("b", 0));
+		}
+		meet(1, new ServerReport(TIME, 0, "c", 0, "allkeys-lru", ""));
+		assertThat(log()).hasSize(3)
+			.allSatisfy((line) -> assertThat(line).contains("nowhere has maxmemory-policy allkeys-lru",
+					"Set maxmemory-policy to volatile-lru"));
+	}
+
+	@Test
+	void onlyAPolicyThatEvictsEveryKeyFailsTheStartup() {
+		this.primaries.eviction().requireSafe("volatile-lru");
+		assertThatExceptionOfType(StoreException.class)
+			.isThrownBy(() -> this.primaries.eviction().requireSafe("allkeys-lru"));
 	}
 
 	@Test

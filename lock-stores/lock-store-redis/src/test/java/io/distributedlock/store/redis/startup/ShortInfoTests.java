@@ -12,6 +12,7 @@ import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.server.ServiceProxy;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,18 @@ class ShortInfoTests {
 			this.redis.restart();
 			await().atMost(Duration.ofSeconds(20))
 				.until(() -> this.redis.command("GET", "lock:l:stock").contains(this.holder.toString()));
+		}
+	}
+
+	@Test
+	void policyThatEvictsEveryKeyFailsTheChecksIfOnlyTheClientMayRunInfo() {
+		this.redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+		String withoutInfo = "if command == 'INFO' then return { err = 'ERR not allowed from script' } end";
+		try (ServiceProxy restricted = new ServiceProxy(List.of(this.redis),
+				(script) -> ServerModel.intercept(withoutInfo, script));
+				StoreFixture store = StoreFixture.lettuce(restricted.port())) {
+			assertThatExceptionOfType(StoreException.class).isThrownBy(store.store()::check)
+				.withMessageContaining("has maxmemory-policy allkeys-lru");
 		}
 	}
 
