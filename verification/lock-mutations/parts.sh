@@ -62,7 +62,7 @@ part_redlock() {
 
 part_recovery() {
   local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
-    ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler KeeperSignals HeldRecord HeldRecords UnreplicatedRecords EndingRecord
+    ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords UnreplicatedRecords EndingRecord
     {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' 'StoreContext.(mayRestore|mayBeUnreplicated|keepIfUnreplicated)'
     Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
   local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests

@@ -25,6 +25,8 @@ final class HeldRecords {
 	/** The number of releases that are repeated on a new primary; a power of two. */
 	static final int RECENT_RELEASES = 1024;
 
+	static final int SWEPT_PER_CALL = 512;
+
 	private final Map<AttemptId, HeldRecord> held = new ConcurrentHashMap<>();
 
 	private final UnreplicatedRecords unreplicated = new UnreplicatedRecords();
@@ -34,6 +36,8 @@ final class HeldRecords {
 	private final AtomicInteger releases = new AtomicInteger();
 
 	private final Queue<HeldRecord> releasedWhileRestored = new ConcurrentLinkedQueue<>();
+
+	private final List<RecordCursor> sweeps = cursors();
 
 	/**
 	 * Adds a record, or prolongs it if the attempt was granted before.
@@ -69,6 +73,40 @@ final class HeldRecords {
 
 	Collection<HeldRecord> all() {
 		return this.held.values();
+	}
+
+	/**
+	 * Returns a new cursor for each collection of records.
+	 */
+	List<RecordCursor> cursors() {
+		return List.of(new RecordCursor(this::all), new RecordCursor(this.unreplicated::all));
+	}
+
+	/**
+	 * Examines a portion of the records, and removes those whose deadline has passed.
+	 * Only one thread may call this method.
+	 */
+	void removeExpired(long now) {
+		for (RecordCursor cursor : this.sweeps) {
+			cursor.resume();
+			for (int i = 0; i < SWEPT_PER_CALL; i++) {
+				cursor.advance((record) -> {
+					retain(record, now);
+					return true;
+				});
+			}
+		}
+	}
+
+	/**
+	 * Removes a record if its deadline has passed.
+	 * @return whether the record is still kept
+	 */
+	boolean retain(HeldRecord record, long now) {
+		if (record.remaining(now) <= 0) {
+			remove(record);
+		}
+		return contains(record);
 	}
 
 	UnreplicatedRecords unreplicated() {

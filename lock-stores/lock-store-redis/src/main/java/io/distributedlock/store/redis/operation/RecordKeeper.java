@@ -90,7 +90,7 @@ public final class RecordKeeper {
 		this.dispatcher = dispatcher;
 		this.connected = connected;
 		this.timeout = timeout.toNanos();
-		this.sampler = new RecordSampler(context, dispatcher, this.timeout, this::checked);
+		this.sampler = new RecordSampler(context.layout(), this.records, this::check);
 	}
 
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
@@ -190,7 +190,20 @@ public final class RecordKeeper {
 			// The database may have been flushed.
 			confirm(this.records.all(), (record) -> isDue(record, now));
 		}
-		this.sampler.startPeriod((record) -> isHeld(record, now) && isDue(record, now));
+		this.records.removeExpired(now);
+		this.sampler.startPeriod((record) -> this.records.retain(record, now) && isDue(record, now));
+	}
+
+	private CompletableFuture<?> check(List<HeldRecord> sample) {
+		long deadline = System.nanoTime() + this.timeout;
+		List<Operation<Boolean>> checks = new ArrayList<>();
+		for (HeldRecord record : sample) {
+			Operation<Boolean> check = new CheckOperation(this.context, record, deadline);
+			check.thenAccept((found) -> checked(record, found));
+			checks.add(check);
+		}
+		this.dispatcher.submitAll(checks);
+		return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new));
 	}
 
 	private void checked(HeldRecord record, boolean found) {
@@ -207,13 +220,6 @@ public final class RecordKeeper {
 
 	private static boolean isDue(HeldRecord record, long now) {
 		return !record.confirming && now - record.foundAt > CHECK_AGE;
-	}
-
-	private boolean isHeld(HeldRecord record, long now) {
-		if (record.remaining(now) <= 0) {
-			this.records.remove(record);
-		}
-		return this.records.contains(record);
 	}
 
 	/**
@@ -239,7 +245,7 @@ public final class RecordKeeper {
 		List<Operation<?>> operations = new ArrayList<>();
 		while (!this.queued.isEmpty() && this.inFlight.get() < CONFIRMATIONS_IN_FLIGHT) {
 			HeldRecord record = this.queued.remove();
-			if (isHeld(record, now)) {
+			if (this.records.retain(record, now)) {
 				operations.add(confirmation(record));
 			}
 		}

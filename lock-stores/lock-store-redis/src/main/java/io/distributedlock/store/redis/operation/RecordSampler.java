@@ -1,135 +1,99 @@
 package io.distributedlock.store.redis.operation;
 
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
-import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.protocol.KeyLayout;
 
 /**
  * Checks a sample of the records in each period (rule R18).
  * <p>
- * In a Cluster, each bucket needs a separate call. A period starts only as many calls as
- * do not delay other callers, and each reply sends the next call until the period ends.
- * One thread starts the periods. The threads that deliver replies share only the queue
- * and the number of the period with it.
+ * The sample is limited in calls and bytes, so its cost does not depend on the number of
+ * records, buckets or primaries. No sample is sent while the previous one is unanswered.
+ * One thread starts the periods.
  */
 final class RecordSampler {
 
-	/** Limits the load that many held locks cause. */
-	static final int HELD_PER_PERIOD = 512;
+	/** In a Cluster, each bucket needs a separate call. */
+	static final int CALLS_PER_PERIOD = 3;
 
-	/** No transaction waits for the result of these checks. */
-	static final int UNREPLICATED_PER_PERIOD = 128;
+	static final int BYTES_PER_PERIOD = 4096;
 
-	private final StoreContext context;
+	/** Limits the search for records that are due, in each collection. */
+	static final int EXAMINED_PER_PERIOD = 512;
 
-	private final Dispatcher dispatcher;
+	/** The bytes of a key in addition to its lock id, with the default prefix. */
+	private static final int KEY_OVERHEAD = 24;
 
-	private final long timeout;
+	/** With this size, the records of one bucket always fit into one call. */
+	private static final int ARGUMENT_BYTES = 40;
 
-	private final BiConsumer<HeldRecord, Boolean> receiver;
+	private static final int KEYS_OF_A_SHARE = 3;
 
-	private final List<Cursor> cursors;
+	private final KeyLayout layout;
 
-	/** The records of each bucket whose check has not been sent yet. */
-	private final Queue<List<HeldRecord>> pending = new ConcurrentLinkedQueue<>();
+	private final List<RecordCursor> cursors;
 
-	private volatile int period;
+	private final Function<List<HeldRecord>, CompletableFuture<?>> checks;
+
+	private CompletableFuture<?> replies = CompletableFuture.completedFuture(true);
 
 	/**
 	 * Creates the sampler.
-	 * @param timeout the command timeout in nanoseconds
-	 * @param receiver receives each record, and whether it was found
+	 * @param checks sends the checks of a sample, and completes when all have ended
 	 */
-	RecordSampler(StoreContext context, Dispatcher dispatcher, long timeout, BiConsumer<HeldRecord, Boolean> receiver) {
-		this.context = context;
-		this.dispatcher = dispatcher;
-		this.timeout = timeout;
-		this.receiver = receiver;
-		this.cursors = List.of(new Cursor(context.records()::all, HELD_PER_PERIOD),
-				new Cursor(context.records().unreplicated()::all, UNREPLICATED_PER_PERIOD));
+	RecordSampler(KeyLayout layout, HeldRecords records, Function<List<HeldRecord>, CompletableFuture<?>> checks) {
+		this.layout = layout;
+		this.cursors = records.cursors();
+		this.checks = checks;
 	}
 
 	/**
-	 * Starts a period, which continues the previous sample if that is incomplete.
+	 * Sends the next sample. The collections take turns, so that many kept keys cannot
+	 * displace the checks of a few held locks.
 	 * @param due selects the records that need a check
 	 */
 	void startPeriod(Predicate<HeldRecord> due) {
-		int current = this.period + 1;
-		this.period = current;
-		if (this.pending.isEmpty()) {
-			this.pending.addAll(nextSample(due));
-		}
-		for (int i = 0; i < this.dispatcher.backgroundCalls(); i++) {
-			sendNext(current);
-		}
-	}
-
-	private Collection<List<HeldRecord>> nextSample(Predicate<HeldRecord> due) {
-		Map<Integer, List<HeldRecord>> byBucket = new LinkedHashMap<>();
-		for (Cursor cursor : this.cursors) {
-			for (HeldRecord record : cursor.next()) {
-				if (due.test(record)) {
-					int bucket = this.context.layout().bucket(record.id);
-					byBucket.computeIfAbsent(bucket, (any) -> new ArrayList<>()).add(record);
-				}
-			}
-		}
-		return byBucket.values();
-	}
-
-	private void sendNext(int sendingPeriod) {
-		List<HeldRecord> bucket = (sendingPeriod == this.period) ? this.pending.poll() : null;
-		if (bucket == null) {
+		if (!this.replies.isDone()) {
 			return;
 		}
-		long deadline = System.nanoTime() + this.timeout;
-		List<CheckOperation> checks = new ArrayList<>();
-		for (HeldRecord record : bucket) {
-			CheckOperation check = new CheckOperation(this.context, record, deadline);
-			check.thenAccept((found) -> this.receiver.accept(record, found));
-			checks.add(check);
+		Sample sample = new Sample();
+		List<RecordCursor> open = new ArrayList<>(this.cursors);
+		open.forEach(RecordCursor::resume);
+		for (int i = 0; i < EXAMINED_PER_PERIOD; i++) {
+			open.removeIf((cursor) -> !cursor.advance((record) -> !due.test(record) || sample.add(record)));
 		}
-		CompletableFuture.allOf(checks.toArray(CheckOperation[]::new)).thenRun(() -> sendNext(sendingPeriod));
-		this.dispatcher.submitAll(checks);
+		this.replies = this.checks.apply(sample.records);
 	}
 
-	/**
-	 * Passes through a collection in portions, and then starts again.
-	 */
-	private static final class Cursor {
+	private final class Sample {
 
-		private final Supplier<Collection<HeldRecord>> records;
+		private final List<HeldRecord> records = new ArrayList<>();
 
-		private final int portion;
+		private final Set<Integer> buckets = new HashSet<>();
 
-		private Iterator<HeldRecord> position = Collections.emptyIterator();
+		private int bytes;
 
-		Cursor(Supplier<Collection<HeldRecord>> records, int portion) {
-			this.records = records;
-			this.portion = portion;
-		}
-
-		List<HeldRecord> next() {
-			if (!this.position.hasNext()) {
-				this.position = this.records.get().iterator();
+		/**
+		 * Adds a record if it fits. The first record always fits.
+		 */
+		boolean add(HeldRecord record) {
+			int bucket = RecordSampler.this.layout.bucket(record.id);
+			int size = ARGUMENT_BYTES + (record.isShare() ? KEYS_OF_A_SHARE : 1) * (KEY_OVERHEAD + record.id.length());
+			boolean tooManyCalls = this.buckets.size() == CALLS_PER_PERIOD && !this.buckets.contains(bucket);
+			boolean tooLarge = !this.records.isEmpty() && this.bytes + size > BYTES_PER_PERIOD;
+			if (tooManyCalls || tooLarge) {
+				return false;
 			}
-			List<HeldRecord> next = new ArrayList<>();
-			while (next.size() < this.portion && this.position.hasNext()) {
-				next.add(this.position.next());
-			}
-			return next;
+			this.buckets.add(bucket);
+			this.bytes += size;
+			this.records.add(record);
+			return true;
 		}
 
 	}

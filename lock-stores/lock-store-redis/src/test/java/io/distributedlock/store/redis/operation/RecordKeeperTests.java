@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.spi.AttemptId;
@@ -123,17 +124,34 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
-	void eachPeriodChecksALimitedSampleOfManyRecords() {
+	void eachPeriodChecksManyRecordsWithOneSmallCall() {
 		for (int i = 0; i < 100_000; i++) {
 			hold("stock:" + i);
 		}
-		Set<String> checked = new HashSet<>();
-		for (int i = 1; i <= 3; i++) {
-			List<String> operations = period();
-			assertThat(operations).hasSize(RecordSampler.HELD_PER_PERIOD);
-			checked.addAll(operations);
-			assertThat(checked).hasSize(i * RecordSampler.HELD_PER_PERIOD);
+		this.keeper.tick(this.now);
+		assertThat(serve(this.transport.take())).containsExactly(VISIT);
+		ScriptCall check = this.transport.take();
+		assertThat(this.transport.hasCalls()).isFalse();
+		assertThat(String.join("", check.keys()) + String.join("", check.arguments()))
+			.hasSizeBetween(RecordSampler.BYTES_PER_PERIOD / 3, RecordSampler.BYTES_PER_PERIOD);
+		assertThat(period()).as("before the reply").isEmpty();
+		List<String> checked = serve(check);
+		assertThat(period()).isNotEmpty().doesNotContainAnyElementsOf(checked);
+	}
+
+	@Test
+	void expiredRecordsAreDiscardedAlthoughTheChecksAreStalled() {
+		hold("stock");
+		this.keeper.tick(this.now);
+		this.transport.take();
+		this.transport.take();
+		for (int i = 0; i < 10 * HeldRecords.SWEPT_PER_CALL; i++) {
+			hold("expired:" + i, HeldRecord.EXCLUSIVE, this.now - TTL.toNanos(), TTL);
 		}
+		period();
+		assertThat(9 * HeldRecords.SWEPT_PER_CALL + 2 - this.records.all().size()).isBetween(0, 1);
+		IntStream.range(0, 10).forEach((_) -> period());
+		assertThat(this.records.all()).hasSize(1);
 	}
 
 	@Test

@@ -171,7 +171,7 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 		assertThat(this.records.unreplicated().all())
 			.isEqualTo(detached.subList(9 * UnreplicatedRecords.CAPACITY, detached.size()));
 		for (int i = 0; i < 3; i++) {
-			assertThat(period()).startsWith("CHECK held").hasSize(1 + RecordSampler.UNREPLICATED_PER_PERIOD);
+			assertThat(period()).startsWith("CHECK held").hasSizeBetween(32, 64);
 		}
 	}
 

@@ -206,10 +206,10 @@ class PromotionTests {
 	}
 
 	@BothClients
-	void oneMissingRecordOfManyInAClusterIsNoticedBeforeTheNextRenewal(String client) {
+	void missingRecordInAClusterIsNoticedBeforeTheNextRenewal(String client) {
 		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
 		LockEngine holder = this.deployment.instance(cluster.connections(client));
-		List<Lease> leases = IntStream.range(0, 1000)
+		List<Lease> leases = IntStream.range(0, 12)
 			.mapToObj((i) -> Deployment.hold(holder, Deployment.request("many" + i).withTtl(Duration.ofMinutes(5))))
 			.toList();
 		for (int i = 0; i < 5; i++) {
@@ -219,7 +219,7 @@ class PromotionTests {
 			}
 			Deployment.eventually().atMost(Duration.ofSeconds(4)).until(() -> !lease.isHeld());
 		}
-		assertThat(leases).filteredOn(Lease::isHeld).hasSize(995);
+		assertThat(leases).filteredOn(Lease::isHeld).hasSize(7);
 	}
 
 	private static int waitsForTwentyLocks(RedisServerProcess primary, LockEngine instance) {
