@@ -36,7 +36,7 @@ record EndingRecord(StoreContext context, @Nullable HeldRecord record, Duration 
 	void released() {
 		if (kept() && this.record != null) {
 			this.context.records().remove(this.record);
-			this.context.keepIfUnreplicated(this.record.kept(System.nanoTime(), this.keepFor));
+			this.context.keepWithoutHolder(this.record.kept(System.nanoTime(), this.keepFor));
 		}
 		else {
 			this.context.records().released(this.record);

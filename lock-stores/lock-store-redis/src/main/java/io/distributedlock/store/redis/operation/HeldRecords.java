@@ -29,7 +29,7 @@ final class HeldRecords {
 
 	private final Map<AttemptId, HeldRecord> held = new ConcurrentHashMap<>();
 
-	private final UnreplicatedRecords unreplicated = new UnreplicatedRecords();
+	private final RecordsWithoutHolder withoutHolder = new RecordsWithoutHolder();
 
 	private final AtomicReferenceArray<@Nullable HeldRecord> released = new AtomicReferenceArray<>(RECENT_RELEASES);
 
@@ -60,15 +60,15 @@ final class HeldRecords {
 
 	@Nullable HeldRecord remove(AttemptId attempt) {
 		HeldRecord record = this.held.remove(attempt);
-		return (record != null) ? record : this.unreplicated.removeLock(attempt);
+		return (record != null) ? record : this.withoutHolder.removeLock(attempt);
 	}
 
 	boolean remove(HeldRecord record) {
-		return this.held.remove(record.attempt, record) || this.unreplicated.remove(record);
+		return this.held.remove(record.attempt, record) || this.withoutHolder.remove(record);
 	}
 
 	boolean contains(HeldRecord record) {
-		return this.held.get(record.attempt) == record || this.unreplicated.contains(record);
+		return this.held.get(record.attempt) == record || this.withoutHolder.contains(record);
 	}
 
 	Collection<HeldRecord> all() {
@@ -79,7 +79,7 @@ final class HeldRecords {
 	 * Returns a new cursor for each collection of records.
 	 */
 	List<RecordCursor> cursors() {
-		return List.of(new RecordCursor(this::all), new RecordCursor(this.unreplicated::all));
+		return List.of(new RecordCursor(this::all), new RecordCursor(this.withoutHolder::all));
 	}
 
 	/**
@@ -109,8 +109,8 @@ final class HeldRecords {
 		return contains(record);
 	}
 
-	UnreplicatedRecords unreplicated() {
-		return this.unreplicated;
+	RecordsWithoutHolder withoutHolder() {
+		return this.withoutHolder;
 	}
 
 	/**
@@ -150,7 +150,7 @@ final class HeldRecords {
 	}
 
 	boolean isIdle() {
-		return this.held.isEmpty() && this.releasedWhileRestored.isEmpty() && this.unreplicated.isEmpty();
+		return this.held.isEmpty() && this.releasedWhileRestored.isEmpty() && this.withoutHolder.isEmpty();
 	}
 
 }

@@ -104,7 +104,7 @@ public final class InspectOperation extends StoreOperation<Optional<StoredLock>>
 		HeldRecord record = new HeldRecord(id(), HeldRecord.EXCLUSIVE, attempt, lock.firstToken(), sentAt);
 		record.primary = primary();
 		record.prolong(sentAt, lock.remaining());
-		context().keepIfUnreplicated(record);
+		context().keepWithoutHolder(record);
 	}
 
 	private static List<StoredShare> shares(List<byte[]> answer, int end, long now) {

@@ -104,7 +104,7 @@ public final class RecordKeeper {
 	public void detach(AttemptId attempt) {
 		HeldRecord record = this.records.remove(attempt);
 		if (record != null) {
-			this.context.keepIfUnreplicated(record);
+			this.context.keepWithoutHolder(record);
 		}
 	}
 
@@ -155,7 +155,7 @@ public final class RecordKeeper {
 			this.handledChanges = changes;
 			this.queued.clear();
 			// Of the replaced primary's records, those queued last are sent first.
-			confirm(this.records.unreplicated().all(), (record) -> true);
+			confirm(this.records.withoutHolder().all(), (record) -> true);
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 		}
@@ -208,7 +208,7 @@ public final class RecordKeeper {
 
 	private void checked(HeldRecord record, boolean found) {
 		if (found && !this.context.mayBeUnreplicated(record)) {
-			this.records.unreplicated().remove(record);
+			this.records.withoutHolder().remove(record);
 		}
 		else if (!found && !record.confirming && this.records.contains(record)) {
 			if (!record.withoutHolder) {

@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Detached locks and kept keys on a primary that has lost its replica (rule R18).
  */
-class UnreplicatedRecordsTests extends KeeperFixture {
+class RecordsWithoutHolderTests extends KeeperFixture {
 
 	private final RecordKeeper keeper = new RecordKeeper(this.context, this.dispatcher, () -> true, TIMEOUT);
 
@@ -63,7 +63,7 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 		detach("detached");
 		keep(hold("kept"));
 		List<HeldRecord> sent = new ArrayList<>(List.of(hold("held")));
-		sent.addAll(this.records.unreplicated().all());
+		sent.addAll(this.records.withoutHolder().all());
 		for (HeldRecord record : sent) {
 			this.dispatcher.sendAlone(new RecoverOperation(this.context, record, this.now));
 		}
@@ -75,7 +75,7 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 	void keptRecordHasTheKindAndTheTokensOfItsLock() {
 		keep(hold("kept"));
 		keep(hold("permit", HeldRecord.PERMIT, System.nanoTime(), TTL));
-		List<HeldRecord> kept = this.records.unreplicated().all();
+		List<HeldRecord> kept = this.records.withoutHolder().all();
 		assertThat(kept).map((record) -> record.kind).containsExactly(HeldRecord.KEPT, HeldRecord.KEPT_PERMIT);
 		assertThat(kept).map(HeldRecord::isShare).containsExactly(false, true);
 		assertThat(kept).allMatch((record) -> record.firstToken == 7 && record.lastToken == 7);
@@ -140,8 +140,8 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 	void renewedLockIsDiscardedLast() {
 		HeldRecord renewed = detach("renewed");
 		HeldRecord other = detach("other");
-		this.context.keepIfUnreplicated(renewed);
-		assertThat(this.records.unreplicated().all()).containsExactly(other, renewed);
+		this.context.keepWithoutHolder(renewed);
+		assertThat(this.records.withoutHolder().all()).containsExactly(other, renewed);
 	}
 
 	@Test
@@ -157,19 +157,19 @@ class UnreplicatedRecordsTests extends KeeperFixture {
 				.map(Ascii::bytes)
 				.toList(), null);
 		long ttl = TTL.toNanos();
-		assertThat(this.records.unreplicated().all()).singleElement()
+		assertThat(this.records.withoutHolder().all()).singleElement()
 			.satisfies((remembered) -> assertThat(remembered.remaining(start) - ttl).isBetween(0L, arrived - start));
 	}
 
 	@Test
 	void manyRecordsNeedLimitedMemoryAndDoNotDelayTheChecksOfHeldLocks() {
 		List<HeldRecord> detached = new ArrayList<>();
-		for (int i = 0; i < 10 * UnreplicatedRecords.CAPACITY; i++) {
+		for (int i = 0; i < 10 * RecordsWithoutHolder.CAPACITY; i++) {
 			detached.add(detach("detached:" + i));
 		}
 		hold("held");
-		assertThat(this.records.unreplicated().all())
-			.isEqualTo(detached.subList(9 * UnreplicatedRecords.CAPACITY, detached.size()));
+		assertThat(this.records.withoutHolder().all())
+			.isEqualTo(detached.subList(9 * RecordsWithoutHolder.CAPACITY, detached.size()));
 		for (int i = 0; i < 3; i++) {
 			assertThat(period()).startsWith("CHECK held").hasSizeBetween(32, 64);
 		}

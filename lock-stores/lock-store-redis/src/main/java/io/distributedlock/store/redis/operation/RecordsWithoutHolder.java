@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * R18). They have no holder that would restore them if that replica were promoted. The
  * monitor guards the map.
  */
-final class UnreplicatedRecords {
+final class RecordsWithoutHolder {
 
 	/** Kept keys can last for days, so the oldest records are discarded. */
 	static final int CAPACITY = 8192;
