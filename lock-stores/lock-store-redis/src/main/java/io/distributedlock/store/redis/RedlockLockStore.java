@@ -53,8 +53,8 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  *
  * <h2>Restarts</h2> A server that has restarted does not vote for 5 s, and the holders
  * restore their records in that pause. A holder that is paused or cut off from the server
- * at that time can lose its lock to a second caller. Keys that are kept after their
- * release are not restored. {@code appendfsync always} prevents both. Tokens rise even
+ * at that time can lose its lock to a second caller. A kept key is restored only by the
+ * instance that wrote it. {@code appendfsync always} prevents both. Tokens rise even
  * without it, unless the clocks of the servers differ by more than the restart takes.
  *
  * <h2>What it cannot do</h2> There is no queue that all servers agree on, so waiting

@@ -36,7 +36,10 @@ public final class ClearKeptKeyOperation extends StoreOperation<Boolean> {
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
-			case 'F', 'R' -> complete(true);
+			case 'F', 'R' -> {
+				context().records().withoutHolder().removeKeptKey(id());
+				complete(true);
+			}
 			case 'N' -> complete(false);
 			default -> fail(context().failure(answer));
 		}

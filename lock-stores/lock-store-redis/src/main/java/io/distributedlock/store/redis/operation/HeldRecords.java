@@ -79,7 +79,8 @@ final class HeldRecords {
 	 * Returns a new cursor for each collection of records.
 	 */
 	List<RecordCursor> cursors() {
-		return List.of(new RecordCursor(this::all), new RecordCursor(this.withoutHolder::all));
+		return List.of(new RecordCursor(this::all), new RecordCursor(this.withoutHolder::detachedLocks),
+				new RecordCursor(this.withoutHolder::keptKeys));
 	}
 
 	/**

@@ -98,7 +98,7 @@ public final class RecordKeeper {
 	}
 
 	/**
-	 * Keeps a detached lock only if a replica may lack it, because another instance may
+	 * Keeps a detached lock until it is found missing, because another instance may
 	 * release it.
 	 */
 	public void detach(AttemptId attempt) {
@@ -155,7 +155,8 @@ public final class RecordKeeper {
 			this.handledChanges = changes;
 			this.queued.clear();
 			// Of the replaced primary's records, those queued last are sent first.
-			confirm(this.records.withoutHolder().all(), (record) -> true);
+			confirm(this.records.withoutHolder().keptKeys(), (record) -> true);
+			confirm(this.records.withoutHolder().detachedLocks(), (record) -> true);
 			confirm(this.records.all(), (record) -> true);
 			release(this.records.recentReleases(now));
 		}
@@ -207,10 +208,7 @@ public final class RecordKeeper {
 	}
 
 	private void checked(HeldRecord record, boolean found) {
-		if (found && !this.context.mayBeUnreplicated(record)) {
-			this.records.withoutHolder().remove(record);
-		}
-		else if (!found && !record.confirming && this.records.contains(record)) {
+		if (!found && !record.confirming && this.records.contains(record)) {
 			if (!record.withoutHolder) {
 				this.missingInSample.incrementAndGet();
 			}

@@ -158,15 +158,6 @@ public final class Primaries {
 	}
 
 	/**
-	 * Returns whether the primary of a bucket has had a replica that no longer
-	 * acknowledges its writes.
-	 */
-	public boolean hasLostReplicas(int bucket) {
-		Primary primary = of(bucket);
-		return primary != null && this.replication.hasLostReplicas(primary);
-	}
-
-	/**
 	 * Records that a script has found the server as its view described it.
 	 */
 	public void confirmed(int bucket, View view, long sentAt, long receivedAt) {

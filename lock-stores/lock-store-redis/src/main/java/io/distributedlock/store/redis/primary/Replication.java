@@ -115,7 +115,7 @@ public final class Replication {
 		return RedisErrors.unacknowledged(error, this.transport.address());
 	}
 
-	boolean hasLostReplicas(Primary primary) {
+	private boolean hasLostReplicas(Primary primary) {
 		return primary.replicas().hasLostReplicas(this.sentinels.replicas());
 	}
 

@@ -403,10 +403,10 @@ class RecordKeeperTests extends KeeperFixture {
 	}
 
 	@Test
-	void detachedLockIsNeitherRestoredNorReleased() {
+	void detachedLockIsRestoredAndNotReleased() {
 		this.keeper.detach(hold("stock").attempt);
 		meet("b");
-		assertThat(period()).isEmpty();
+		assertThat(period()).containsExactly("RECOVER stock");
 	}
 
 	@Test

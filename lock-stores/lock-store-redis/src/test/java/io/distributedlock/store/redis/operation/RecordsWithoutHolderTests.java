@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Detached locks and kept keys on a primary that has lost its replica (rule R18).
+ * An instance restores the detached locks and kept keys that it has written (rule R18).
  */
 class RecordsWithoutHolderTests extends KeeperFixture {
 
@@ -25,10 +25,8 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	private long now = System.nanoTime() + Duration.ofMinutes(5).toNanos();
 
 	@BeforeEach
-	void loseReplica() {
+	void start() {
 		meet("a");
-		replicasOnline(1);
-		replicasOnline(0);
 		this.primaries.started();
 	}
 
@@ -63,7 +61,8 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 		detach("detached");
 		keep(hold("kept"));
 		List<HeldRecord> sent = new ArrayList<>(List.of(hold("held")));
-		sent.addAll(this.records.withoutHolder().all());
+		sent.addAll(this.records.withoutHolder().detachedLocks());
+		sent.addAll(this.records.withoutHolder().keptKeys());
 		for (HeldRecord record : sent) {
 			this.dispatcher.sendAlone(new RecoverOperation(this.context, record, this.now));
 		}
@@ -75,7 +74,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	void keptRecordHasTheKindAndTheTokensOfItsLock() {
 		keep(hold("kept"));
 		keep(hold("permit", HeldRecord.PERMIT, System.nanoTime(), TTL));
-		List<HeldRecord> kept = this.records.withoutHolder().all();
+		List<HeldRecord> kept = this.records.withoutHolder().keptKeys();
 		assertThat(kept).map((record) -> record.kind).containsExactly(HeldRecord.KEPT, HeldRecord.KEPT_PERMIT);
 		assertThat(kept).map(HeldRecord::isShare).containsExactly(false, true);
 		assertThat(kept).allMatch((record) -> record.firstToken == 7 && record.lastToken == 7);
@@ -83,20 +82,42 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	}
 
 	@Test
-	void nothingIsKeptWhileAllReplicasAcknowledge() {
+	void recordsAreKeptAlthoughAReplicaHasThem() {
 		replicasOnline(1);
+		keep(hold("kept"));
+		assertThat(period()).containsExactly("CHECK kept");
+		assertThat(period()).containsExactly("CHECK kept");
+	}
+
+	@Test
+	void nothingIsKeptIfTheServerCannotBeIdentified() {
+		this.primaries.unidentifiable("no INFO");
 		detach("detached");
 		keep(hold("kept"));
 		assertThat(this.records.isIdle()).isTrue();
 	}
 
 	@Test
-	void recordIsKeptUntilTheReplicaHasReturned() {
+	void keyThatThisInstanceHasClearedIsNotRestored() {
+		keep(hold("cleared"));
+		keep(hold("kept"));
+		reply("CLEAR_KEPT_KEY cleared", "F");
+		this.dispatcher.sendAlone(new ClearKeptKeyOperation(this.context, LockKey.of("cleared"), "", this.now));
+		serve();
+		meet("b");
+		assertThat(period()).containsExactly("RECOVER kept");
+	}
+
+	@Test
+	void manyKeptKeysDoNotDisplaceADetachedLock() {
 		detach("detached");
-		assertThat(period()).containsExactly("CHECK detached");
-		replicasOnline(1);
-		assertThat(period()).containsExactly("CHECK detached");
-		assertThat(this.records.isIdle()).isTrue();
+		for (int i = 0; i < 10 * RecordsWithoutHolder.CAPACITY; i++) {
+			keep(hold("kept:" + i));
+		}
+		assertThat(this.records.withoutHolder().keptKeys()).hasSize(RecordsWithoutHolder.CAPACITY);
+		for (int i = 0; i < 3; i++) {
+			assertThat(period()).startsWith("CHECK detached").hasSizeBetween(32, 64);
+		}
 	}
 
 	@Test
@@ -141,7 +162,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 		HeldRecord renewed = detach("renewed");
 		HeldRecord other = detach("other");
 		this.context.keepWithoutHolder(renewed);
-		assertThat(this.records.withoutHolder().all()).containsExactly(other, renewed);
+		assertThat(this.records.withoutHolder().detachedLocks()).containsExactly(other, renewed);
 	}
 
 	@Test
@@ -157,7 +178,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 				.map(Ascii::bytes)
 				.toList(), null);
 		long ttl = TTL.toNanos();
-		assertThat(this.records.withoutHolder().all()).singleElement()
+		assertThat(this.records.withoutHolder().detachedLocks()).singleElement()
 			.satisfies((remembered) -> assertThat(remembered.remaining(start) - ttl).isBetween(0L, arrived - start));
 	}
 
@@ -168,7 +189,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 			detached.add(detach("detached:" + i));
 		}
 		hold("held");
-		assertThat(this.records.withoutHolder().all())
+		assertThat(this.records.withoutHolder().detachedLocks())
 			.isEqualTo(detached.subList(9 * RecordsWithoutHolder.CAPACITY, detached.size()));
 		for (int i = 0; i < 3; i++) {
 			assertThat(period()).startsWith("CHECK held").hasSizeBetween(32, 64);

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.store.redis.server.RedisClusterGroup;
@@ -42,6 +43,14 @@ class IdleCostTests {
 		LockEngine instance = this.deployment.instance(cluster.connections(client));
 		requests(1000).forEach(instance::acquire);
 		assertCheap(cluster.nodes().subList(0, 3));
+	}
+
+	@BothClients
+	void keptKeysOnASingleServer(String client) throws InterruptedException {
+		RedisServerProcess redis = this.deployment.server();
+		LockEngine instance = this.deployment.instance(client, redis.port());
+		requests(10_000).forEach((request) -> instance.execute(request.withKeepFor(HOUR), Lease::isHeld));
+		assertCheap(List.of(redis));
 	}
 
 	private static void assertCheap(List<RedisServerProcess> primaries) throws InterruptedException {

@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.recovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.Lease;
@@ -55,6 +56,23 @@ class RestartTests {
 		List<Lease> leases = Deployment.holdEachKind(holder);
 		restart();
 		Deployment.assertExcludeUntilReleased(leases, rival);
+		assertThat(Deployment.acquires(rival, Deployment.request("released"))).isTrue();
+	}
+
+	@BothClients
+	void keptKeysAndDetachedLocksSurviveACrashAfterASnapshot(String client) {
+		LockEngine writer = instance(client);
+		LockEngine rival = instance(client);
+		LockRequest released = LockRequest.of("released", 7);
+		String token = writer.detachedLocks().acquire(released).token();
+		assertThat(rival.detachedLocks().release(released, token)).isTrue();
+		this.redis.command("SAVE");
+		List<LockRequest> payments = IntStream.range(0, 20).mapToObj((i) -> Deployment.request("payment" + i)).toList();
+		payments.forEach((payment) -> writer.execute(payment.withKeepFor(Duration.ofHours(1)), Lease::isHeld));
+		writer.detachedLocks().acquire(LockRequest.of("detached", 7));
+		restart();
+		assertThat(payments).as("requests that run again").noneMatch((request) -> Deployment.acquires(rival, request));
+		assertThat(Deployment.acquires(rival, Deployment.request("detached"))).isFalse();
 		assertThat(Deployment.acquires(rival, Deployment.request("released"))).isTrue();
 	}
 
