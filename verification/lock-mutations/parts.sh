@@ -63,7 +63,7 @@ part_redlock() {
 part_recovery() {
   local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
     ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords RecordsWithoutHolder EndingRecord
-    {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' 'StoreContext.(mayRestore|keepWithoutHolder)'
+    {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
     Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
   local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
     {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RecordLifecycle,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)

@@ -15,7 +15,7 @@ final class CheckOperation extends StoreOperation<Boolean> {
 	private final HeldRecord record;
 
 	CheckOperation(StoreContext context, HeldRecord record, long deadline) {
-		super(context, LockScript.CHECK, record.id, deadline);
+		super(context, LockScript.CHECK, record.id(), deadline);
 		this.record = record;
 	}
 
@@ -27,14 +27,14 @@ final class CheckOperation extends StoreOperation<Boolean> {
 	@Override
 	protected void body(List<byte[]> keys, List<byte[]> arguments) {
 		context().addRecordKeys(this.record, keys);
-		arguments.add(Ascii.bytes(this.record.kind + this.record.attempt.toString()));
+		arguments.add(Ascii.bytes(this.record.kind() + this.record.attempt().toString()));
 	}
 
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
 			case 'Y' -> {
-				this.record.foundAt = sentAt;
+				this.record.found(sentAt);
 				complete(true);
 			}
 			case 'M' -> complete(false);

@@ -37,7 +37,7 @@ public final class ClearKeptKeyOperation extends StoreOperation<Boolean> {
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
 			case 'F', 'R' -> {
-				context().records().withoutHolder().removeKeptKey(id());
+				context().records().removeKeptKey(id());
 				complete(true);
 			}
 			case 'N' -> complete(false);

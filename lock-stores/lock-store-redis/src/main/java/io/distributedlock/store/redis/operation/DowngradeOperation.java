@@ -24,7 +24,7 @@ public final class DowngradeOperation extends ShareOperation<DowngradeReply> {
 		this.command = command;
 		this.writer = context.records().get(command.attempt());
 		if (this.writer != null) {
-			this.writer.downgrading = true;
+			this.writer.beginDowngrade();
 		}
 	}
 

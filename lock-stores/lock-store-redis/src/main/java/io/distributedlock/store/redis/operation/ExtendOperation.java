@@ -40,7 +40,7 @@ public final class ExtendOperation extends StoreOperation<ExtendReply> {
 			case 'X' -> {
 				HeldRecord record = prolong(this.command.attempt(), sentAt, this.command.ttl());
 				if (record != null) {
-					record.lastToken = answer.number(0) + answer.number(1) - 1;
+					record.lastToken(answer.number(0) + answer.number(1) - 1);
 				}
 				complete(new ExtendReply.Extended(answer.number(0), (int) answer.number(1)));
 			}

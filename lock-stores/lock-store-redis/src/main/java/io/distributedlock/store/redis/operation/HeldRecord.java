@@ -3,6 +3,7 @@ package io.distributedlock.store.redis.operation;
 import java.time.Duration;
 
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.primary.Primaries;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,22 +13,22 @@ import org.jspecify.annotations.Nullable;
  * The other fields only affect when the record is checked, or are validated by the
  * server.
  */
-final class HeldRecord {
+public final class HeldRecord {
 
 	/** The kind of an exclusive lock. */
-	static final char EXCLUSIVE = 'w';
+	public static final char EXCLUSIVE = 'w';
 
 	/** The kind of a read lock. */
-	static final char READER = '*';
+	public static final char READER = '*';
 
 	/** The kind of a permit. */
-	static final char PERMIT = '+';
+	public static final char PERMIT = '+';
 
 	/** The kind of an exclusive lock that was released and keeps its key. */
-	static final char KEPT = 'c';
+	public static final char KEPT = 'c';
 
 	/** The kind of a permit that was released and remains taken. */
-	static final char KEPT_PERMIT = 'p';
+	public static final char KEPT_PERMIT = 'p';
 
 	final String id;
 
@@ -61,7 +62,7 @@ final class HeldRecord {
 	/** The holder stops relying on the record before this time. */
 	private volatile long deadline;
 
-	HeldRecord(String id, char kind, AttemptId attempt, long firstToken, long sentAt) {
+	public HeldRecord(String id, char kind, AttemptId attempt, long firstToken, long sentAt) {
 		this.id = id;
 		this.kind = kind;
 		this.attempt = attempt;
@@ -74,7 +75,7 @@ final class HeldRecord {
 	/**
 	 * Returns the record that a release has left in place of this one.
 	 */
-	HeldRecord kept(long now, Duration keepFor) {
+	public HeldRecord kept(long now, Duration keepFor) {
 		HeldRecord kept = new HeldRecord(this.id, isShare() ? KEPT_PERMIT : KEPT, this.attempt, this.firstToken, now);
 		kept.lastToken = this.lastToken;
 		kept.primary = this.primary;
@@ -82,11 +83,75 @@ final class HeldRecord {
 		return kept;
 	}
 
-	boolean isShare() {
+	public String id() {
+		return this.id;
+	}
+
+	public char kind() {
+		return this.kind;
+	}
+
+	public AttemptId attempt() {
+		return this.attempt;
+	}
+
+	public long firstToken() {
+		return this.firstToken;
+	}
+
+	public void firstToken(long token) {
+		this.firstToken = token;
+	}
+
+	public long lastToken() {
+		return this.lastToken;
+	}
+
+	public void lastToken(long token) {
+		this.lastToken = token;
+	}
+
+	public @Nullable String primary() {
+		return this.primary;
+	}
+
+	public void primary(@Nullable String id) {
+		this.primary = id;
+	}
+
+	public void found(long sentAt) {
+		this.foundAt = sentAt;
+	}
+
+	public void beginDowngrade() {
+		this.downgrading = true;
+	}
+
+	/**
+	 * Records that a restoration can write the record until a deadline.
+	 */
+	public void beginRestoration(long until) {
+		if (until - this.restorableUntil > 0) {
+			this.restorableUntil = until;
+		}
+	}
+
+	/**
+	 * Returns whether a script can decide that another primary has lost the record.
+	 */
+	public boolean isRestorable(Primaries primaries) {
+		return this.primary != null && primaries.areIdentifiable();
+	}
+
+	public boolean isDetached() {
+		return this.kind == EXCLUSIVE && this.withoutHolder;
+	}
+
+	public boolean isShare() {
 		return this.kind != EXCLUSIVE && this.kind != KEPT;
 	}
 
-	void prolong(long sentAt, Duration ttl) {
+	public void prolong(long sentAt, Duration ttl) {
 		this.foundAt = sentAt;
 		long next = sentAt + ttl.toNanos();
 		if (next - this.deadline > 0) {
@@ -97,7 +162,7 @@ final class HeldRecord {
 	/**
 	 * Returns the nanoseconds until the deadline, which are negative after it.
 	 */
-	long remaining(long now) {
+	public long remaining(long now) {
 		return this.deadline - now;
 	}
 

@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.primary.Primaries;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * the release is sent. A restoration that has begun earlier can still write the record,
  * so that release is repeated.
  */
-final class HeldRecords {
+public final class HeldRecords {
 
 	/** The number of releases that are repeated on a new primary; a power of two. */
 	static final int RECENT_RELEASES = 1024;
@@ -42,7 +43,7 @@ final class HeldRecords {
 	/**
 	 * Adds a record, or prolongs it if the attempt was granted before.
 	 */
-	void add(HeldRecord record, @Nullable String primary, long sentAt, Duration ttl) {
+	public void add(HeldRecord record, @Nullable String primary, long sentAt, Duration ttl) {
 		record.primary = primary;
 		record.prolong(sentAt, ttl);
 		HeldRecord known = this.held.putIfAbsent(record.attempt, record);
@@ -54,16 +55,29 @@ final class HeldRecords {
 		}
 	}
 
-	@Nullable HeldRecord get(AttemptId attempt) {
+	/**
+	 * Remembers a detached lock or a kept key, if it could be restored.
+	 */
+	public void addWithoutHolder(HeldRecord record, Primaries primaries) {
+		if (record.isRestorable(primaries)) {
+			this.withoutHolder.add(record);
+		}
+	}
+
+	public void removeKeptKey(String id) {
+		this.withoutHolder.removeKeptKey(id);
+	}
+
+	public @Nullable HeldRecord get(AttemptId attempt) {
 		return this.held.get(attempt);
 	}
 
-	@Nullable HeldRecord remove(AttemptId attempt) {
+	public @Nullable HeldRecord remove(AttemptId attempt) {
 		HeldRecord record = this.held.remove(attempt);
 		return (record != null) ? record : this.withoutHolder.removeLock(attempt);
 	}
 
-	boolean remove(HeldRecord record) {
+	public boolean remove(HeldRecord record) {
 		return this.held.remove(record.attempt, record) || this.withoutHolder.remove(record);
 	}
 
@@ -117,7 +131,7 @@ final class HeldRecords {
 	/**
 	 * Remembers a removed record that must not return.
 	 */
-	void released(@Nullable HeldRecord record) {
+	public void released(@Nullable HeldRecord record) {
 		if (record == null) {
 			return;
 		}

@@ -102,7 +102,7 @@ public final class InspectOperation extends StoreOperation<Optional<StoredLock>>
 	 */
 	private void rememberDetached(AttemptId attempt, StoredLock lock, long sentAt) {
 		HeldRecord record = new HeldRecord(id(), HeldRecord.EXCLUSIVE, attempt, lock.firstToken(), sentAt);
-		record.primary = primary();
+		record.primary(primary());
 		record.prolong(sentAt, lock.remaining());
 		context().keepWithoutHolder(record);
 	}

@@ -64,9 +64,9 @@ public final class RaiseOperation extends StoreOperation<Boolean> {
 	private void raised(long sentAt) {
 		HeldRecord record = prolong(this.attempt, sentAt, this.ttl);
 		if (record != null) {
-			record.lastToken = this.last;
+			record.lastToken(this.last);
 			if (this.first != SAME_FIRST) {
-				record.firstToken = this.first;
+				record.firstToken(this.first);
 			}
 		}
 		complete(true);

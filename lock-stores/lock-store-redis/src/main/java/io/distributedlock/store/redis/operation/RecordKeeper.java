@@ -45,7 +45,7 @@ public final class RecordKeeper {
 	/** Further records wait without a deadline, so that no operation times out unsent. */
 	static final int CONFIRMATIONS_IN_FLIGHT = 8192;
 
-	private final StoreContext context;
+	private final RecoveryCommands commands;
 
 	private final HeldRecords records;
 
@@ -83,14 +83,15 @@ public final class RecordKeeper {
 	 * @param connected whether the store has connections, which the keeper must not open
 	 * @param timeout the command timeout
 	 */
-	public RecordKeeper(StoreContext context, Dispatcher dispatcher, BooleanSupplier connected, Duration timeout) {
-		this.context = context;
-		this.records = context.records();
-		this.primaries = context.primaries();
+	public RecordKeeper(HeldRecords records, Primaries primaries, RecoveryCommands commands, Dispatcher dispatcher,
+			BooleanSupplier connected, Duration timeout) {
+		this.records = records;
+		this.primaries = primaries;
+		this.commands = commands;
 		this.dispatcher = dispatcher;
 		this.connected = connected;
 		this.timeout = timeout.toNanos();
-		this.sampler = new RecordSampler(context.layout(), this.records, this::check);
+		this.sampler = new RecordSampler(primaries.dialect().layout(), records, this::check);
 	}
 
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
@@ -104,7 +105,7 @@ public final class RecordKeeper {
 	public void detach(AttemptId attempt) {
 		HeldRecord record = this.records.remove(attempt);
 		if (record != null) {
-			this.context.keepWithoutHolder(record);
+			this.records.addWithoutHolder(record, this.primaries);
 		}
 	}
 
@@ -123,7 +124,7 @@ public final class RecordKeeper {
 	}
 
 	public CompletableFuture<ServerReport> visit(int bucket, long deadline) {
-		VisitOperation visit = new VisitOperation(this.context, bucket, deadline);
+		Operation<ServerReport> visit = this.commands.visit(bucket, deadline);
 		this.dispatcher.sendAlone(visit);
 		return visit;
 	}
@@ -199,7 +200,7 @@ public final class RecordKeeper {
 		long deadline = System.nanoTime() + this.timeout;
 		List<Operation<Boolean>> checks = new ArrayList<>();
 		for (HeldRecord record : sample) {
-			Operation<Boolean> check = new CheckOperation(this.context, record, deadline);
+			Operation<Boolean> check = this.commands.check(record, deadline);
 			check.thenAccept((found) -> checked(record, found));
 			checks.add(check);
 		}
@@ -229,7 +230,8 @@ public final class RecordKeeper {
 		for (HeldRecord record : records) {
 			if (selected.test(record)) {
 				record.confirming = true;
-				byBucket.computeIfAbsent(this.context.layout().bucket(record.id), (any) -> new ArrayList<>())
+				byBucket
+					.computeIfAbsent(this.primaries.dialect().layout().bucket(record.id), (any) -> new ArrayList<>())
 					.add(record);
 			}
 		}
@@ -255,9 +257,8 @@ public final class RecordKeeper {
 	 */
 	private Operation<Boolean> confirmation(HeldRecord record) {
 		long deadline = System.nanoTime() + RESTORE_TIMEOUT;
-		Operation<Boolean> operation = this.context.mayRestore(record)
-				? new RecoverOperation(this.context, record, deadline)
-				: new CheckOperation(this.context, record, deadline);
+		Operation<Boolean> operation = record.isRestorable(this.primaries) ? this.commands.recover(record, deadline)
+				: this.commands.check(record, deadline);
 		record.confirming = true;
 		this.inFlight.incrementAndGet();
 		operation.handle((found, failure) -> {
@@ -278,9 +279,7 @@ public final class RecordKeeper {
 		long deadline = System.nanoTime() + RESTORE_TIMEOUT;
 		for (HeldRecord record : released) {
 			if (this.records.get(record.attempt) == null) {
-				this.dispatcher.submit(
-						(record.kind == HeldRecord.EXCLUSIVE) ? ReleaseOperation.repeat(this.context, record, deadline)
-								: ShareReleaseOperation.repeat(this.context, record, deadline));
+				this.dispatcher.submit(this.commands.repeatRelease(record, deadline));
 			}
 		}
 	}

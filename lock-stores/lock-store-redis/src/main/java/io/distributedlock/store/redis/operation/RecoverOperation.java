@@ -26,12 +26,10 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 	private final String formerPrimary;
 
 	RecoverOperation(StoreContext context, HeldRecord record, long deadline) {
-		super(context, LockScript.RECOVER, record.id, deadline);
+		super(context, LockScript.RECOVER, record.id(), deadline);
 		this.record = record;
-		this.formerPrimary = Objects.requireNonNull(record.primary, "primary");
-		if (deadline - record.restorableUntil > 0) {
-			record.restorableUntil = deadline;
-		}
+		this.formerPrimary = Objects.requireNonNull(record.primary(), "primary");
+		record.beginRestoration(deadline);
 	}
 
 	@Override
@@ -46,9 +44,9 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 		byte[] holder = new byte[1 + AttemptId.TEXT_LENGTH + 3 * DIGITS + this.formerPrimary.length()
 				+ Ascii.digits(millis)];
 		holder[0] = (byte) kind();
-		int at = Ascii.put(holder, 1, this.record.attempt);
-		Ascii.pad(holder, at, this.record.firstToken, DIGITS);
-		Ascii.pad(holder, at + DIGITS, this.record.lastToken, DIGITS);
+		int at = Ascii.put(holder, 1, this.record.attempt());
+		Ascii.pad(holder, at, this.record.firstToken(), DIGITS);
+		Ascii.pad(holder, at + DIGITS, this.record.lastToken(), DIGITS);
 		at = Ascii.put(holder, at + 2 * DIGITS, this.formerPrimary);
 		Ascii.pad(holder, at, context().clock(bucket()).at(deadline()), DIGITS);
 		Ascii.put(holder, at + DIGITS, millis);
@@ -56,16 +54,15 @@ final class RecoverOperation extends StoreOperation<Boolean> {
 	}
 
 	private char kind() {
-		boolean detached = this.record.kind == HeldRecord.EXCLUSIVE && this.record.withoutHolder;
-		return detached ? DETACHED : this.record.kind;
+		return this.record.isDetached() ? DETACHED : this.record.kind();
 	}
 
 	@Override
 	protected void answered(Answer answer, long sentAt, long receivedAt) {
 		switch (answer.kind()) {
 			case 'Y' -> {
-				this.record.primary = primary();
-				this.record.foundAt = sentAt;
+				this.record.primary(primary());
+				this.record.found(sentAt);
 				complete(true);
 			}
 			case 'M' -> complete(false);

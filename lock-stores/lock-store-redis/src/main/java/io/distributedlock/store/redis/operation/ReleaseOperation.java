@@ -40,7 +40,7 @@ public final class ReleaseOperation extends LeaseOperation<ReleaseReply> {
 	 * Repeats a release that the server may have missed.
 	 */
 	static ReleaseOperation repeat(StoreContext context, HeldRecord record, long deadline) {
-		return new ReleaseOperation(context, record.id, record.attempt, Duration.ZERO, EndingRecord.none(context),
+		return new ReleaseOperation(context, record.id(), record.attempt(), Duration.ZERO, EndingRecord.none(context),
 				deadline);
 	}
 

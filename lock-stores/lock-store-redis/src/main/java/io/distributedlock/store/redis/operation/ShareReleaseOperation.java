@@ -46,7 +46,7 @@ public final class ShareReleaseOperation extends ShareOperation<ReleaseReply> {
 	 * Repeats a release that the server may have missed.
 	 */
 	static ShareReleaseOperation repeat(StoreContext context, HeldRecord record, long deadline) {
-		return new ShareReleaseOperation(context, record.id, record.attempt, false, Duration.ZERO, deadline);
+		return new ShareReleaseOperation(context, record.id(), record.attempt(), false, Duration.ZERO, deadline);
 	}
 
 	@Override

@@ -54,7 +54,7 @@ abstract class StoreOperation<R> extends Operation<R> {
 	final void hold(char kind, AttemptId attempt, long firstToken, long tokens, long sentAt, Duration ttl) {
 		if (this.context.keepsRecords()) {
 			HeldRecord record = new HeldRecord(id(), kind, attempt, firstToken, sentAt);
-			record.lastToken = firstToken + tokens - 1;
+			record.lastToken(firstToken + tokens - 1);
 			this.context.records().add(record, primary(), sentAt, ttl);
 		}
 	}
@@ -78,7 +78,7 @@ abstract class StoreOperation<R> extends Operation<R> {
 	 * @param notOwner the result if the lock is lost
 	 */
 	final void missing(@Nullable HeldRecord record, R notOwner) {
-		if (record == null || this.restored || !this.context.mayRestore(record)
+		if (record == null || this.restored || !record.isRestorable(this.context.primaries())
 				|| record.remaining(System.nanoTime()) <= 0) {
 			lost(record, notOwner);
 			return;

@@ -42,7 +42,7 @@ record RedlockLink(TransportSupervisor transport, Primaries primaries, Dispatche
 		Dispatcher dispatcher = new Dispatcher(transport, primaries,
 				new Heartbeat(transport, options.commandTimeout()));
 		StoreContext context = new StoreContext(primaries, transport.address(), options, () -> false, dispatcher, true);
-		RecordKeeper keeper = new RecordKeeper(context, dispatcher, transport::isConnected, options.commandTimeout());
+		RecordKeeper keeper = context.createKeeper(transport::isConnected, options.commandTimeout());
 		return new RedlockLink(transport, primaries, dispatcher, context, keeper);
 	}
 

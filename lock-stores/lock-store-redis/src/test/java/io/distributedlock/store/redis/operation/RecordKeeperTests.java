@@ -27,7 +27,7 @@ class RecordKeeperTests extends KeeperFixture {
 
 	private boolean connected = true;
 
-	private final RecordKeeper keeper = new RecordKeeper(this.context, this.dispatcher, () -> this.connected, TIMEOUT);
+	private final RecordKeeper keeper = this.context.createKeeper(() -> this.connected, TIMEOUT);
 
 	private final List<String> lost = new ArrayList<>();
 
@@ -93,7 +93,7 @@ class RecordKeeperTests extends KeeperFixture {
 	@Test
 	void newKeeperWaitsForTheFirstHeartbeat() {
 		long start = System.nanoTime();
-		new RecordKeeper(this.context, this.dispatcher, () -> true, TIMEOUT).tick(start);
+		this.context.createKeeper(() -> true, TIMEOUT).tick(start);
 		assertThat(serve()).isEmpty();
 	}
 
@@ -165,11 +165,11 @@ class RecordKeeperTests extends KeeperFixture {
 				HeldRecord record = justRenewed("stock:" + i);
 				store.records().add(record, (i == 7) ? "a" : "other", this.now, TTL);
 			}
-			int bucket = store.layout().bucket("stock:7");
+			int bucket = cluster.dialect().layout().bucket("stock:7");
 			cluster.reported(bucket, new ServerReport(TIME, 0, "a", 0, "", ""), this.now, this.now);
 			cluster.started();
 			cluster.reported(bucket, new ServerReport(TIME, 0, "b", 0, "", ""), this.now, this.now);
-			new RecordKeeper(store, sender, () -> true, TIMEOUT).tick(this.now);
+			store.createKeeper(() -> true, TIMEOUT).tick(this.now);
 			assertThat(this.transport.take().keys()).anyMatch((key) -> key.endsWith("stock:7"));
 		}
 	}

@@ -6,6 +6,8 @@ import java.util.List;
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.DowngradeCommand;
+import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
@@ -91,10 +93,19 @@ class RecordLifecycleTests extends KeeperFixture {
 	}
 
 	@Test
-	void prolongingReturnsTheRecordIfItIsKept() {
-		RenewOperation operation = renew();
-		assertThat(operation.prolong(this.record.attempt, 0, TTL)).isSameAs(this.record);
-		assertThat(operation.prolong(AttemptId.random(), 0, TTL)).isNull();
+	void extensionRaisesTheLastToken() {
+		submit(new ExtendOperation(this.context, new ExtendCommand(KEY, this.record.attempt, TTL, 5, TIMEOUT),
+				this.deadline));
+		reply("EXTEND " + KEY.id(), "X20,5");
+		serve();
+		assertThat(this.record.lastToken).isEqualTo(24);
+	}
+
+	@Test
+	void downgradeMarksTheRecordBeforeItIsSent() {
+		new DowngradeOperation(this.context,
+				new DowngradeCommand(KEY, this.record.attempt, AttemptId.random(), TTL, TIMEOUT), this.deadline);
+		assertThat(this.record.downgrading).isTrue();
 	}
 
 	@Test
@@ -168,8 +179,8 @@ class RecordLifecycleTests extends KeeperFixture {
 
 	@Test
 	void restorationWithAnEarlierDeadlineDoesNotShortenThatOfAnother() {
-		new RecoverOperation(this.context, this.record, this.deadline);
-		new RecoverOperation(this.context, this.record, this.deadline - 1);
+		new RecoveryOperations(this.context).recover(this.record, this.deadline);
+		new RecoveryOperations(this.context).recover(this.record, this.deadline - 1);
 		assertThat(this.record.restorableUntil).isEqualTo(this.deadline);
 	}
 

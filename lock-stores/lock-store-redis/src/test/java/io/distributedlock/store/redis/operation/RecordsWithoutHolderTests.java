@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
 import io.distributedlock.store.redis.protocol.Ascii;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class RecordsWithoutHolderTests extends KeeperFixture {
 
-	private final RecordKeeper keeper = new RecordKeeper(this.context, this.dispatcher, () -> true, TIMEOUT);
+	private final RecordKeeper keeper = this.context.createKeeper(() -> true, TIMEOUT);
 
 	/** Ahead of the real time, so that a record is due for a check even after a reply. */
 	private long now = System.nanoTime() + Duration.ofMinutes(5).toNanos();
@@ -43,8 +44,17 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	}
 
 	private HeldRecord keep(HeldRecord record) {
-		EndingRecord.begin(this.context, record.attempt, TTL).released();
+		release(record, TTL);
 		return record;
+	}
+
+	private void release(HeldRecord record, Duration keepFor) {
+		LockKey key = LockKey.of(record.id);
+		this.dispatcher.submit(
+				record.isShare() ? ShareReleaseOperation.release(this.context, key, record.attempt, keepFor, this.now)
+						: new ReleaseOperation(this.context, new ReleaseCommand(key, record.attempt, keepFor, TIMEOUT),
+								this.now));
+		serve();
 	}
 
 	@Test
@@ -64,7 +74,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 		sent.addAll(this.records.withoutHolder().detachedLocks());
 		sent.addAll(this.records.withoutHolder().keptKeys());
 		for (HeldRecord record : sent) {
-			this.dispatcher.sendAlone(new RecoverOperation(this.context, record, this.now));
+			this.dispatcher.sendAlone(new RecoveryOperations(this.context).recover(record, this.now));
 		}
 		assertThat(sent).map((record) -> this.transport.take().arguments().get(2).charAt(0))
 			.containsExactly('w', 'd', 'c');
@@ -112,7 +122,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	void manyKeptKeysDoNotDisplaceADetachedLock() {
 		detach("detached");
 		for (int i = 0; i < 10 * RecordsWithoutHolder.CAPACITY; i++) {
-			keep(hold("kept:" + i));
+			keep(hold("kept" + i));
 		}
 		assertThat(this.records.withoutHolder().keptKeys()).hasSize(RecordsWithoutHolder.CAPACITY);
 		for (int i = 0; i < 3; i++) {
@@ -144,7 +154,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	@Test
 	void releaseEndsADetachedLockButNotAKeptKey() {
 		for (HeldRecord record : List.of(detach("detached"), keep(hold("kept")))) {
-			EndingRecord.begin(this.context, record.attempt, Duration.ZERO).released();
+			release(record, Duration.ZERO);
 		}
 		meet("b");
 		assertThat(period()).containsExactlyInAnyOrder("LEASE detached", "RECOVER kept");
@@ -161,7 +171,7 @@ class RecordsWithoutHolderTests extends KeeperFixture {
 	void renewedLockIsDiscardedLast() {
 		HeldRecord renewed = detach("renewed");
 		HeldRecord other = detach("other");
-		this.context.keepWithoutHolder(renewed);
+		this.records.addWithoutHolder(renewed, this.primaries);
 		assertThat(this.records.withoutHolder().detachedLocks()).containsExactly(other, renewed);
 	}
 

@@ -1,0 +1,32 @@
+package io.distributedlock.store.redis.operation;
+
+import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.primary.ServerReport;
+
+/**
+ * Creates the operations that the {@link RecordKeeper} sends.
+ */
+public interface RecoveryCommands {
+
+	/**
+	 * Identifies the primary of a bucket. If it is a new one, its pause begins.
+	 */
+	Operation<ServerReport> visit(int bucket, long deadline);
+
+	/**
+	 * Checks whether a record exists.
+	 */
+	Operation<Boolean> check(HeldRecord record, long deadline);
+
+	/**
+	 * Restores a record if the server permits that. The result is whether it exists
+	 * afterwards.
+	 */
+	Operation<Boolean> recover(HeldRecord record, long deadline);
+
+	/**
+	 * Repeats a release that the server may have missed.
+	 */
+	Operation<?> repeatRelease(HeldRecord record, long deadline);
+
+}

@@ -1,0 +1,34 @@
+package io.distributedlock.store.redis.operation;
+
+import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.primary.ServerReport;
+
+/**
+ * The operations of one store for its {@link RecordKeeper}.
+ *
+ * @param context the store
+ */
+public record RecoveryOperations(StoreContext context) implements RecoveryCommands {
+
+	@Override
+	public Operation<ServerReport> visit(int bucket, long deadline) {
+		return new VisitOperation(this.context, bucket, deadline);
+	}
+
+	@Override
+	public Operation<Boolean> check(HeldRecord record, long deadline) {
+		return new CheckOperation(this.context, record, deadline);
+	}
+
+	@Override
+	public Operation<Boolean> recover(HeldRecord record, long deadline) {
+		return new RecoverOperation(this.context, record, deadline);
+	}
+
+	@Override
+	public Operation<?> repeatRelease(HeldRecord record, long deadline) {
+		return record.isShare() ? ShareReleaseOperation.repeat(this.context, record, deadline)
+				: ReleaseOperation.repeat(this.context, record, deadline);
+	}
+
+}
