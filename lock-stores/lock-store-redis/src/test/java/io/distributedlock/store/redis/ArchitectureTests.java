@@ -20,8 +20,8 @@ class ArchitectureTests extends StoreArchitecture {
 
 	/** Each may know those before it. */
 	private static final List<String> UPWARDS = Stream
-		.of(".protocol", ".client", ".sentinel", ".replica", ".primary", ".dispatch", ".operation", ".startup",
-				".redlock", "")
+		.of(".protocol", ".client", ".sentinel", ".replica", ".primary", ".dispatch", ".recovery", ".operation",
+				".startup", ".redlock", "")
 		.map(ROOT::concat)
 		.toList();
 

@@ -7,6 +7,7 @@ import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Asks for a grant.

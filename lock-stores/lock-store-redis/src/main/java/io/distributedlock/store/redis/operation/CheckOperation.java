@@ -6,6 +6,7 @@ import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Checks whether the record of a held lock exists.

@@ -3,6 +3,8 @@ package io.distributedlock.store.redis.operation;
 import java.time.Duration;
 
 import io.distributedlock.spi.AttemptId;
+import io.distributedlock.store.redis.recovery.HeldRecord;
+import io.distributedlock.store.redis.recovery.HeldRecords;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -11,6 +11,7 @@ import io.distributedlock.spi.internal.StorePausedException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Gives a grant back and asks for the next one of this instance.

@@ -7,6 +7,7 @@ import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Asks for more tokens for a grant.

@@ -8,6 +8,8 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
+import io.distributedlock.store.redis.recovery.RecordKeeper;
 
 /**
  * Reads a record that a Redlock server has just renewed, and passes it to the

@@ -8,6 +8,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Tells a server of a Redlock which tokens the quorum has agreed on.

@@ -10,6 +10,7 @@ import io.distributedlock.store.redis.primary.ServerReport;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Checks the record of a held lock, and restores it if the server permits that. The

@@ -2,6 +2,9 @@ package io.distributedlock.store.redis.operation;
 
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.primary.ServerReport;
+import io.distributedlock.store.redis.recovery.HeldRecord;
+import io.distributedlock.store.redis.recovery.RecordKeeper;
+import io.distributedlock.store.redis.recovery.RecoveryCommands;
 
 /**
  * The operations of one store for its {@link RecordKeeper}.

@@ -9,6 +9,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Gives a grant back.

@@ -9,6 +9,7 @@ import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Replaces a placeholder on a Redlock server with the holder's record. The result is

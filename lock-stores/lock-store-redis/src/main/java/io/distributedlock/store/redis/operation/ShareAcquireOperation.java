@@ -8,6 +8,7 @@ import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Asks for a share of a lock.

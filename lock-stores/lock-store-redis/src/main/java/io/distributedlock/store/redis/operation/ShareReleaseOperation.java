@@ -10,6 +10,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.protocol.Answer;
 import io.distributedlock.store.redis.protocol.Ascii;
 import io.distributedlock.store.redis.protocol.LockScript;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 
 /**
  * Gives a share back, or takes away whatever an attempt for one has.

@@ -8,6 +8,7 @@ import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
+import io.distributedlock.store.redis.recovery.HeldRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

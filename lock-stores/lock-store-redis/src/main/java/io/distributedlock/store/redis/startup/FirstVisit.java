@@ -10,10 +10,10 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.client.RedisTransport;
-import io.distributedlock.store.redis.operation.RecordKeeper;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
 import io.distributedlock.store.redis.protocol.ScriptClock;
+import io.distributedlock.store.redis.recovery.RecordKeeper;
 
 /**
  * Identifies the primaries at startup, and waits for the end of their pause, so that the

@@ -3,10 +3,10 @@ package io.distributedlock.store.redis.startup;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
-import io.distributedlock.store.redis.operation.RecordKeeper;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.recovery.RecordKeeper;
 
 /**
  * The parts of a store that exist only after Redis has been probed.

@@ -10,6 +10,7 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.DowngradeCommand;
 import io.distributedlock.store.redis.RedisLockStore;
 import io.distributedlock.store.redis.StoreFixture;
+import io.distributedlock.store.redis.recovery.HeldRecords;
 import io.distributedlock.store.redis.server.RedisServerProcess;
 import io.distributedlock.store.redis.startup.Connector;
 import io.distributedlock.testsupport.exclusion.Caller;

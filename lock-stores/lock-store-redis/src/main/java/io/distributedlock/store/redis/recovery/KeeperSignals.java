@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +9,11 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
+import io.distributedlock.store.redis.operation.ClearKeptKeyOperation;
+import io.distributedlock.store.redis.operation.InspectOperation;
+import io.distributedlock.store.redis.operation.RecoveryOperations;
+import io.distributedlock.store.redis.operation.ReleaseOperation;
+import io.distributedlock.store.redis.operation.ShareReleaseOperation;
 import io.distributedlock.store.redis.protocol.Ascii;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

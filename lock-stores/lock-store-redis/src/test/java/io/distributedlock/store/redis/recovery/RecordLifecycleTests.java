@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +13,13 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.operation.AcquireOperation;
+import io.distributedlock.store.redis.operation.DowngradeOperation;
+import io.distributedlock.store.redis.operation.ExtendOperation;
+import io.distributedlock.store.redis.operation.RecoveryOperations;
+import io.distributedlock.store.redis.operation.ReleaseOperation;
+import io.distributedlock.store.redis.operation.RenewOperation;
+import io.distributedlock.store.redis.operation.StoreContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

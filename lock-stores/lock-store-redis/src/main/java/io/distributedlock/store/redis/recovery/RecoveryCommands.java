@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.primary.ServerReport;

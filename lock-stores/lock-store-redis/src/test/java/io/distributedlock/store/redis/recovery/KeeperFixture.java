@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -14,6 +14,7 @@ import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
+import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.Replication;
 import io.distributedlock.store.redis.primary.ServerReport;

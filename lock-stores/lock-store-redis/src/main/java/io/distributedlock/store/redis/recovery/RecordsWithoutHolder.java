@@ -1,4 +1,4 @@
-package io.distributedlock.store.redis.operation;
+package io.distributedlock.store.redis.recovery;
 
 import java.util.LinkedHashMap;
 import java.util.List;
