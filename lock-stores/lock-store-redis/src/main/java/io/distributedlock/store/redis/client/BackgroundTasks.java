@@ -105,8 +105,7 @@ final class BackgroundTasks {
 		try {
 			Set<InetAddress> resolved = transport.resolve();
 			this.worker.execute(() -> {
-				if (!resolved.isEmpty() && transport == this.current
-						&& this.addresses.hasMoved(resolved, System.nanoTime())) {
+				if (transport == this.current && this.addresses.hasMoved(resolved, System.nanoTime())) {
 					this.reconnect.accept(transport, "the host name now resolves to " + resolved);
 				}
 			});

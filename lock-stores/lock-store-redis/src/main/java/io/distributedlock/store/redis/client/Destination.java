@@ -12,8 +12,14 @@ import org.springframework.data.redis.connection.RedisNode;
  * @param database the database that the factory had selected when the store was built,
  * because the application can select another one later
  * @param primary the server that the Sentinels name, or null for that of the factory
+ * @param lastAddresses shared by all clients of a store, because they are replaced
  */
-public record Destination(RedisConnectionFactory application, int database, @Nullable RedisNode primary) {
+public record Destination(RedisConnectionFactory application, int database, @Nullable RedisNode primary,
+		LastAddresses lastAddresses) {
+
+	public Destination(RedisConnectionFactory application, int database, @Nullable RedisNode primary) {
+		this(application, database, primary, new LastAddresses());
+	}
 
 	/**
 	 * Returns the default database on the server of a factory.
@@ -23,7 +29,7 @@ public record Destination(RedisConnectionFactory application, int database, @Nul
 	}
 
 	public Destination at(@Nullable RedisNode primary) {
-		return new Destination(this.application, this.database, primary);
+		return new Destination(this.application, this.database, primary, this.lastAddresses);
 	}
 
 }

@@ -24,6 +24,9 @@ final class HostAddresses {
 	/** The addresses that the current connections may use. */
 	private Set<InetAddress> connected = Set.of();
 
+	/** The result of the latest successful lookup. */
+	private Set<InetAddress> latest = Set.of();
+
 	/** Since when one of those addresses is missing, or null. */
 	private @Nullable Long missingSince;
 
@@ -32,10 +35,17 @@ final class HostAddresses {
 
 	/**
 	 * Processes the result of a lookup.
+	 * @param resolved the addresses, or none if the lookup has failed
 	 * @param now the value of {@link System#nanoTime()}
 	 * @return whether the connections should be replaced
 	 */
 	boolean hasMoved(Set<InetAddress> resolved, long now) {
+		if (resolved.isEmpty()) {
+			// New connections then use an address of the latest successful lookup.
+			this.connected = this.connected.isEmpty() ? this.latest : this.connected;
+			return false;
+		}
+		this.latest = resolved;
 		this.lastSeen.values().removeIf((seen) -> now - seen > MEMORY.toNanos());
 		boolean unknown = !this.lastSeen.keySet().containsAll(resolved);
 		resolved.forEach((address) -> this.lastSeen.put(address, now));

@@ -115,7 +115,7 @@ public final class LettuceClient implements AutoCloseable {
 				: servers(application);
 		LettuceClientConfiguration theirs = application.getClientConfiguration();
 		this.servers = servers;
-		this.resolver = new LettuceResolver(theirs.getClientResources().orElse(null));
+		this.resolver = new LettuceResolver(theirs.getClientResources().orElse(null), destination.lastAddresses());
 		// With one thread, a signal and the command that answers it need no switch of
 		// threads between them.
 		this.loops = new DefaultEventLoopGroupProvider(

@@ -15,10 +15,12 @@ import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.resolver.AbstractAddressResolver;
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -35,13 +37,16 @@ final class LettuceResolver implements NettyCustomizer {
 
 	private final NettyCustomizer delegate;
 
+	private final LastAddresses lastAddresses;
+
 	private final Set<AddressResolver<?>> used = new HashSet<>();
 
 	private boolean closed;
 
 	private volatile @Nullable EventLoop loop;
 
-	LettuceResolver(@Nullable ClientResources application) {
+	LettuceResolver(@Nullable ClientResources application, LastAddresses lastAddresses) {
+		this.lastAddresses = lastAddresses;
 		this.delegate = (application != null) ? application.nettyCustomizer() : new NettyCustomizer() {
 		};
 	}
@@ -51,7 +56,7 @@ final class LettuceResolver implements NettyCustomizer {
 		this.delegate.afterBootstrapInitialized(bootstrap);
 		AddressResolverGroup<?> group = bootstrap.config().resolver();
 		if (group != null) {
-			bootstrap.resolver(new RecordingGroup<>(group));
+			bootstrap.resolver(new RecordingGroup(group));
 		}
 	}
 
@@ -113,22 +118,67 @@ final class LettuceResolver implements NettyCustomizer {
 		this.used.forEach(AddressResolver::close);
 	}
 
-	private final class RecordingGroup<T extends SocketAddress> extends AddressResolverGroup<T> {
+	private final class RecordingGroup extends AddressResolverGroup<InetSocketAddress> {
 
-		private final AddressResolverGroup<T> group;
+		private final AddressResolverGroup<?> group;
 
-		RecordingGroup(AddressResolverGroup<T> group) {
+		RecordingGroup(AddressResolverGroup<?> group) {
 			this.group = group;
 		}
 
 		@Override
-		public AddressResolver<T> getResolver(EventExecutor executor) {
+		public AddressResolver<InetSocketAddress> getResolver(EventExecutor executor) {
 			return newResolver(executor);
 		}
 
 		@Override
-		protected AddressResolver<T> newResolver(EventExecutor executor) {
-			return use(this.group, executor);
+		protected AddressResolver<InetSocketAddress> newResolver(EventExecutor executor) {
+			return new WithLastAddress(executor, use(this.group, executor), LettuceResolver.this.lastAddresses);
+		}
+
+	}
+
+	/**
+	 * Uses the {@linkplain LastAddresses last address} of a name that does not resolve.
+	 */
+	private static final class WithLastAddress extends AbstractAddressResolver<InetSocketAddress> {
+
+		private final AddressResolver<?> delegate;
+
+		private final LastAddresses lastAddresses;
+
+		WithLastAddress(EventExecutor executor, AddressResolver<?> delegate, LastAddresses lastAddresses) {
+			super(executor, InetSocketAddress.class);
+			this.delegate = delegate;
+			this.lastAddresses = lastAddresses;
+		}
+
+		@Override
+		protected boolean doIsResolved(InetSocketAddress server) {
+			return !this.delegate.isSupported(server) || this.delegate.isResolved(server);
+		}
+
+		@Override
+		protected void doResolve(InetSocketAddress server, Promise<InetSocketAddress> result) {
+			this.delegate.resolve(server).addListener((lookup) -> {
+				if (lookup.getNow() instanceof InetSocketAddress found) {
+					this.lastAddresses.resolved(server.getHostString(), found.getAddress());
+					result.trySuccess(found);
+					return;
+				}
+				InetAddress last = this.lastAddresses.of(server.getHostString());
+				if (last != null) {
+					result.trySuccess(new InetSocketAddress(last, server.getPort()));
+				}
+				else {
+					result.tryFailure(lookup.cause());
+				}
+			});
+		}
+
+		@Override
+		protected void doResolveAll(InetSocketAddress server, Promise<List<InetSocketAddress>> result) {
+			result.tryFailure(new UnsupportedOperationException("A bootstrap resolves only one address."));
 		}
 
 	}

@@ -33,13 +33,26 @@ public final class RedisCertificate implements AutoCloseable {
 	 * @return the certificate
 	 */
 	public static RedisCertificate create() {
+		return create("ip", "127.0.0.1");
+	}
+
+	/**
+	 * Creates a certificate that is valid for a host name, but not for its address.
+	 * @param name the host name
+	 * @return the certificate
+	 */
+	public static RedisCertificate forName(String name) {
+		return create("dns", name);
+	}
+
+	private static RedisCertificate create(String type, String subject) {
 		try {
 			Path directory = Files.createTempDirectory("redis-tls-");
 			Path file = directory.resolve("keys");
 			int result = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
 					"-genkeypair", "-alias", "redis", "-keyalg", "EC", "-groupname", "secp256r1", "-dname",
-					"CN=127.0.0.1", "-ext", "san=ip:127.0.0.1", "-ext", "bc=ca:true", "-storetype", "PKCS12",
-					"-storepass", PASSWORD, "-keystore", file.toString())
+					"CN=" + subject, "-ext", "san=" + type + ":" + subject, "-ext", "bc=ca:true", "-storetype",
+					"PKCS12", "-storepass", PASSWORD, "-keystore", file.toString())
 				.redirectErrorStream(true)
 				.redirectOutput(directory.resolve("out").toFile())
 				.start()
