@@ -49,7 +49,10 @@ class BusyHolderTests {
 			for (int i = 0; i < CALLS; i++) {
 				store.inspect(lease.key(), Duration.ofSeconds(1)).whenComplete((lock, failure) -> {
 					entered.complete(null);
-					mutex.join();
+					// A queued call can reach the restarted server.
+					if (failure != null) {
+						mutex.join();
+					}
 				});
 			}
 			try {
