@@ -5,7 +5,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../lib/step.sh"
 source .ci/lib/tests.sh
 
 case ${1:-} in
-  '') name=releases tags='gate | !all' classes=(RollingUpgradeTests DetachedLockTests EvictingRedisUpgradeTests DocumentedNamesTests KeyShapesTests KeyFieldsTests) ;;
+  '') name=releases tags='gate | !all' classes=(RollingUpgradeTests DetachedLockTests EvictingRedisUpgradeTests RedisRestartUpgradeTests DocumentedNamesTests KeyShapesTests KeyFieldsTests) ;;
   stores) name=releases-stores tags='all & !gate' classes=(RollingUpgradeTests) ;;
   *) fail "usage: releases.sh [stores]" ;;
 esac

@@ -10,6 +10,7 @@ import java.time.Duration;
 import io.distributedlock.Lease;
 import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockRequest;
+import io.distributedlock.LockStoreException;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.testsupport.ChildJvm;
 
@@ -23,6 +24,9 @@ final class RemoteInstance implements AutoCloseable {
 
 	/** The reply to an acquisition of a lock that is not free. */
 	static final String TAKEN = "taken";
+
+	/** The reply during an outage. */
+	static final String UNAVAILABLE = "unavailable";
 
 	private static final Duration HOUR = Duration.ofHours(1);
 
@@ -87,6 +91,7 @@ final class RemoteInstance implements AutoCloseable {
 				case "detach" -> engine.detachedLocks().acquire(request).token();
 				case "renew" -> engine.detachedLocks().renew(request, words[2]).isPresent();
 				case "release" -> engine.detachedLocks().release(request, words[2]);
+				case "hold" -> engine.acquire(request).isHeld();
 				case "keep" -> engine.execute(request.withKeepFor(HOUR), Lease::isHeld);
 				case "clear" ->
 					engine.clearKeptKey(request.key(), null, engine.find(request.key(), null).orElseThrow().period());
@@ -96,6 +101,9 @@ final class RemoteInstance implements AutoCloseable {
 		}
 		catch (LockNotAcquiredException ex) {
 			return TAKEN;
+		}
+		catch (LockStoreException ex) {
+			return UNAVAILABLE;
 		}
 	}
 
