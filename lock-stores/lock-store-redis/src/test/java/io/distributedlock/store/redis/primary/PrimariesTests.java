@@ -156,6 +156,7 @@ class PrimariesTests extends PrimaryFixture {
 		meet(0, report("b", 0));
 		assertThat(this.primaries.changes()).isEqualTo(2);
 		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-lru", ""));
+		assertThat(this.primaries.changes()).isEqualTo(3);
 		meet(0, new ServerReport(TIME, 0, "b", 0, "volatile-ttl", ""));
 		assertThat(this.primaries.changes()).isEqualTo(3);
 	}

@@ -19,6 +19,8 @@ import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.primary.ServerReport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -115,6 +117,16 @@ class RecordKeeperTests extends KeeperFixture {
 		this.keeper.tick(this.now);
 		this.transport.take();
 		assertThat(this.transport.take().arguments()).containsExactly("8", "+" + record.attempt);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "a, CHECK stock", "b, RECOVER stock" })
+	void replyThatFindsARecordPostponesItsNextCheck(String primary, String operation) {
+		HeldRecord record = hold("stock", HeldRecord.EXCLUSIVE, System.nanoTime() - 2 * PERIOD, TTL);
+		meet(primary);
+		long start = System.nanoTime();
+		assertThat(period()).containsExactly(operation);
+		assertThat(record.foundAt - start).isNotNegative();
 	}
 
 	@Test
