@@ -36,7 +36,6 @@ final class CheckOperation extends StoreOperation<Boolean> {
 		switch (answer.kind()) {
 			case 'Y' -> {
 				this.record.found(sentAt);
-				this.record.confirmed(context().primaries().replication().readConfirmsUntil(sentAt));
 				complete(true);
 			}
 			case 'M' -> complete(false);
