@@ -16,8 +16,8 @@ import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfigurati
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.FakeLocks;
-import io.distributedlock.spring.aop.CronJobDetector;
 import io.distributedlock.spring.expression.LockExpressionRoot;
+import io.distributedlock.spring.job.JobDetector;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -103,7 +103,7 @@ class DistributedLockAotTests {
 		process(Map.of(),
 				(generation, generated) -> runGenerated(generated, Map.of("cron", "* * * * * *"),
 						(context) -> await().untilAsserted(
-								() -> assertThat(context.getBean(CronJobDetector.class).jobs()).singleElement()
+								() -> assertThat(context.getBean(JobDetector.class).jobs()).singleElement()
 									.satisfies((job) -> assertThat(job.activity().latestRun()).isNotNull()))));
 	}
 

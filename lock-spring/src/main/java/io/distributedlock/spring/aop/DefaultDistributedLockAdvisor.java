@@ -9,7 +9,7 @@ import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.async.MethodThreads;
 import io.distributedlock.spring.audit.MethodLock;
-import io.distributedlock.spring.method.JobLifecycle;
+import io.distributedlock.spring.job.JobLifecycle;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.transaction.OnActiveTransaction;
 import io.distributedlock.spring.transaction.TransactionRule;

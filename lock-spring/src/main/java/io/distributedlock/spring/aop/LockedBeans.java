@@ -24,7 +24,7 @@ import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.LifecycleMethods;
 import io.distributedlock.spring.audit.ListenerConnections;
 import io.distributedlock.spring.audit.MethodLock;
-import io.distributedlock.spring.audit.ScheduledJobs;
+import io.distributedlock.spring.job.JobChecks;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -294,7 +294,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
 				findings.addAll(this.listeners.check(bean.type(), locked.locks()));
 			}
-			findings.addAll(ScheduledJobs.check(locked.locks(), this.beanFactory));
+			findings.addAll(JobChecks.check(locked.locks(), this.beanFactory));
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {
 				findings.addAll(this.checks.check(audited(bean, locked, advisor)));
 			}

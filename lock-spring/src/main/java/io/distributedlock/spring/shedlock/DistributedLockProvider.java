@@ -14,7 +14,7 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.hook.Internals;
 import io.distributedlock.job.JobRetry;
-import io.distributedlock.spring.method.JobLifecycle;
+import io.distributedlock.spring.job.JobLifecycle;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;

@@ -10,7 +10,7 @@ import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.spring.aop.DeclaredLock;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
-import io.distributedlock.spring.audit.ScheduledJobs;
+import io.distributedlock.spring.job.JobChecks;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.scheduling.config.CronTask;
@@ -58,7 +58,7 @@ final class ScheduleRule {
 
 	private static Stream<Duration> gaps(Task task) {
 		if (task instanceof CronTask cron) {
-			return ScheduledJobs.intervals(cron.getExpression());
+			return JobChecks.intervals(cron.getExpression());
 		}
 		return (task instanceof IntervalTask interval) ? Stream.of(interval.getIntervalDuration()) : Stream.empty();
 	}

@@ -31,8 +31,8 @@ import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.RejectionD
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.SettingsDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.WaitedLockDescriptor;
 import io.distributedlock.hook.ObservedHoldTime;
-import io.distributedlock.spring.cron.CronJob;
 import io.distributedlock.spring.event.LockBreachEvent;
+import io.distributedlock.spring.job.Job;
 import io.distributedlock.text.Printable;
 import org.jspecify.annotations.Nullable;
 
@@ -124,8 +124,8 @@ final class LockDescriptors {
 				rejection.earlierCallCompleted());
 	}
 
-	JobDescriptor job(CronJob job) {
-		CronJob.Activity activity = job.activity();
+	JobDescriptor job(Job job) {
+		Job.Activity activity = job.activity();
 		return new JobDescriptor(job.location(), job.beanName(), activity.latestTrigger(), activity.latestRun());
 	}
 

@@ -16,7 +16,7 @@ import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfigurati
 import io.distributedlock.boot.autoconfigure.redlock.RedlockStoreAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.zookeeper.ZooKeeperLockStoreAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.aop.CronJobDetector;
+import io.distributedlock.spring.job.JobDetector;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
@@ -130,9 +130,9 @@ final class JobInstance {
 
 		private final Recorder recorder;
 
-		private final CronJobDetector jobs;
+		private final JobDetector jobs;
 
-		Locked(Recorder recorder, CronJobDetector jobs) {
+		Locked(Recorder recorder, JobDetector jobs) {
 			this.recorder = recorder;
 			this.jobs = jobs;
 		}

@@ -75,7 +75,7 @@ class CoordinationRecipesTests {
 	void jobRunsOnceForEachTrigger(ExampleProject project, CapturedOutput output) {
 		for (int i = 0; i < 2; i++) {
 			project.start(WebApplicationType.NONE, TIMEOUT, LOG_EXAMPLE, "--nightly-job.cron=* * * * * *",
-					"--logging.level.io.distributedlock.spring.cron=debug");
+					"--logging.level.io.distributedlock.spring.job=debug");
 		}
 		await(() -> output.getOut().contains("Sent the invoices") && output.getOut().contains("another instance runs"));
 		assertThat(TRIGGER.matcher(output.getOut()).results().map(MatchResult::group)).isNotEmpty()

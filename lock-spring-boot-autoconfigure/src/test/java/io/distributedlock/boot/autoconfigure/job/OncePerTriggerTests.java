@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.cron;
+package io.distributedlock.boot.autoconfigure.job;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -13,10 +13,10 @@ import io.distributedlock.LockNotAcquiredException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.boot.autoconfigure.cron.Instances.Job;
-import io.distributedlock.boot.autoconfigure.cron.archive.ArchiveApplication;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.JobDescriptor;
+import io.distributedlock.boot.autoconfigure.job.Instances.Job;
+import io.distributedlock.boot.autoconfigure.job.archive.ArchiveApplication;
 import io.distributedlock.spring.DistributedLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

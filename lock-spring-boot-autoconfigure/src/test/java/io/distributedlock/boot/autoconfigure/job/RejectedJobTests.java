@@ -1,11 +1,11 @@
-package io.distributedlock.boot.autoconfigure.cron;
+package io.distributedlock.boot.autoconfigure.job;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.distributedlock.boot.autoconfigure.cron.Instances.Job;
+import io.distributedlock.boot.autoconfigure.job.Instances.Job;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.OnFailure;

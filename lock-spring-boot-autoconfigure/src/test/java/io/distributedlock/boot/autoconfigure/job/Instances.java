@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.cron;
+package io.distributedlock.boot.autoconfigure.job;
 
 import java.time.Duration;
 import java.util.ArrayList;

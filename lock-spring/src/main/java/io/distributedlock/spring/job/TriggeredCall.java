@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
@@ -45,7 +45,7 @@ public final class TriggeredCall {
 
 	private static final ThreadLocal<@Nullable Firing> currentFiring = new ThreadLocal<>();
 
-	private final CronJob job;
+	private final Job job;
 
 	private final Object target;
 
@@ -54,13 +54,13 @@ public final class TriggeredCall {
 	// Outer advice can proceed several times, for a retry or for each tenant.
 	private final Set<List<LockKey>> claimed = ConcurrentHashMap.newKeySet();
 
-	private TriggeredCall(CronJob job, Object target, Firing firing) {
+	private TriggeredCall(Job job, Object target, Firing firing) {
 		this.job = job;
 		this.target = target;
 		this.firing = firing;
 	}
 
-	static void fire(Runnable task, RecordingTrigger trigger, CronJobs jobs) {
+	static void fire(Runnable task, RecordingTrigger trigger, Jobs jobs) {
 		currentFiring.set(new Firing(task.toString(), trigger, trigger.start(), jobs));
 		try {
 			task.run();
@@ -176,7 +176,7 @@ public final class TriggeredCall {
 		return held;
 	}
 
-	private record Firing(String task, RecordingTrigger trigger, Instant planned, CronJobs jobs) {
+	private record Firing(String task, RecordingTrigger trigger, Instant planned, Jobs jobs) {
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.distributedlock.spring.audit;
+package io.distributedlock.spring.job;
 
 import java.time.Duration;
 import java.time.LocalDateTime;
@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockMode;
-import io.distributedlock.spring.cron.CronSchedule;
+import io.distributedlock.spring.audit.Finding;
+import io.distributedlock.spring.audit.MethodLock;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.text.Printable;
@@ -24,7 +25,7 @@ import org.springframework.scheduling.support.CronExpression;
  * Decides which cron jobs run once per trigger, and rejects those whose attributes would
  * repeat or skip a run.
  */
-public final class ScheduledJobs {
+public final class JobChecks {
 
 	private static final Pattern CONSTANT = Pattern
 		.compile("('[^']*+'|(#root\\.)?(methodName|method|targetClass)(\\.name|\\.simpleName)?|[\\d\\s+,{}()])*+");
@@ -32,7 +33,7 @@ public final class ScheduledJobs {
 	/** No daily interval is shorter, so shorter periods need no look at the calendar. */
 	private static final Duration HALF_A_DAY = Duration.ofHours(12);
 
-	private ScheduledJobs() {
+	private JobChecks() {
 	}
 
 	public static List<Finding> check(List<MethodLock> locks, ConfigurableBeanFactory beans) {
@@ -190,7 +191,7 @@ public final class ScheduledJobs {
 
 		// Read locks and semaphores are meant to admit several instances.
 		private boolean isPlain() {
-			return !hasExplicitWaitTime() && this.locks.stream().noneMatch(ScheduledJobs::hasOwnPeriod) && operations()
+			return !hasExplicitWaitTime() && this.locks.stream().noneMatch(JobChecks::hasOwnPeriod) && operations()
 				.stream()
 				.anyMatch((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
 		}

@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.cron;
+package io.distributedlock.boot.autoconfigure.job;
 
 import java.time.Clock;
 import java.time.Instant;
@@ -9,7 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-import io.distributedlock.boot.autoconfigure.cron.Instances.Job;
+import io.distributedlock.boot.autoconfigure.job.Instances.Job;
 import io.distributedlock.spring.DistributedLock;
 import io.micrometer.observation.ObservationRegistry;
 import org.aopalliance.intercept.MethodInterceptor;

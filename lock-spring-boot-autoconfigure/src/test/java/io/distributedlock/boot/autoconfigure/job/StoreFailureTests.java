@@ -1,11 +1,11 @@
-package io.distributedlock.boot.autoconfigure.cron;
+package io.distributedlock.boot.autoconfigure.job;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
 import io.distributedlock.LockStoreException;
-import io.distributedlock.boot.autoconfigure.cron.OncePerTriggerTests.Invoices;
+import io.distributedlock.boot.autoconfigure.job.OncePerTriggerTests.Invoices;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
 import io.distributedlock.test.CommandKind;

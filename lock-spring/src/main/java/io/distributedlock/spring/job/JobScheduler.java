@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import org.springframework.scheduling.support.CronTrigger;
  * @param delegate the scheduler that Spring or the application has chosen
  * @param jobs the jobs to wrap
  */
-record CronScheduler(TaskScheduler delegate, CronJobs jobs) implements TaskScheduler {
+record JobScheduler(TaskScheduler delegate, Jobs jobs) implements TaskScheduler {
 
 	@Override
 	public @Nullable ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
@@ -61,7 +61,7 @@ record CronScheduler(TaskScheduler delegate, CronJobs jobs) implements TaskSched
 	}
 
 	private record TriggeredTask(Runnable task, RecordingTrigger trigger,
-			CronJobs jobs) implements SchedulingAwareRunnable {
+			Jobs jobs) implements SchedulingAwareRunnable {
 
 		@Override
 		public void run() {

@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.util.Comparator;
 import java.util.List;
@@ -18,9 +18,9 @@ import org.springframework.scheduling.support.CronTrigger;
  * The jobs of one application context that run once per trigger. The scheduler of a
  * registrar is wrapped only when the first such job exists.
  */
-public final class CronJobs {
+public final class Jobs {
 
-	private final Map<List<String>, CronJob> jobs = new ConcurrentHashMap<>();
+	private final Map<List<String>, Job> jobs = new ConcurrentHashMap<>();
 
 	private final List<ScheduledTaskRegistrar> registrars = new CopyOnWriteArrayList<>();
 
@@ -30,7 +30,7 @@ public final class CronJobs {
 	 * Creates an instance without jobs.
 	 * @param application supplies what distinguishes the application from others
 	 */
-	public CronJobs(Supplier<String> application) {
+	public Jobs(Supplier<String> application) {
 		this.application = application;
 	}
 
@@ -40,8 +40,8 @@ public final class CronJobs {
 	 * @param target the bean without its proxies
 	 * @return whether the job is new
 	 */
-	public boolean add(CronJob job, Object target) {
-		CronJob known = this.jobs.computeIfAbsent(List.of(job.beanName(), job.location()), (key) -> job);
+	public boolean add(Job job, Object target) {
+		Job known = this.jobs.computeIfAbsent(List.of(job.beanName(), job.location()), (key) -> job);
 		known.addTarget(target);
 		wrapSchedulers();
 		return known == job;
@@ -59,8 +59,8 @@ public final class CronJobs {
 	private synchronized void wrapSchedulers() {
 		for (ScheduledTaskRegistrar registrar : this.registrars) {
 			TaskScheduler scheduler = registrar.getScheduler();
-			if (!this.jobs.isEmpty() && scheduler != null && !(scheduler instanceof CronScheduler)) {
-				registrar.setTaskScheduler(new CronScheduler(scheduler, this));
+			if (!this.jobs.isEmpty() && scheduler != null && !(scheduler instanceof JobScheduler)) {
+				registrar.setTaskScheduler(new JobScheduler(scheduler, this));
 			}
 		}
 	}
@@ -72,17 +72,17 @@ public final class CronJobs {
 		return !this.registrars.isEmpty();
 	}
 
-	public List<CronJob> all() {
+	public List<Job> all() {
 		return this.jobs.values()
 			.stream()
-			.sorted(Comparator.comparing(CronJob::location).thenComparing(CronJob::beanName))
+			.sorted(Comparator.comparing(Job::location).thenComparing(Job::beanName))
 			.toList();
 	}
 
 	/**
 	 * Finds a job whose task is missing, although a task with its schedule exists.
 	 */
-	public Optional<CronJob> findReplaced(List<CronTask> tasks) {
+	public Optional<Job> findReplaced(List<CronTask> tasks) {
 		return all().stream()
 			.filter((job) -> tasks.stream().noneMatch((task) -> job.isDescribedAs(task.toString())))
 			.filter((job) -> tasks.stream().anyMatch((task) -> job.hasExpression(task.getExpression())))
@@ -92,7 +92,7 @@ public final class CronJobs {
 	/**
 	 * Finds a job whose trigger does not reveal its cron expression.
 	 */
-	public Optional<CronJob> findWithCustomTrigger(List<TriggerTask> tasks) {
+	public Optional<Job> findWithCustomTrigger(List<TriggerTask> tasks) {
 		return tasks.stream()
 			.filter((task) -> !(task.getTrigger() instanceof CronTrigger))
 			.flatMap((task) -> all().stream().filter((job) -> job.isDescribedAs(task.toString())))
@@ -103,7 +103,7 @@ public final class CronJobs {
 		return this.jobs.values().stream().anyMatch((job) -> job.isDescribedAs(task));
 	}
 
-	Optional<CronJob> find(String task, Object target, String methodName) {
+	Optional<Job> find(String task, Object target, String methodName) {
 		return this.jobs.values()
 			.stream()
 			.filter((job) -> job.isDescribedAs(task) && job.methodName().equals(methodName) && job.hasTarget(target))
@@ -116,7 +116,7 @@ public final class CronJobs {
 	 * of the bean or method, so it applies only if no other job has the same lock and
 	 * schedule.
 	 */
-	List<String> identify(CronJob job, String expression) {
+	List<String> identify(Job job, String expression) {
 		String byMethod = expression + " " + job.beanName() + "." + job.methodName();
 		boolean ambiguous = this.jobs.values()
 			.stream()

@@ -1,16 +1,13 @@
-package io.distributedlock.spring.aop;
+package io.distributedlock.spring.job;
 
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
+import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.MethodLock;
-import io.distributedlock.spring.audit.ScheduledJobs;
-import io.distributedlock.spring.cron.CronJob;
-import io.distributedlock.spring.cron.CronJobs;
-import io.distributedlock.spring.cron.TriggeredCall;
 
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -34,15 +31,15 @@ import org.springframework.util.ClassUtils;
  * This post-processor has no order, so it sees a bean before Spring schedules its tasks,
  * and again with its complete proxy.
  */
-public final class CronJobDetector implements BeanPostProcessor, SmartInitializingSingleton {
+public final class JobDetector implements BeanPostProcessor, SmartInitializingSingleton {
 
 	private static final String CONFIGURER_BEAN_NAME = "distributedLockSchedulingConfigurer";
 
-	private final CronJobs jobs;
+	private final Jobs jobs;
 
 	private final ConfigurableListableBeanFactory beanFactory;
 
-	private final Supplier<DefaultDistributedLockAdvisor> advisor;
+	private final LockSource source;
 
 	private final Predicate<String> localDuringOutage;
 
@@ -50,14 +47,14 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 	 * Creates a detector.
 	 * @param beanFactory the beans
 	 * @param application supplies what distinguishes the application from others
-	 * @param advisor supplies the advisor that locks the beans
+	 * @param source provides the annotations of the beans
 	 * @param localDuringOutage selects the lock names that have {@code on-outage=local}
 	 */
-	public CronJobDetector(ConfigurableListableBeanFactory beanFactory, Supplier<String> application,
-			Supplier<DefaultDistributedLockAdvisor> advisor, Predicate<String> localDuringOutage) {
-		this.jobs = new CronJobs(application);
+	public JobDetector(ConfigurableListableBeanFactory beanFactory, Supplier<String> application, LockSource source,
+			Predicate<String> localDuringOutage) {
+		this.jobs = new Jobs(application);
 		this.beanFactory = beanFactory;
-		this.advisor = advisor;
+		this.source = source;
 		this.localDuringOutage = localDuringOutage;
 	}
 
@@ -65,7 +62,7 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 	 * Returns the jobs that have been found.
 	 * @return a snapshot
 	 */
-	public List<CronJob> jobs() {
+	public List<Job> jobs() {
 		return this.jobs.all();
 	}
 
@@ -74,9 +71,10 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 		List<MethodLock> locks = scheduledLocks(bean);
 		if (this.jobs.hasStarted()) {
 			// The audit would reject this bean only after its tasks have been scheduled.
-			List<Finding> findings = ScheduledJobs.check(locks, this.beanFactory);
+			List<Finding> findings = JobChecks.check(locks, this.beanFactory);
 			if (!findings.isEmpty()) {
-				throw AuditFailures.of(findings);
+				Finding first = findings.getFirst();
+				throw new InvalidDistributedLockException(first.location(), first.problem(), first.action(), null);
 			}
 		}
 		find(bean, beanName, locks).forEach((job) -> this.jobs.add(job, TriggeredCall.withoutProxies(bean)));
@@ -87,8 +85,8 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
 		List<MethodLock> locks = scheduledLocks(bean);
-		List<CronJob> found = find(bean, beanName, locks);
-		for (CronJob job : found) {
+		List<Job> found = find(bean, beanName, locks);
+		for (Job job : found) {
 			if (this.jobs.add(job, TriggeredCall.withoutProxies(bean)) && this.jobs.hasStarted()) {
 				throw unmarked(job, "a FactoryBean has created the bean after the startup",
 						"Create the bean with a @Bean method.");
@@ -101,11 +99,10 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 	}
 
 	private List<MethodLock> scheduledLocks(Object bean) {
-		Class<?> type = targetClass(bean);
-		if (bean instanceof ScopedObject || LockAnnotations.elements(type).isEmpty()) {
+		if (bean instanceof ScopedObject) {
 			return List.of();
 		}
-		List<MethodLock> locks = this.advisor.get().source().inspect(type).locks();
+		List<MethodLock> locks = this.source.locksOf(targetClass(bean));
 		return locks.stream().filter((lock) -> lock.operation().scheduled()).toList();
 	}
 
@@ -113,12 +110,12 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 		return ClassUtils.getUserClass(TriggeredCall.withoutProxies(bean));
 	}
 
-	private List<CronJob> find(Object bean, String beanName, List<MethodLock> locks) {
-		if (locks.isEmpty() || !this.advisor.get().isEnabled()) {
+	private List<Job> find(Object bean, String beanName, List<MethodLock> locks) {
+		if (locks.isEmpty() || !this.source.isEnabled()) {
 			return List.of();
 		}
-		return ScheduledJobs.oncePerTrigger(locks, this.beanFactory)
-			.map((job) -> new CronJob(beanName, targetClass(bean), job.operations(), job.schedules(),
+		return JobChecks.oncePerTrigger(locks, this.beanFactory)
+			.map((job) -> new Job(beanName, targetClass(bean), job.operations(), job.schedules(),
 					job.operations().stream().anyMatch((lock) -> this.localDuringOutage.test(lock.name()))))
 			.toList();
 	}
@@ -126,9 +123,8 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 	// An advisor bean would not do, because @Async puts itself before all of those.
 	private static void addFirstAdvice(Object bean, List<MethodLock> locks) {
 		for (Object layer = bean; layer instanceof Advised proxy; layer = AopProxyUtils.getSingletonTarget(layer)) {
-			if (!proxy.isFrozen() && List.of(proxy.getAdvisors())
-				.stream()
-				.anyMatch(DefaultDistributedLockAdvisor.class::isInstance)) {
+			if (!proxy.isFrozen()
+					&& List.of(proxy.getAdvisors()).stream().anyMatch(DistributedLockAdvisor.class::isInstance)) {
 				NameMatchMethodPointcutAdvisor first = new NameMatchMethodPointcutAdvisor(TriggeredCall.FIRST_ADVICE);
 				locks.forEach((lock) -> first.addMethodName(lock.operation().method().getName()));
 				proxy.addAdvisor(0, first);
@@ -161,7 +157,7 @@ public final class CronJobDetector implements BeanPostProcessor, SmartInitializi
 		this.jobs.add(registrar);
 	}
 
-	private static InvalidDistributedLockException unmarked(CronJob job, String cause, String remedy) {
+	private static InvalidDistributedLockException unmarked(Job job, String cause, String remedy) {
 		return new InvalidDistributedLockException(job.location(),
 				cause + ", so every instance would run each trigger.",
 				remedy + " If every instance should run the job, set waitTime = \"3s\".", null);

@@ -1,4 +1,4 @@
-package io.distributedlock.boot.autoconfigure.cron.archive;
+package io.distributedlock.boot.autoconfigure.job.archive;
 
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 

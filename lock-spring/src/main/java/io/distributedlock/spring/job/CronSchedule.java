@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.lang.reflect.Method;
 import java.time.Duration;

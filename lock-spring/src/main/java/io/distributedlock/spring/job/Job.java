@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
@@ -25,7 +25,7 @@ import org.springframework.util.ClassUtils;
 /**
  * A method of a bean whose cron triggers run on one instance.
  */
-public final class CronJob {
+public final class Job {
 
 	private final String beanName;
 
@@ -54,7 +54,7 @@ public final class CronJob {
 	 * @param localDuringOutage whether its locks are configured with
 	 * {@code on-outage=local}
 	 */
-	public CronJob(String beanName, Class<?> type, List<LockOperation> locks, List<CronSchedule> schedules,
+	public Job(String beanName, Class<?> type, List<LockOperation> locks, List<CronSchedule> schedules,
 			boolean localDuringOutage) {
 		this.beanName = beanName;
 		this.locks = locks;
@@ -120,11 +120,11 @@ public final class CronJob {
 	/**
 	 * Returns false only if the two jobs certainly acquire different locks.
 	 */
-	boolean mayHaveLocksOf(CronJob other) {
+	boolean mayHaveLocksOf(Job other) {
 		return mayBeCoveredBy(other) && other.mayBeCoveredBy(this);
 	}
 
-	private boolean mayBeCoveredBy(CronJob other) {
+	private boolean mayBeCoveredBy(Job other) {
 		return this.locks.stream()
 			.filter((lock) -> lock.condition() == null)
 			.allMatch((lock) -> other.locks.stream().anyMatch((each) -> mayBeEqual(lock, each)));

@@ -2,6 +2,6 @@
  * Runs each trigger of a locked cron job on one instance. Internal: not for applications.
  */
 @NullMarked
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import org.jspecify.annotations.NullMarked;

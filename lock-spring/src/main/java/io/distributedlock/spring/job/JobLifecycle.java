@@ -1,4 +1,4 @@
-package io.distributedlock.spring.method;
+package io.distributedlock.spring.job;
 
 import org.jspecify.annotations.Nullable;
 

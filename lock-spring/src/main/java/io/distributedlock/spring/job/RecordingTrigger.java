@@ -1,4 +1,4 @@
-package io.distributedlock.spring.cron;
+package io.distributedlock.spring.job;
 
 import java.time.Clock;
 import java.time.Instant;
