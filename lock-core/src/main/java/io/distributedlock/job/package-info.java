@@ -1,6 +1,6 @@
 /**
- * Acquires the locks of scheduled jobs, once per trigger and with retries. Internal: not
- * for applications.
+ * Decides which instance runs a trigger or an interval of a scheduled job, and retries
+ * its acquisitions. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.job;

@@ -36,8 +36,7 @@ import org.springframework.core.annotation.AliasFor;
  * method replaces those on the overridden method.
  * <p>
  * With {@code @Scheduled(cron = ...)}, one instance runs each trigger and the others skip
- * it, unless {@link #waitTime}, {@link #minHold} or {@link #keepFor} is set. A direct
- * call only acquires the lock.
+ * it. Other jobs specify {@link #runOn}. A direct call only acquires the lock.
  * <p>
  * A method may also return a {@code CompletableFuture}, a {@code CompletionStage}, a
  * {@code Mono}, a {@code Flux} or another reactive type, or be a suspend function of
@@ -201,8 +200,8 @@ public @interface DistributedLock {
 	String renew() default "";
 
 	/**
-	 * How long the lock stays taken at least, also when the method ends sooner: for jobs
-	 * with a fixed rate or delay, so that a second instance does not run again.
+	 * How long the lock stays taken at least, also when the method ends sooner: for a job
+	 * that cannot use {@link #runOn}, so that a second instance does not run again.
 	 * @return the duration, counted from acquisition
 	 */
 	String minHold() default "";
@@ -320,5 +319,20 @@ public @interface DistributedLock {
 	 * @return true if the key is not scoped to the caller's tenant
 	 */
 	boolean global() default false;
+
+	/**
+	 * The instances that run a method with {@code @Scheduled}. A {@code fixedRate} or
+	 * {@code fixedDelay} requires this attribute, and so does a cron job with a
+	 * {@link #waitTime} above zero, unless {@link #minHold} or {@link #keepFor} is set.
+	 * Startup fails if the method has no schedule.
+	 *
+	 * <pre class="code">
+	 * &#64;Scheduled(fixedRateString = "5m")
+	 * &#64;DistributedLock(name = "outbox", runOn = RunOn.ONE_INSTANCE)
+	 * public void publish() { ... }
+	 * </pre>
+	 * @return one instance or every instance
+	 */
+	RunOn runOn() default RunOn.DEFAULT;
 
 }

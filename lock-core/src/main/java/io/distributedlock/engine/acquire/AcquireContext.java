@@ -18,7 +18,7 @@ import io.distributedlock.engine.stats.HotKeys;
 import io.distributedlock.engine.stats.Listeners;
 import io.distributedlock.engine.time.Clock;
 import io.distributedlock.engine.time.Timers;
-import io.distributedlock.job.TriggerMarker;
+import io.distributedlock.job.Markers;
 
 /**
  * What all callers of one engine have in common on their way to a lock: whether they are
@@ -100,7 +100,7 @@ public final class AcquireContext {
 				// Such a caller has not waited, but others do.
 				this.timeouts.add(key, RecentTimeouts.PERIOD, clock().now());
 			}
-			if (!TriggerMarker.isSkip(key, refused)) {
+			if (!Markers.isSkip(key, refused)) {
 				listeners().notify((listener) -> listener.onRefused(key, store, refused, waited));
 			}
 		}

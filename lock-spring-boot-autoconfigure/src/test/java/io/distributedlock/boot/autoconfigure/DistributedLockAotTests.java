@@ -16,6 +16,7 @@ import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfigurati
 import io.distributedlock.boot.autoconfigure.support.FailureAnalyses;
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.FakeLocks;
+import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.expression.LockExpressionRoot;
 import io.distributedlock.spring.job.JobDetector;
 import org.junit.jupiter.api.Tag;
@@ -99,12 +100,12 @@ class DistributedLockAotTests {
 
 	@Test
 	@CompileWithForkedClassLoader
-	void generatedApplicationClaimsTheTriggerOfACronJob() {
+	void generatedApplicationClaimsTriggersAndIntervals() {
 		process(Map.of(),
 				(generation, generated) -> runGenerated(generated, Map.of("cron", "* * * * * *"),
-						(context) -> await().untilAsserted(
-								() -> assertThat(context.getBean(JobDetector.class).jobs()).singleElement()
-									.satisfies((job) -> assertThat(job.activity().latestRun()).isNotNull()))));
+						(context) -> await()
+							.untilAsserted(() -> assertThat(context.getBean(JobDetector.class).jobs()).hasSize(2)
+								.allSatisfy((job) -> assertThat(job.activity().latestRun()).isNotNull()))));
 	}
 
 	@Test
@@ -172,6 +173,11 @@ class DistributedLockAotTests {
 		@Scheduled(cron = "${cron:-}")
 		@DistributedLock(name = "report")
 		public void create() {
+		}
+
+		@Scheduled(fixedDelayString = "1h")
+		@DistributedLock(name = "outbox", runOn = RunOn.ONE_INSTANCE)
+		public void publish() {
 		}
 
 	}

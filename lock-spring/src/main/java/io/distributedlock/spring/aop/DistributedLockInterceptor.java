@@ -12,10 +12,9 @@ import io.distributedlock.LockSettings;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.hook.Internals;
-import io.distributedlock.job.JobRetry;
 import io.distributedlock.spring.held.HeldLocks;
 import io.distributedlock.spring.held.LossInterrupter;
-import io.distributedlock.spring.job.TriggeredCall;
+import io.distributedlock.spring.job.JobCall;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.spring.method.ReturnTypes;
@@ -82,6 +81,26 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 		if (!operation.applies(invocation.getThis(), invocation.getArguments())) {
 			return invocation.proceed();
 		}
+		return operation.scheduled() ? invokeJob(operation, invocation, targetClass)
+				: invokeLocked(operation, invocation, targetClass, null);
+	}
+
+	private @Nullable Object invokeJob(LockOperation operation, MethodInvocation invocation, Class<?> targetClass)
+			throws Throwable {
+		JobCall job = new JobCall(invocation, this.stopped);
+		boolean failed = true;
+		try {
+			Object result = invokeLocked(operation, invocation, targetClass, job);
+			failed = false;
+			return result;
+		}
+		finally {
+			job.end(failed);
+		}
+	}
+
+	private @Nullable Object invokeLocked(LockOperation operation, MethodInvocation invocation, Class<?> targetClass,
+			@Nullable JobCall job) throws Throwable {
 		List<LockRequest> requests = operation.requests(invocation.getThis(), invocation.getArguments());
 		LockTemplate locks = this.locks.get();
 		// The transaction rule needs the final keys. The engine does not scope them
@@ -95,7 +114,8 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 					operation.kept(requests), (name) -> LockSettings.NONE);
 			scope = rule.enter(call);
 			held = rule.acquire(call,
-					() -> operation.scheduled() ? acquireForJob(operation, invocation, locks, call.requests())
+					() -> (job != null)
+							? job.acquire(locks, call.requests(), () -> acquire(operation, locks, call.requests()))
 							: acquire(operation, locks, call.requests()));
 		}
 		catch (LockNotAcquiredException ex) {
@@ -105,10 +125,10 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			if (!operation.fallback().answers(ex)) {
 				throw ex;
 			}
-			return operation.fallback().answer(target, invocation.getArguments(), ex);
+			return operation.fallback().answer(invocation.getThis(), invocation.getArguments(), ex);
 		}
 		if (held == null) {
-			return TriggeredCall.skippedResult(method);
+			return JobCall.skippedResult(invocation.getMethod());
 		}
 		try {
 			return scope.run(held, () -> run(held, operation, invocation));
@@ -136,17 +156,6 @@ final class DistributedLockInterceptor implements MethodInterceptor {
 			return SkippedCalls.skip(operation, invocation, ex);
 		}
 		throw ex;
-	}
-
-	/**
-	 * Returns null if another instance runs the cron trigger of this call.
-	 */
-	private @Nullable HeldLocks acquireForJob(LockOperation operation, MethodInvocation invocation, LockTemplate locks,
-			List<LockRequest> requests) {
-		Supplier<HeldLocks> acquisition = () -> acquire(operation, locks, requests);
-		return JobRetry
-			.acquire(requests, this.stopped, () -> TriggeredCall.acquire(invocation, locks, requests, acquisition))
-			.orElse(null);
 	}
 
 	private static HeldLocks acquire(LockOperation operation, LockTemplate locks, List<LockRequest> requests) {

@@ -115,6 +115,11 @@ final class LockOperationParser {
 				|| this.settings.get().byName().apply(name).waitTime() != null;
 	}
 
+	boolean declaresWait(Placement placement) {
+		Duration waitTime = duration(placement.annotation(), "waitTime");
+		return waitTime != null && waitTime.isPositive();
+	}
+
 	boolean hasMinHold(Placement placement, String name) {
 		return !text(placement.annotation(), "minHold").isEmpty()
 				|| this.settings.get().byName().apply(name).minHold() != null;

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.aop.LockAnnotations.Placement;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.MethodLock;
@@ -130,7 +131,9 @@ final class LockOperationSource {
 				parts.add(part);
 				locked.locks()
 					.add(new MethodLock(part, placement.isOnMethod(), this.parser.hasWaitTime(placement, part.name()),
-							part.scheduled() && this.parser.hasMinHold(placement, part.name())));
+							part.scheduled() && this.parser.hasMinHold(placement, part.name()),
+							part.scheduled() && this.parser.declaresWait(placement),
+							placement.annotation().getEnum("runOn", RunOn.class)));
 			}
 			catch (InvalidDistributedLockException ex) {
 				locked.findings().add(AuditFailures.toFinding(ex));

@@ -19,6 +19,7 @@ import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.aop.LockOperationSource.LockedClass;
 import io.distributedlock.spring.audit.AuditedBean;
 import io.distributedlock.spring.audit.BeanChecks;
+import io.distributedlock.spring.audit.EarlyProxies;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.KeyChecks;
 import io.distributedlock.spring.audit.LifecycleMethods;
@@ -63,6 +64,8 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 	private final Set<Identity> seen = ConcurrentHashMap.newKeySet();
 
 	private final Queue<Candidate> unchecked = new ConcurrentLinkedQueue<>();
+
+	private final Set<String> injectedEarly = ConcurrentHashMap.newKeySet();
 
 	private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
 
@@ -119,6 +122,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 
 	@Override
 	public Object getEarlyBeanReference(Object bean, String beanName) {
+		this.injectedEarly.add(beanName);
 		return postProcessAfterInitialization(bean, beanName);
 	}
 
@@ -293,6 +297,10 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 			if (bean.instance() != null || !this.beanFactory.isCurrentlyInCreation(bean.name())) {
 				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
 				findings.addAll(this.listeners.check(bean.type(), locked.locks()));
+			}
+			if (this.injectedEarly.contains(bean.name())) {
+				findings.addAll(EarlyProxies.check(bean.name(), locked.locks(),
+						(method) -> JobChecks.isScheduled(method, this.beanFactory)));
 			}
 			findings.addAll(JobChecks.check(locked.locks(), this.beanFactory));
 			if (!locked.hasErrors() || LockOperationSource.canBeProxied(bean.type())) {

@@ -2,7 +2,10 @@ package io.distributedlock.spring.job;
 
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockKey;
+import io.distributedlock.job.JobRetry;
 import io.distributedlock.spring.expression.LockExpression;
 import io.distributedlock.spring.method.LockOperation;
 import org.jspecify.annotations.Nullable;
@@ -23,17 +27,23 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ClassUtils;
 
 /**
- * A method of a bean whose cron triggers run on one instance.
+ * A method of a bean that runs on one instance, or on every instance in turn.
  */
 public final class Job {
 
 	private final String beanName;
 
+	private final String className;
+
+	private final ScheduledMethod method;
+
+	private final boolean oneInstance;
+
 	private final List<LockOperation> locks;
 
 	private final Set<String> expressions;
 
-	private final Set<String> tasks;
+	private final Map<String, Method> tasks;
 
 	private final boolean localDuringOutage;
 
@@ -43,36 +53,39 @@ public final class Job {
 	/** The object that has requested these locks for the latest trigger. */
 	private final Map<List<LockKey>, Request> requests = new ConcurrentHashMap<>();
 
-	private final AtomicReference<Activity> activity = new AtomicReference<>(new Activity(null, null));
+	private final AtomicReference<Activity> activity = new AtomicReference<>(new Activity(null, null, null));
 
 	/**
 	 * Creates a job.
 	 * @param beanName the name of the bean
 	 * @param type the class of the bean
-	 * @param locks the annotations of the method
-	 * @param schedules its cron schedules
+	 * @param method the annotations and schedules of the method
 	 * @param localDuringOutage whether its locks are configured with
 	 * {@code on-outage=local}
 	 */
-	public Job(String beanName, Class<?> type, List<LockOperation> locks, List<CronSchedule> schedules,
-			boolean localDuringOutage) {
+	Job(String beanName, Class<?> type, ScheduledMethod method, boolean localDuringOutage) {
 		this.beanName = beanName;
-		this.locks = locks;
-		this.expressions = schedules.stream().map((schedule) -> schedule.cron().toString()).collect(Collectors.toSet());
-		this.tasks = describeTasks(type, locks.get(0).method());
+		this.className = type.getName();
+		this.method = method;
+		this.oneInstance = method.rule() == ScheduledMethod.Rule.ONE_INSTANCE;
+		this.locks = method.operations();
+		this.expressions = method.schedules().stream().map(Schedule::expression).collect(Collectors.toSet());
+		this.tasks = describeTasks(type, this.locks.getFirst().method());
 		this.localDuringOutage = localDuringOutage;
 	}
 
-	// Spring hides the method of a task, but passes on its description. With an interface
-	// proxy, that is the method of the interface.
-	private static Set<String> describeTasks(Class<?> type, Method method) {
-		Stream<Method> declarations = ClassUtils.getAllInterfacesForClassAsSet(type)
+	// Spring hides the method of a task, but passes on its description. That can be the
+	// method of an interface, or the bridge to a method of a package-private superclass.
+	private static Map<String, Method> describeTasks(Class<?> type, Method method) {
+		Stream<Method> ofInterfaces = ClassUtils.getAllInterfacesForClassAsSet(type)
 			.stream()
 			.flatMap((each) -> Stream
 				.ofNullable(ClassUtils.getMethodIfAvailable(each, method.getName(), new Class<?>[0])));
-		return Stream.concat(Stream.of(method), declarations)
-			.map((declaration) -> new ScheduledMethodRunnable(type, declaration).toString())
-			.collect(Collectors.toSet());
+		Map<String, Method> tasks = new HashMap<>();
+		Stream.concat(Stream.of(method, ClassUtils.getMostSpecificMethod(method, type)), ofInterfaces)
+			.forEach(
+					(declaration) -> tasks.put(new ScheduledMethodRunnable(type, declaration).toString(), declaration));
+		return tasks;
 	}
 
 	public String beanName() {
@@ -83,19 +96,49 @@ public final class Job {
 	 * Returns the class and the method, for messages.
 	 */
 	public String location() {
-		return this.locks.get(0).location();
+		return this.method.location();
 	}
 
 	public Activity activity() {
 		return Objects.requireNonNull(this.activity.get());
 	}
 
+	String className() {
+		return this.className;
+	}
+
 	String methodName() {
-		return this.locks.get(0).method().getName();
+		return this.locks.getFirst().method().getName();
 	}
 
 	boolean isLocalDuringOutage() {
 		return this.localDuringOutage;
+	}
+
+	boolean runsOnOneInstance() {
+		return this.oneInstance;
+	}
+
+	/**
+	 * Returns how long a trigger is retried during an outage.
+	 */
+	Duration outageLimit(Duration interval) {
+		return this.localDuringOutage ? this.method.waitTime() : JobRetry.outageLimit(interval);
+	}
+
+	/**
+	 * Returns how long a trigger waits for a run that outlasts its interval.
+	 */
+	Duration waitForPreviousRun() {
+		return this.method.hasExplicitWaitTime() ? this.method.waitTime() : Duration.ZERO;
+	}
+
+	/**
+	 * Returns how long an instance repeats its wait while the others have their turns.
+	 */
+	Duration turnLimit(Duration interval) {
+		return this.method.hasExplicitWaitTime() ? Duration.ZERO
+				: Collections.min(List.of(interval, this.method.maxHold()));
 	}
 
 	boolean hasExpression(String expression) {
@@ -103,7 +146,11 @@ public final class Job {
 	}
 
 	boolean isDescribedAs(String task) {
-		return this.tasks.contains(task);
+		return this.tasks.containsKey(task);
+	}
+
+	@Nullable Method methodOf(String task) {
+		return this.tasks.get(task);
 	}
 
 	void addTarget(Object target) {
@@ -149,35 +196,48 @@ public final class Job {
 	 * Objects with one bean name have no identity that is equal on all instances, so the
 	 * second one would silently be skipped.
 	 */
-	void requireOnlyObject(Object target, List<LockKey> keys, Instant trigger) {
-		this.requests.values().removeIf((request) -> !request.trigger().equals(trigger));
+	void requireOnlyObject(Object target, List<LockKey> keys, Firing firing) {
+		Firing.Due due = firing.due();
+		// Each object has its own ticks, so only their intervals can be compared.
+		long millis = due.time().toEpochMilli();
+		long trigger = (firing instanceof Firing.Cron) ? millis : millis / Math.max(1, due.interval().toMillis());
+		this.requests.values().removeIf((request) -> request.trigger() != trigger);
 		Request first = this.requests.putIfAbsent(keys, new Request(trigger, new WeakReference<>(target)));
-		if (first != null && first.trigger().equals(trigger) && !first.target().refersTo(target)) {
-			throw new IllegalStateException(location() + " was not run for the trigger of " + trigger
+		if (first != null && first.trigger() == trigger && !first.target().refersTo(target)) {
+			throw new IllegalStateException(location() + " was not run for the trigger of " + due.time()
 					+ ", because several objects of the bean '" + this.beanName + "' have the lock '"
-					+ keys.get(0).toDisplayString() + "'. Give each object a different key, as in"
-					+ " key = \"#root.target.region\". If every instance should run them all, set waitTime = \"3s\".");
+					+ keys.getFirst().toDisplayString() + "'. Give each object a different key, as in"
+					+ " key = \"#root.target.region\". If every instance should run them all,"
+					+ " set runOn = RunOn.EVERY_INSTANCE.");
 		}
 	}
 
-	void recordTrigger(Instant trigger) {
-		this.activity.updateAndGet((before) -> new Activity(trigger, before.latestRun()));
+	void record(Instant trigger, JobOutcome outcome) {
+		this.activity.updateAndGet((before) -> before.with(trigger, outcome));
 	}
 
-	void recordRun(Instant trigger) {
-		this.activity.updateAndGet((before) -> new Activity(before.latestTrigger(), trigger));
-	}
-
-	private record Request(Instant trigger, WeakReference<Object> target) {
+	private record Request(long trigger, WeakReference<Object> target) {
 	}
 
 	/**
 	 * What this instance has done for a job since it started.
 	 *
-	 * @param latestTrigger the latest trigger that its scheduler has fired
+	 * @param latestTrigger the latest trigger that it has handled
+	 * @param outcome what it has done with that trigger
 	 * @param latestRun the latest trigger that it has run
 	 */
-	public record Activity(@Nullable Instant latestTrigger, @Nullable Instant latestRun) {
+	public record Activity(@Nullable Instant latestTrigger, @Nullable JobOutcome outcome, @Nullable Instant latestRun) {
+
+		private Activity with(Instant trigger, JobOutcome outcome) {
+			Instant run = (outcome == JobOutcome.RAN_HERE) ? trigger : this.latestRun;
+			// A long run can fail after later triggers were skipped.
+			boolean outdated = outcome == JobOutcome.FAILED && this.latestTrigger != null
+					&& trigger.isBefore(this.latestTrigger);
+			// Two schedules of a method can share a trigger.
+			boolean duplicate = outcome == JobOutcome.RAN_ELSEWHERE && trigger.equals(run);
+			return (outdated || duplicate) ? this : new Activity(trigger, outcome, run);
+		}
+
 	}
 
 }

@@ -1,5 +1,7 @@
 package io.distributedlock.spring.job;
 
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.util.Comparator;
@@ -7,23 +9,22 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import io.distributedlock.LockMode;
+import io.distributedlock.spring.RunOn;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.MethodLock;
+import io.distributedlock.spring.job.ScheduledMethod.Rule;
 import io.distributedlock.spring.method.LockOperation;
-import io.distributedlock.spring.method.MethodStyle;
 import io.distributedlock.text.Printable;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * Decides which cron jobs run once per trigger, and rejects those whose attributes would
- * repeat or skip a run.
+ * Rejects the jobs whose attributes are ambiguous, or would repeat or skip a run.
  */
 public final class JobChecks {
 
@@ -33,67 +34,95 @@ public final class JobChecks {
 	/** No daily interval is shorter, so shorter periods need no look at the calendar. */
 	private static final Duration HALF_A_DAY = Duration.ofHours(12);
 
+	private static final String EVERY_INSTANCE = "To run it on every instance in turn, set runOn = RunOn.EVERY_INSTANCE.";
+
 	private JobChecks() {
 	}
 
+	/**
+	 * Checks the annotations of a class.
+	 */
 	public static List<Finding> check(List<MethodLock> locks, ConfigurableBeanFactory beans) {
-		return jobs(locks, beans).flatMap((job) -> check(job).stream()).toList();
+		Stream<Finding> ofJobs = ScheduledMethod.in(locks, beans).flatMap((job) -> check(job).stream());
+		return Stream.concat(withoutSchedule(locks), ofJobs).toList();
 	}
 
 	/**
-	 * Returns the jobs whose cron triggers run on one instance.
+	 * Returns whether Spring's scheduler calls a method.
 	 */
-	public static Stream<Job> oncePerTrigger(List<MethodLock> locks, ConfigurableBeanFactory beans) {
-		return jobs(locks, beans).filter((job) -> job.isPlain() && job.isBlocking());
+	public static boolean isScheduled(Method method, ConfigurableBeanFactory beans) {
+		return beans.containsBean(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME)
+				&& !Schedule.of(method, beans).isEmpty();
 	}
 
-	private static Stream<Job> jobs(List<MethodLock> locks, ConfigurableBeanFactory beans) {
+	// The annotation of a class also covers its other methods. An abstract method can
+	// receive its schedule in the class of the bean.
+	private static Stream<Finding> withoutSchedule(List<MethodLock> locks) {
+		boolean classHasJob = locks.stream().anyMatch((lock) -> !lock.onMethod() && lock.operation().scheduled());
 		return locks.stream()
-			.filter((lock) -> lock.operation().scheduled())
-			.collect(Collectors.groupingBy((lock) -> lock.operation().method()))
-			.entrySet()
-			.stream()
-			.map((method) -> new Job(method.getValue(), CronSchedule.of(method.getKey(), beans)))
-			.filter((job) -> !job.schedules().isEmpty());
+			.filter((lock) -> lock.runOn() != RunOn.DEFAULT && (lock.onMethod() || !classHasJob))
+			.map(MethodLock::operation)
+			.filter((lock) -> !lock.scheduled() && !Modifier.isAbstract(lock.method().getModifiers()))
+			.map((lock) -> Finding.error(lock.location(), "runOn has no effect, because the method has no @Scheduled.",
+					"Move @DistributedLock to the method that has @Scheduled, or remove runOn. To run the method once"
+							+ " for a schedule that is declared elsewhere, replace runOn with waitTime = \"0s\","
+							+ " onFailure = OnFailure.SKIP and a minHold slightly below the interval."));
 	}
 
-	private static Optional<Finding> check(Job job) {
-		if (job.isPlain() && !job.isBlocking()) {
-			return Optional.of(asynchronousJob(job));
+	private static Optional<Finding> check(ScheduledMethod job) {
+		if (job.declaredRunOn().size() > 1) {
+			return error(job, "its annotations have different values of runOn.", "Set runOn on only one of them.");
+		}
+		if (job.rule() == Rule.AMBIGUOUS) {
+			return ambiguous(job);
+		}
+		if (job.rule() == Rule.ONE_INSTANCE && !job.repeats()) {
+			return error(job, "a schedule with only an initial delay has no trigger that the instances share.",
+					"Replace runOn with waitTime = \"0s\", onFailure = OnFailure.SKIP and a keepFor that covers"
+							+ " the startup of all instances.");
+		}
+		if (job.rule() == Rule.ONE_INSTANCE && !job.isBlocking()) {
+			return error(job,
+					"every instance would run each trigger, because only a synchronous method can run once per trigger.",
+					asynchronousRemedy(job));
 		}
 		return job.locks()
 			.stream()
-			.flatMap((lock) -> skippedDay(job, lock.operation()).or(() -> longWait(job, lock)).stream())
+			.flatMap((lock) -> skippedDay(job, lock.operation()).or(() -> conflictingWait(job, lock)).stream())
 			.findFirst();
 	}
 
-	private static Finding asynchronousJob(Job job) {
-		LockOperation lock = job.operations().get(0);
+	private static Optional<Finding> ambiguous(ScheduledMethod job) {
+		String cause = job.hasInterval() ? "a fixedRate or fixedDelay" : "a waitTime above zero";
+		String once = "To run the job once per " + (job.hasInterval() ? "interval" : "trigger")
+				+ " across all instances, set runOn = RunOn.ONE_INSTANCE. ";
+		return error(job, "with " + cause + ", it is ambiguous whether one instance or every instance runs the job.",
+				job.isBlocking() ? once + EVERY_INSTANCE : asynchronousRemedy(job));
+	}
+
+	private static String asynchronousRemedy(ScheduledMethod job) {
 		// Another job can delay a trigger, so the period is long, but within maxHold.
 		Duration minHold = Stream
-			.concat(job.schedules().stream().flatMap((schedule) -> intervals(schedule.cron().toString())),
-					Stream.of(Objects.requireNonNull(lock.settings().maxHold())))
+			.concat(job.schedules().stream().flatMap(JobChecks::intervals), Stream.of(job.maxHold()))
 			.min(Comparator.naturalOrder())
 			.orElseThrow()
 			.multipliedBy(9)
 			.dividedBy(10);
-		return Finding.error(lock.location(),
-				"every instance would run each cron trigger, because only a synchronous method can run once per trigger.",
-				"Make the method synchronous, or set waitTime = \"0s\", minHold = \"" + format(minHold)
-						+ "\", onFailure = OnFailure.SKIP. If every instance should run the job, set only waitTime = \"3s\".");
+		return "To run the job once, make the method synchronous and set runOn = RunOn.ONE_INSTANCE, or set"
+				+ " waitTime = \"0s\", minHold = \"" + format(minHold)
+				+ "\", onFailure = OnFailure.SKIP without runOn. " + EVERY_INSTANCE;
 	}
 
-	private static Optional<Finding> skippedDay(Job job, LockOperation lock) {
+	private static Optional<Finding> skippedDay(ScheduledMethod job, LockOperation lock) {
 		Duration period = period(lock);
 		if (period.compareTo(HALF_A_DAY) < 0 || !hasConstantKey(lock)) {
 			return Optional.empty();
 		}
-		return job.schedules()
-			.stream()
+		return job.cronSchedules()
 			.flatMap(CronSchedule::dailyIntervals)
 			.min(Comparator.naturalOrder())
 			.filter((interval) -> period.compareTo(interval) >= 0)
-			.map((interval) -> Finding.error(lock.location(),
+			.flatMap((interval) -> error(job,
 					describePeriod(lock) + " and has the same key for every run, so it would skip the run that is due "
 							+ format(interval) + " later.",
 					"Set " + attribute(lock) + " = \"" + format(interval.dividedBy(2)) + "\"." + alternative(job)));
@@ -105,30 +134,36 @@ public final class JobChecks {
 			.allMatch((source) -> source != null && CONSTANT.matcher(source).matches());
 	}
 
-	private static Optional<Finding> longWait(Job job, MethodLock lock) {
-		// A call uses the shortest wait time of its locks.
-		Duration waitTime = job.operations()
-			.stream()
-			.map((each) -> Objects.requireNonNull(each.settings().waitTime()))
-			.min(Comparator.naturalOrder())
-			.orElseThrow();
-		LockOperation operation = lock.operation();
-		if (job.hasExplicitWaitTime() || !hasOwnPeriod(lock) || waitTime.compareTo(period(operation)) < 0) {
+	private static Optional<Finding> conflictingWait(ScheduledMethod job, MethodLock lock) {
+		if (!ScheduledMethod.hasOwnPeriod(lock)) {
 			return Optional.empty();
 		}
-		return Optional.of(Finding.error(operation.location(),
-				describePeriod(operation) + ", but inherits a waitTime of " + format(waitTime)
-						+ ", so another instance would wait for the end of that period and repeat the run.",
-				"Set waitTime = \"0s\", onFailure = OnFailure.SKIP." + alternative(job)));
+		LockOperation operation = lock.operation();
+		boolean outlastsPeriod = job.waitTime().compareTo(period(operation)) >= 0;
+		if (job.rule() == Rule.LOCK_ONLY && job.cronSchedules().findAny().isPresent() && !job.hasExplicitWaitTime()
+				&& outlastsPeriod) {
+			return error(job,
+					describePeriod(operation) + ", but inherits a waitTime of " + format(job.waitTime())
+							+ ", so another instance would wait for the end of that period and repeat the run.",
+					"Set waitTime = \"0s\", onFailure = OnFailure.SKIP." + alternative(job));
+		}
+		if (job.rule() == Rule.EVERY_INSTANCE && job.hasExplicitWaitTime() && !outlastsPeriod
+				&& hasConstantKey(operation)) {
+			return error(job,
+					describePeriod(operation)
+							+ ", which exceeds its waitTime, so not every instance would run the job.",
+					"Remove " + attribute(operation) + ". To run the job once, remove runOn instead.");
+		}
+		return Optional.empty();
 	}
 
-	private static String alternative(Job job) {
-		return job.isBlocking()
-				? " Alternatively, remove waitTime, minHold and keepFor, and the job runs once per trigger." : "";
+	private static Optional<Finding> error(ScheduledMethod job, String problem, String action) {
+		return Optional.of(Finding.error(job.location(), problem, action));
 	}
 
-	private static boolean hasOwnPeriod(MethodLock lock) {
-		return lock.operation().keeps() || (lock.explicitMinHold() && !minHold(lock.operation()).isZero());
+	private static String alternative(ScheduledMethod job) {
+		return (job.isBlocking() && job.rule() == Rule.LOCK_ONLY)
+				? " Alternatively, replace minHold and keepFor with runOn = RunOn.ONE_INSTANCE." : "";
 	}
 
 	private static String describePeriod(LockOperation lock) {
@@ -137,16 +172,13 @@ public final class JobChecks {
 	}
 
 	private static String attribute(LockOperation lock) {
-		return period(lock).equals(minHold(lock)) ? "minHold" : "keepFor";
+		return period(lock).equals(ScheduledMethod.minHold(lock)) ? "minHold" : "keepFor";
 	}
 
 	private static Duration period(LockOperation lock) {
 		Duration kept = Objects.requireNonNullElse(lock.settings().keepFor(), Duration.ZERO);
-		return (kept.compareTo(minHold(lock)) > 0) ? kept : minHold(lock);
-	}
-
-	private static Duration minHold(LockOperation lock) {
-		return Objects.requireNonNullElse(lock.settings().minHold(), Duration.ZERO);
+		Duration minHold = ScheduledMethod.minHold(lock);
+		return (kept.compareTo(minHold) > 0) ? kept : minHold;
 	}
 
 	private static String format(Duration time) {
@@ -159,6 +191,14 @@ public final class JobChecks {
 		return (time.toMinutesPart() != 0) ? time.toMinutes() + "m" : time.toHours() + "h";
 	}
 
+	private static Stream<Duration> intervals(Schedule schedule) {
+		return switch (schedule) {
+			case CronSchedule cron -> intervals(cron.expression());
+			case Schedule.Interval interval -> Stream.of(interval.length());
+			case Schedule.OneTime _ -> Stream.empty();
+		};
+	}
+
 	/** Returns the intervals between the next 100 runs, which may differ. */
 	public static Stream<Duration> intervals(String cron) {
 		CronExpression expression = CronExpression.parse(cron);
@@ -167,35 +207,6 @@ public final class JobChecks {
 			.limit(100)
 			.toList();
 		return IntStream.range(1, runs.size()).mapToObj((i) -> Duration.between(runs.get(i - 1), runs.get(i)));
-	}
-
-	/**
-	 * A locked method with a cron schedule.
-	 *
-	 * @param locks its annotations
-	 * @param schedules its cron schedules
-	 */
-	public record Job(List<MethodLock> locks, List<CronSchedule> schedules) {
-
-		public List<LockOperation> operations() {
-			return this.locks.stream().map(MethodLock::operation).toList();
-		}
-
-		private boolean hasExplicitWaitTime() {
-			return this.locks.stream().anyMatch(MethodLock::explicitWaitTime);
-		}
-
-		private boolean isBlocking() {
-			return this.locks.get(0).operation().style() == MethodStyle.BLOCKING;
-		}
-
-		// Read locks and semaphores are meant to admit several instances.
-		private boolean isPlain() {
-			return !hasExplicitWaitTime() && this.locks.stream().noneMatch(JobChecks::hasOwnPeriod) && operations()
-				.stream()
-				.anyMatch((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
-		}
-
 	}
 
 }

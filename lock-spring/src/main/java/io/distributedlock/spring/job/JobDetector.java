@@ -8,6 +8,7 @@ import io.distributedlock.spring.DistributedLockAdvisor;
 import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.audit.Finding;
 import io.distributedlock.spring.audit.MethodLock;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -19,19 +20,21 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the jobs that run once per cron trigger. For the auto-configuration, not for
- * applications.
+ * Finds the jobs among the beans.
  * <p>
  * This post-processor has no order, so it sees a bean before Spring schedules its tasks,
  * and again with its complete proxy.
  */
-public final class JobDetector implements BeanPostProcessor, SmartInitializingSingleton {
+public final class JobDetector implements BeanPostProcessor, SmartInitializingSingleton, ApplicationContextAware {
 
 	private static final String CONFIGURER_BEAN_NAME = "distributedLockSchedulingConfigurer";
 
@@ -43,6 +46,8 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 
 	private final Predicate<String> localDuringOutage;
 
+	private volatile @Nullable ApplicationContext context;
+
 	/**
 	 * Creates a detector.
 	 * @param beanFactory the beans
@@ -52,10 +57,20 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	 */
 	public JobDetector(ConfigurableListableBeanFactory beanFactory, Supplier<String> application, LockSource source,
 			Predicate<String> localDuringOutage) {
-		this.jobs = new Jobs(application);
+		this.jobs = new Jobs(application, this::isClosing);
 		this.beanFactory = beanFactory;
 		this.source = source;
 		this.localDuringOutage = localDuringOutage;
+	}
+
+	@Override
+	public void setApplicationContext(ApplicationContext context) {
+		this.context = context;
+	}
+
+	// This is already true for the first listener of ContextClosedEvent.
+	private boolean isClosing() {
+		return this.context instanceof ConfigurableApplicationContext closable && closable.isClosed();
 	}
 
 	/**
@@ -87,7 +102,8 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 		List<MethodLock> locks = scheduledLocks(bean);
 		List<Job> found = find(bean, beanName, locks);
 		for (Job job : found) {
-			if (this.jobs.add(job, TriggeredCall.withoutProxies(bean)) && this.jobs.hasStarted()) {
+			boolean added = this.jobs.add(job, TriggeredCall.withoutProxies(bean));
+			if (added && this.jobs.hasStarted() && job.runsOnOneInstance()) {
 				throw unmarked(job, "a FactoryBean has created the bean after the startup",
 						"Create the bean with a @Bean method.");
 			}
@@ -114,9 +130,10 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 		if (locks.isEmpty() || !this.source.isEnabled()) {
 			return List.of();
 		}
-		return JobChecks.oncePerTrigger(locks, this.beanFactory)
-			.map((job) -> new Job(beanName, targetClass(bean), job.operations(), job.schedules(),
-					job.operations().stream().anyMatch((lock) -> this.localDuringOutage.test(lock.name()))))
+		return ScheduledMethod.in(locks, this.beanFactory)
+			.filter(ScheduledMethod::needsTriggers)
+			.map((method) -> new Job(beanName, targetClass(bean), method,
+					method.operations().stream().anyMatch((lock) -> this.localDuringOutage.test(lock.name()))))
 			.toList();
 	}
 
@@ -133,8 +150,7 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	}
 
 	// This configurer is defined last, so it follows those of the application and of
-	// other
-	// starters, which may set the scheduler. Injection by type does not see it.
+	// other starters, which may set the scheduler. Injection by type does not see it.
 	@Override
 	public void afterSingletonsInstantiated() {
 		if (this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0) {
@@ -146,9 +162,9 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	}
 
 	private void configure(ScheduledTaskRegistrar registrar) {
-		this.jobs.findReplaced(registrar.getCronTaskList()).ifPresent((job) -> {
+		this.jobs.findReplaced(registrar).ifPresent((job) -> {
 			throw unmarked(job, "a SchedulingConfigurer has replaced or removed its task",
-					"Return the toString() of the original task from the Runnable that wraps it. To disable the job,"
+					"Return the toString() of the original task from the Runnable that wraps it. To disable a cron job,"
 							+ " set cron = \"-\".");
 		});
 		this.jobs.findWithCustomTrigger(registrar.getTriggerTaskList()).ifPresent((job) -> {
@@ -160,7 +176,7 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	private static InvalidDistributedLockException unmarked(Job job, String cause, String remedy) {
 		return new InvalidDistributedLockException(job.location(),
 				cause + ", so every instance would run each trigger.",
-				remedy + " If every instance should run the job, set waitTime = \"3s\".", null);
+				remedy + " If every instance should run the job, set runOn = RunOn.EVERY_INSTANCE.", null);
 	}
 
 }

@@ -7,8 +7,8 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Stops in the first phase, so that a job ends its wait for a pooled connection before
- * Spring waits for the scheduler.
+ * Stops in the first phase, so that a job ends its retries before Spring waits for the
+ * scheduler.
  */
 public final class JobLifecycle implements SmartLifecycle {
 

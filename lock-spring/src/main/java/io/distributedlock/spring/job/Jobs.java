@@ -1,24 +1,34 @@
 package io.distributedlock.spring.job;
 
+import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import io.distributedlock.job.JobNames;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.config.CronTask;
+import org.springframework.scheduling.config.IntervalTask;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.scheduling.config.Task;
 import org.springframework.scheduling.config.TriggerTask;
 import org.springframework.scheduling.support.CronTrigger;
 
 /**
- * The jobs of one application context that run once per trigger. The scheduler of a
- * registrar is wrapped only when the first such job exists.
+ * The jobs of one application context. The scheduler of a registrar is wrapped only when
+ * the first job exists.
  */
-public final class Jobs {
+final class Jobs {
 
 	private final Map<List<String>, Job> jobs = new ConcurrentHashMap<>();
 
@@ -26,12 +36,20 @@ public final class Jobs {
 
 	private final Supplier<String> application;
 
+	private final BooleanSupplier closing;
+
 	/**
 	 * Creates an instance without jobs.
 	 * @param application supplies what distinguishes the application from others
+	 * @param closing whether the application context is being closed
 	 */
-	public Jobs(Supplier<String> application) {
+	Jobs(Supplier<String> application, BooleanSupplier closing) {
 		this.application = application;
+		this.closing = closing;
+	}
+
+	boolean isClosing() {
+		return this.closing.getAsBoolean();
 	}
 
 	/**
@@ -40,7 +58,7 @@ public final class Jobs {
 	 * @param target the bean without its proxies
 	 * @return whether the job is new
 	 */
-	public boolean add(Job job, Object target) {
+	boolean add(Job job, Object target) {
 		Job known = this.jobs.computeIfAbsent(List.of(job.beanName(), job.location()), (key) -> job);
 		known.addTarget(target);
 		wrapSchedulers();
@@ -50,7 +68,7 @@ public final class Jobs {
 	/**
 	 * Adds a registrar whose scheduler has been chosen, and whose tasks have not started.
 	 */
-	public void add(ScheduledTaskRegistrar registrar) {
+	void add(ScheduledTaskRegistrar registrar) {
 		this.registrars.add(registrar);
 		wrapSchedulers();
 	}
@@ -68,11 +86,11 @@ public final class Jobs {
 	/**
 	 * Returns whether Spring now schedules the tasks of a bean as soon as it is created.
 	 */
-	public boolean hasStarted() {
+	boolean hasStarted() {
 		return !this.registrars.isEmpty();
 	}
 
-	public List<Job> all() {
+	List<Job> all() {
 		return this.jobs.values()
 			.stream()
 			.sorted(Comparator.comparing(Job::location).thenComparing(Job::beanName))
@@ -82,25 +100,49 @@ public final class Jobs {
 	/**
 	 * Finds a job whose task is missing, although a task with its schedule exists.
 	 */
-	public Optional<Job> findReplaced(List<CronTask> tasks) {
-		return all().stream()
-			.filter((job) -> tasks.stream().noneMatch((task) -> job.isDescribedAs(task.toString())))
-			.filter((job) -> tasks.stream().anyMatch((task) -> job.hasExpression(task.getExpression())))
+	Optional<Job> findReplaced(ScheduledTaskRegistrar registrar) {
+		List<Task> tasks = new ArrayList<>(registrar.getCronTaskList());
+		tasks.addAll(registrar.getFixedRateTaskList());
+		tasks.addAll(registrar.getFixedDelayTaskList());
+		return onOneInstance().filter((job) -> tasks.stream().noneMatch((task) -> job.isDescribedAs(task.toString())))
+			.filter((job) -> tasks.stream().anyMatch((task) -> hasSchedule(job, task)))
 			.findFirst();
+	}
+
+	private static boolean hasSchedule(Job job, Task task) {
+		return switch (task) {
+			case CronTask cron -> job.hasExpression(cron.getExpression());
+			case IntervalTask fixed ->
+				job.hasExpression(new Schedule.Interval(fixed.getIntervalDuration()).expression());
+			default -> false;
+		};
+	}
+
+	private Stream<Job> onOneInstance() {
+		return all().stream().filter(Job::runsOnOneInstance);
 	}
 
 	/**
 	 * Finds a job whose trigger does not reveal its cron expression.
 	 */
-	public Optional<Job> findWithCustomTrigger(List<TriggerTask> tasks) {
+	Optional<Job> findWithCustomTrigger(List<TriggerTask> tasks) {
 		return tasks.stream()
 			.filter((task) -> !(task.getTrigger() instanceof CronTrigger))
-			.flatMap((task) -> all().stream().filter((job) -> job.isDescribedAs(task.toString())))
+			.flatMap((task) -> onOneInstance().filter((job) -> job.isDescribedAs(task.toString())))
 			.findFirst();
 	}
 
-	boolean hasTask(String task) {
-		return this.jobs.values().stream().anyMatch((job) -> job.isDescribedAs(task));
+	/**
+	 * Returns the method that a task calls, or null if the task is not that of a job.
+	 */
+	@Nullable Method methodOf(Runnable task) {
+		String description = task.toString();
+		return this.jobs.values()
+			.stream()
+			.map((job) -> job.methodOf(description))
+			.filter(Objects::nonNull)
+			.findFirst()
+			.orElse(null);
 	}
 
 	Optional<Job> find(String task, Object target, String methodName) {
@@ -111,17 +153,18 @@ public final class Jobs {
 	}
 
 	/**
-	 * Returns what identifies a job in addition to its locks. The first name is equal on
-	 * instances that have different sets of jobs. The second name survives the renaming
-	 * of the bean or method, so it applies only if no other job has the same lock and
-	 * schedule.
+	 * Returns what identifies a job in addition to its locks. The name of the application
+	 * includes the method only if another job has the same lock and schedule.
 	 */
-	List<String> identify(Job job, String expression) {
-		String byMethod = expression + " " + job.beanName() + "." + job.methodName();
+	JobNames namesOf(Job job, String expression) {
+		String method = job.beanName() + "." + job.methodName();
+		String ofMethod = expression + " " + method;
 		boolean ambiguous = this.jobs.values()
 			.stream()
-			.anyMatch((other) -> other != job && other.hasExpression(expression) && other.mayHaveLocksOf(job));
-		return ambiguous ? List.of(byMethod) : List.of(byMethod, expression + " in " + this.application.get());
+			.filter((other) -> other != job && other.runsOnOneInstance())
+			.anyMatch((other) -> other.hasExpression(expression) && other.mayHaveLocksOf(job));
+		return new JobNames(job.className() + " " + method, ofMethod,
+				(ambiguous ? ofMethod : expression) + " in " + this.application.get());
 	}
 
 }

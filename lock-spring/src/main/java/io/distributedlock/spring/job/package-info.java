@@ -1,5 +1,6 @@
 /**
- * Runs each trigger of a locked cron job on one instance. Internal: not for applications.
+ * Finds and checks the locked methods that have a schedule, and passes their triggers to
+ * the lock. Internal: not for applications.
  */
 @NullMarked
 package io.distributedlock.spring.job;

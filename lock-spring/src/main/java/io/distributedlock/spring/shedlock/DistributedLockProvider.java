@@ -83,9 +83,8 @@ public final class DistributedLockProvider implements ExtensibleLockProvider, Be
 	public Optional<SimpleLock> lock(LockConfiguration configuration) {
 		LockRequest request = request(configuration, LockOwner.create("shedlock"));
 		LockRequest attempt = isForTask() ? request.asWork() : request;
-		return JobRetry
-			.acquire(List.of(attempt), () -> JobLifecycle.isStopped(this.beanFactory),
-					() -> this.locks.tryAcquire(attempt))
+		return new JobRetry(List.of(attempt), Duration.ZERO, () -> JobLifecycle.isStopped(this.beanFactory))
+			.acquire(() -> this.locks.tryAcquire(attempt))
 			.map((lease) -> new LeaseLock(this, configuration, lease));
 	}
 

@@ -126,7 +126,8 @@ final class LockDescriptors {
 
 	JobDescriptor job(Job job) {
 		Job.Activity activity = job.activity();
-		return new JobDescriptor(job.location(), job.beanName(), activity.latestTrigger(), activity.latestRun());
+		return new JobDescriptor(job.location(), job.beanName(), activity.latestTrigger(), activity.outcome(),
+				activity.latestRun());
 	}
 
 	FindingDescriptor finding(Finding finding) {

@@ -117,10 +117,10 @@ final class LocksPage {
 				(call) -> List.of(lock(call.id(), call.store()), call.rejectedAt(), call.reason(),
 						Objects.requireNonNullElse(call.holder(),
 								call.earlierCallCompleted() ? "none (kept after an earlier call)" : "unknown")));
-		table("Cron jobs", locks.jobs(), locks.jobs().size(),
-				List.of("Method", "Bean", "Latest trigger", "Latest run on this instance"),
+		table("Scheduled jobs", locks.jobs(), locks.jobs().size(),
+				List.of("Method", "Bean", "Latest trigger", "Outcome", "Latest run on this instance"),
 				(job) -> List.of(job.method(), job.bean(), Objects.toString(job.latestTrigger(), "none"),
-						Objects.toString(job.latestRun(), "none")));
+						Objects.toString(job.outcome(), "none"), Objects.toString(job.latestRun(), "none")));
 		table("Hot keys", locks.hotKeys(), locks.hotKeys().size(),
 				List.of("Lock", "Share of wait time", "Recent waits", "Longest wait"),
 				(lock) -> List.of(lock(lock.id(), lock.store()), Math.round(lock.share() * 100) + " %",

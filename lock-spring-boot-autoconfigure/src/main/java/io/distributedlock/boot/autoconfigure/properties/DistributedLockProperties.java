@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 
 import io.distributedlock.LockSettings;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.job.Markers;
 import io.distributedlock.policy.AdaptiveTtl;
 import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.policy.OnOutage;
@@ -191,6 +192,10 @@ public record DistributedLockProperties(@DefaultValue("true") boolean enabled, @
 	 * @return its own threshold or that of all locks, zero if there is none
 	 */
 	public Duration leakDetectionThresholdOf(String name) {
+		// A marker is held as long as the lock of its job, which is reported itself.
+		if (name.equals(Markers.NAME)) {
+			return LockSettings.MAX_DURATION;
+		}
 		return entryFor(name).map(Lock::leakDetectionThreshold).orElse(this.leakDetectionThreshold);
 	}
 

@@ -10,16 +10,27 @@ import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfigurat
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksEndpointAutoConfiguration;
 import io.distributedlock.spi.LockStore;
+import io.distributedlock.spring.InvalidDistributedLockException;
+import io.distributedlock.spring.job.JobDetector;
+import io.distributedlock.spring.job.JobOutcome;
 import io.distributedlock.test.FaultyLockStore;
 import io.distributedlock.test.InMemoryLockServer;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.EnableScheduling;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
  * Application contexts that share an in-memory lock server.
@@ -59,6 +70,18 @@ final class Instances implements AutoCloseable {
 		this.skippedNanos.addAndGet(time.toNanos());
 	}
 
+	static @Nullable JobOutcome outcome(ApplicationContext instance) {
+		return instance.getBean(JobDetector.class).jobs().getFirst().activity().outcome();
+	}
+
+	static String rejection(ThrowingCallable action) {
+		Throwable thrown = catchThrowable(action);
+		assertThat(thrown).as("rejection").isNotNull();
+		Throwable failure = NestedExceptionUtils.getMostSpecificCause(thrown);
+		assertThat(failure).isInstanceOf(InvalidDistributedLockException.class);
+		return String.valueOf(failure.getMessage());
+	}
+
 	@Override
 	public void close() {
 		this.contexts.forEach(AnnotationConfigApplicationContext::close);
@@ -71,9 +94,16 @@ final class Instances implements AutoCloseable {
 
 		private Runs runs = new Runs(List.of());
 
+		private String instance = "";
+
 		@Autowired
-		void setRuns(Runs runs) {
+		void configure(Runs runs, Environment environment) {
 			this.runs = runs;
+			this.instance = environment.getProperty("instance", "");
+		}
+
+		String instance() {
+			return this.instance;
 		}
 
 		int ran(String name) {

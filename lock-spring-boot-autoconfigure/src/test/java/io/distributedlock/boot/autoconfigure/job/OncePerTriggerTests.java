@@ -18,6 +18,7 @@ import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.JobDescrip
 import io.distributedlock.boot.autoconfigure.job.Instances.Job;
 import io.distributedlock.boot.autoconfigure.job.archive.ArchiveApplication;
 import io.distributedlock.spring.DistributedLock;
+import io.distributedlock.spring.job.JobOutcome;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,9 +27,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
@@ -103,7 +107,9 @@ class OncePerTriggerTests {
 
 	@Test
 	void failedRunIsReportedAndNotRepeated() {
-		assertThatIllegalStateException().isThrownBy(() -> runAt(NOON, start(Failing.class)));
+		ApplicationContext first = start(Failing.class);
+		assertThatIllegalStateException().isThrownBy(() -> runAt(NOON, first));
+		assertThat(Instances.outcome(first)).isEqualTo(JobOutcome.FAILED);
 		runAt(NOON, start(Failing.class));
 		assertThat(this.runs).hasSize(1);
 	}
@@ -123,9 +129,33 @@ class OncePerTriggerTests {
 			.acquire(LockRequest.of("invoices").withOwner(LockOwner.create("other")));
 		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> runAt(NOON, first))
 			.withMessageContaining("'invoices'");
+		assertThat(Instances.outcome(first)).isEqualTo(JobOutcome.SKIPPED_AS_BUSY);
 		other.close();
 		runAt(NOON, start(Invoices.class));
 		assertThat(this.runs).hasSize(1);
+	}
+
+	@Test
+	void reorderedLocksDoNotRepeatATrigger() {
+		runAt(NOON, start(TwoLocks.class), start(ReorderedLocks.class));
+		assertThat(this.runs).hasSize(1);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0 0/10 * * * *, UTC", "0 0 14 * * *, Europe/Berlin" })
+	void newExpressionOrZoneDoesNotRepeatACommonTrigger(String cron, String zone) {
+		runAt(NOON, start(Invoices.class), start(Invoices.class, "cron=" + cron, "zone=" + zone));
+		assertThat(this.runs).hasSize(1);
+	}
+
+	@Test
+	void classesWithTheSameSimpleNameInTwoApplicationsEachRunOnce() {
+		Class<?> archived = io.distributedlock.boot.autoconfigure.job.archive.CleanupJob.class;
+		List<ApplicationContext> all = List.of(start(CleanupJob.class, "spring.application.name=orders"),
+				start(archived, "spring.application.name=archive"), start(archived, "spring.application.name=archive"));
+		all.forEach((instance) -> runAt(NOON, instance));
+		assertThat(all).map(Instances::outcome)
+			.containsExactly(JobOutcome.RAN_HERE, JobOutcome.RAN_HERE, JobOutcome.RAN_ELSEWHERE);
 	}
 
 	@Test
@@ -183,10 +213,13 @@ class OncePerTriggerTests {
 	}
 
 	@Test
-	void explicitWaitTimeRunsTheJobOnEveryInstance() {
-		String waitTime = "distributed-lock.locks.invoices.wait-time=3s";
-		runAt(NOON, start(Invoices.class, waitTime), start(Invoices.class, waitTime));
-		assertThat(this.runs).hasSize(2);
+	void instanceThatIsShuttingDownLeavesTheTriggerToAnother() {
+		ConfigurableApplicationContext closing = this.instances.start(List.of(Invoices.class, ManualScheduler.class));
+		closing.addApplicationListener((ApplicationListener<ContextClosedEvent>) (_) -> runAt(NOON, closing));
+		closing.close();
+		assertThat(this.runs).isEmpty();
+		runAt(NOON, start(Invoices.class));
+		assertThat(this.runs).hasSize(1);
 	}
 
 	@ParameterizedTest
@@ -233,6 +266,8 @@ class OncePerTriggerTests {
 		assertThat(job(first).latestTrigger()).isEqualTo(NEXT_NOON);
 		assertThat(job(first).latestRun()).isEqualTo(NOON);
 		assertThat(job(second).latestRun()).isEqualTo(NEXT_NOON);
+		assertThat(job(first).outcome()).isEqualTo(JobOutcome.RAN_ELSEWHERE);
+		assertThat(job(second).outcome()).isEqualTo(JobOutcome.RAN_HERE);
 		assertThat(locks(second).rejections()).isEmpty();
 	}
 
@@ -271,6 +306,28 @@ class OncePerTriggerTests {
 		@DistributedLock(name = "invoices")
 		public int deliver() {
 			return ran("renamed");
+		}
+
+	}
+
+	static class TwoLocks extends Job {
+
+		@Scheduled(cron = Instances.AT_NOON, zone = "UTC")
+		@DistributedLock(name = "invoices")
+		@DistributedLock(name = "payments")
+		public void run() {
+			ran("settlement");
+		}
+
+	}
+
+	static class ReorderedLocks extends Job {
+
+		@Scheduled(cron = Instances.AT_NOON, zone = "UTC")
+		@DistributedLock(name = "payments")
+		@DistributedLock(name = "invoices")
+		public void run() {
+			ran("settlement");
 		}
 
 	}

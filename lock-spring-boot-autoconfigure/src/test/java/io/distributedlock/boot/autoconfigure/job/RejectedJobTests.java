@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.job;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -7,9 +8,8 @@ import java.util.List;
 
 import io.distributedlock.boot.autoconfigure.job.Instances.Job;
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.InvalidDistributedLockException;
 import io.distributedlock.spring.OnFailure;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import io.distributedlock.spring.RunOn;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,17 +21,16 @@ import reactor.core.publisher.Mono;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.CronTask;
+import org.springframework.scheduling.config.IntervalTask;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.CronTrigger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
  * Tests the cron jobs that fail startup, and the remedies in the messages.
@@ -48,9 +47,8 @@ class RejectedJobTests {
 
 	@Test
 	void asynchronousJobIsRejectedWithItsAttributes() {
-		assertThat(rejection(() -> start(Reactive.class))).contains("only a synchronous method",
-				"waitTime = \"0s\", minHold = \"54m\", onFailure = OnFailure.SKIP", "waitTime = \"3s\"");
-		assertThatNoException().isThrownBy(() -> start(Reactive.class, "distributed-lock.locks.job.wait-time=3s"));
+		assertThat(Instances.rejection(() -> start(Reactive.class))).contains("only a synchronous method",
+				"waitTime = \"0s\", minHold = \"54m\", onFailure = OnFailure.SKIP", "RunOn.EVERY_INSTANCE");
 	}
 
 	@Test
@@ -63,7 +61,7 @@ class RejectedJobTests {
 	@Test
 	void laterBeanIsRejectedBeforeItIsScheduled() {
 		ApplicationContext instance = start(HiddenJob.class);
-		assertThat(rejection(() -> instance.getBean("job"))).contains("only a synchronous method");
+		assertThat(Instances.rejection(() -> instance.getBean("job"))).contains("only a synchronous method");
 		assertThat(instance.getBean(ManualScheduler.class).tasks()).isEmpty();
 	}
 
@@ -77,8 +75,8 @@ class RejectedJobTests {
 			0 0 6 * * *      | keepFor | 23h | 690m | zone=Europe/Berlin
 			""")
 	void periodThatSkipsTheNextDayIsRejected(String cron, String attribute, String period, String remedy, String more) {
-		assertThat(
-				rejection(() -> start(Configurable.class, "cron=" + cron, "wait=0s", attribute + "=" + period, more)))
+		assertThat(Instances
+			.rejection(() -> start(Configurable.class, "cron=" + cron, "wait=0s", attribute + "=" + period, more)))
 			.contains("would skip the run", "Set " + attribute + " = \"" + remedy + "\"");
 		assertThatNoException()
 			.isThrownBy(() -> start(Configurable.class, "cron=" + cron, "wait=0s", attribute + "=" + remedy, more));
@@ -101,7 +99,7 @@ class RejectedJobTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "minHold=2s", "keepFor=3s", "distributed-lock.locks.job.min-hold=2s" })
 	void inheritedWaitTimeThatOutlastsThePeriodIsRejected(String period) {
-		assertThat(rejection(() -> start(Configurable.class, period))).contains("inherits a waitTime of 3s",
+		assertThat(Instances.rejection(() -> start(Configurable.class, period))).contains("inherits a waitTime of 3s",
 				"Set waitTime = \"0s\"");
 		assertThatNoException().isThrownBy(() -> start(Configurable.class, period, "wait=0s"));
 	}
@@ -114,15 +112,15 @@ class RejectedJobTests {
 
 	@Test
 	void missingParameterIsNotReplacedByAConstantKey() {
-		assertThat(rejection(() -> start(Configurable.class, "key=#day", "wait=0s", "keepFor=36h")))
+		assertThat(Instances.rejection(() -> start(Configurable.class, "key=#day", "wait=0s", "keepFor=36h")))
 			.contains("remove the expression", "once per trigger")
 			.doesNotContain("#root");
 	}
 
 	@Test
 	void wrappedTaskMustKeepItsDescription() {
-		assertThat(rejection(() -> start(WrappingConfigurer.class))).contains("has replaced or removed its task",
-				"toString()");
+		assertThat(Instances.rejection(() -> start(WrappingConfigurer.class)))
+			.contains("has replaced or removed its task", "toString()");
 		for (int i = 0; i < 2; i++) {
 			start(WrappingConfigurer.class, "described=true").getBean(ManualScheduler.class)
 				.runAt(Instant.parse("2030-06-03T12:00:00Z"));
@@ -131,8 +129,14 @@ class RejectedJobTests {
 	}
 
 	@Test
+	void wrappedIntervalTaskMustKeepItsDescription() {
+		assertThat(Instances.rejection(() -> start(WrappedInterval.class)))
+			.contains("has replaced or removed its task");
+	}
+
+	@Test
 	void replacedTriggerMustBeACronTrigger() {
-		assertThat(rejection(() -> start(ReschedulingConfigurer.class))).contains("Use a CronTrigger");
+		assertThat(Instances.rejection(() -> start(ReschedulingConfigurer.class))).contains("Use a CronTrigger");
 		for (int i = 0; i < 2; i++) {
 			start(ReschedulingConfigurer.class, "plain=true").getBean(ManualScheduler.class)
 				.runAt(Instant.parse("2030-06-03T12:00:00Z"));
@@ -142,12 +146,6 @@ class RejectedJobTests {
 
 	private ApplicationContext start(Class<?> job, String... properties) {
 		return this.instances.start(List.of(job, ManualScheduler.class), properties);
-	}
-
-	private static String rejection(ThrowingCallable action) {
-		Throwable failure = NestedExceptionUtils.getMostSpecificCause(catchThrowable(action));
-		assertThat(failure).isInstanceOf(InvalidDistributedLockException.class);
-		return String.valueOf(failure.getMessage());
 	}
 
 	static class ReschedulingConfigurer extends Job implements SchedulingConfigurer {
@@ -233,6 +231,21 @@ class RejectedJobTests {
 		@DistributedLock(name = "job")
 		public void run() {
 			ran("wrapped");
+		}
+
+	}
+
+	static class WrappedInterval implements SchedulingConfigurer {
+
+		@Override
+		public void configureTasks(ScheduledTaskRegistrar registrar) {
+			Runnable wrapper = new Wrapper(registrar.getFixedRateTaskList().getFirst().getRunnable(), "wrapper");
+			registrar.setFixedRateTasksList(List.of(new IntervalTask(wrapper, Duration.ofHours(1))));
+		}
+
+		@Scheduled(fixedRateString = "1h")
+		@DistributedLock(name = "job", runOn = RunOn.ONE_INSTANCE)
+		public void run() {
 		}
 
 	}

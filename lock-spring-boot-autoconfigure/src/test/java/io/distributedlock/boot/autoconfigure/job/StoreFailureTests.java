@@ -3,11 +3,14 @@ package io.distributedlock.boot.autoconfigure.job;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
+import io.distributedlock.LockInspector;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.boot.autoconfigure.job.OncePerTriggerTests.Invoices;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.spring.job.JobOutcome;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import io.distributedlock.test.FaultyLockStore;
@@ -16,9 +19,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 /**
  * Tests a trigger during failures of the store.
@@ -58,9 +63,40 @@ class StoreFailureTests {
 	}
 
 	@Test
-	void outageIsReportedAndTheJobDoesNotRun() {
-		ApplicationContext instance = startDuringOutage(NO_WAIT);
+	void outageBeyondHalfTheIntervalIsReportedAndTheJobDoesNotRun() {
+		ApplicationContext instance = startDuringOutage("cron=* * * * * *");
 		assertThatExceptionOfType(LockStoreException.class).isThrownBy(() -> fire(instance));
+		assertThat(this.instances.runs.names()).isEmpty();
+		assertThat(Instances.outcome(instance)).isEqualTo(JobOutcome.FAILED);
+	}
+
+	@Test
+	void dailyJobRunsAfterAnOutageThatOutlastsItsWaitTime() {
+		ApplicationContext instance = startDuringOutage(NO_WAIT);
+		CompletableFuture<Void> trigger = fireUntilRetried(instance);
+		instance.getBean(FaultyLockStore.class).heal();
+		assertThat(trigger).succeedsWithin(Duration.ofSeconds(20));
+		assertThat(this.instances.runs.names()).hasSize(1);
+	}
+
+	@Test
+	void outageBetweenTheClaimAndTheLockDoesNotLoseTheTrigger() {
+		ApplicationContext instance = start(NO_WAIT);
+		instance.getBean(FaultyLockStore.class)
+			.otherwise((kind) -> (kind == CommandKind.ACQUIRE && hasClaimed(instance)) ? Fault.failBefore(FAILURE)
+					: Fault.none());
+		CompletableFuture<Void> trigger = fireUntilRetried(instance);
+		instance.getBean(FaultyLockStore.class).heal();
+		assertThat(trigger).succeedsWithin(Duration.ofSeconds(20));
+		assertThat(this.instances.runs.names()).hasSize(1);
+	}
+
+	@Test
+	void shutdownEndsTheRetries() {
+		ApplicationContext instance = startDuringOutage(NO_WAIT, "distributed-lock.shutdown.timeout=0s");
+		CompletableFuture<Void> trigger = fireUntilRetried(instance);
+		((ConfigurableApplicationContext) instance).close();
+		assertThat(trigger).failsWithin(Duration.ofSeconds(20));
 		assertThat(this.instances.runs.names()).isEmpty();
 	}
 
@@ -68,6 +104,20 @@ class StoreFailureTests {
 	void jobWithLocalLocksRunsDuringAnOutage() {
 		fire(startDuringOutage(NO_WAIT, "distributed-lock.locks.invoices.on-outage=local"));
 		assertThat(this.instances.runs.names()).hasSize(1);
+	}
+
+	private static boolean hasClaimed(ApplicationContext instance) {
+		return instance.getBean(LockInspector.class)
+			.held()
+			.stream()
+			.anyMatch((held) -> held.key().id().endsWith(":run"));
+	}
+
+	private static CompletableFuture<Void> fireUntilRetried(ApplicationContext instance) {
+		CompletableFuture<Void> trigger = CompletableFuture.runAsync(() -> fire(instance), Thread::startVirtualThread);
+		LockInspector inspector = instance.getBean(LockInspector.class);
+		await().until(() -> inspector.statistics().stream().anyMatch((name) -> name.failed() >= 3));
+		return trigger;
 	}
 
 	private ApplicationContext startDuringOutage(String... properties) {

@@ -4,6 +4,7 @@ import java.time.LocalDate;
 
 import io.distributedlock.spring.DistributedLock;
 import io.distributedlock.spring.OnFailure;
+import io.distributedlock.spring.RunOn;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 
@@ -33,7 +34,7 @@ class Jobs {
 	}
 
 	@Scheduled(initialDelay = DAY, fixedRate = DAY)
-	@DistributedLock(name = "plain-job", waitTime = "0s", onFailure = OnFailure.SKIP)
+	@DistributedLock(name = "plain-job", waitTime = "0s", onFailure = OnFailure.SKIP, runOn = RunOn.ONE_INSTANCE)
 	public void plainJob() {
 		Tick.runJob();
 	}

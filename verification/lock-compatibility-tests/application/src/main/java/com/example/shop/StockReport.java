@@ -3,7 +3,7 @@ package com.example.shop;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import io.distributedlock.spring.DistributedLock;
-import io.distributedlock.spring.OnFailure;
+import io.distributedlock.spring.RunOn;
 
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
@@ -17,7 +17,7 @@ public class StockReport {
 	private final AtomicInteger runs = new AtomicInteger();
 
 	@Scheduled(fixedDelay = 100)
-	@DistributedLock(name = "report", waitTime = "0s", onFailure = OnFailure.SKIP)
+	@DistributedLock(name = "report", runOn = RunOn.ONE_INSTANCE)
 	public void run() {
 		this.runs.incrementAndGet();
 	}

@@ -42,8 +42,8 @@ class ShopApplicationTests {
 				ConfigurableApplicationContext two = start(redis, client, "never")) {
 			assertThat(buyFromManyThreads(one.getBean(Shop.class), two.getBean(Shop.class)))
 				.containsExactlyInAnyOrderElementsOf(IntStream.range(0, 100).boxed().toList());
+			await().until(() -> one.getBean(StockReport.class).runs() + two.getBean(StockReport.class).runs() > 2);
 			for (ConfigurableApplicationContext instance : List.of(one, two)) {
-				await().until(() -> instance.getBean(StockReport.class).runs() > 1);
 				assertThat(get(instance, "locks")).contains("\"name\":\"stock\"").contains("\"acquired\":50");
 				assertThat(get(instance, "health")).contains("\"lock\":{").contains("\"status\":\"UP\"");
 				assertThat(get(instance, "metrics/lock.acquire?tag=lock.name:stock&tag=outcome:acquired"))
