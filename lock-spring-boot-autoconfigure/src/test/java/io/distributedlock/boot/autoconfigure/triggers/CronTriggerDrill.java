@@ -1,20 +1,16 @@
 package io.distributedlock.boot.autoconfigure.triggers;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.triggers.Stores.Setup;
-import io.distributedlock.testsupport.ChildJvm;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -46,13 +42,11 @@ class CronTriggerDrill {
 
 	private final Stores stores = new Stores();
 
-	private final List<Process> instances = new ArrayList<>();
-
-	private final List<Path> logs = new ArrayList<>();
+	private final Jvms jvms = new Jvms();
 
 	@AfterEach
 	void stop() throws Exception {
-		this.instances.forEach(Process::destroyForcibly);
+		this.jvms.stop();
 		this.stores.stop();
 	}
 
@@ -68,10 +62,7 @@ class CronTriggerDrill {
 		awaitSecond(first + LEAD + LEAD / 12);
 		this.stores.causeFaults();
 		awaitSecond(first + TRIGGERS / 2);
-		ahead.getOutputStream().write('\n');
-		ahead.getOutputStream().flush();
-		awaitSecond(Instant.now().getEpochSecond() + 2);
-		ahead.destroyForcibly();
+		Jvms.killDuringARun(ahead, Duration.ofSeconds(2));
 		awaitSecond(first + TRIGGERS + 15);
 		SoftAssertions softly = new SoftAssertions();
 		for (Setup setup : this.stores.setups) {
@@ -81,24 +72,11 @@ class CronTriggerDrill {
 	}
 
 	private Process start(Path log, int lead) throws IOException {
-		String[] arguments = Stream
-			.concat(Stream.of(Duration.ofSeconds(lead).toString()),
-					this.stores.setups.stream().map((setup) -> setup.name() + " " + setup.properties()))
-			.toArray(String[]::new);
-		Process instance = ChildJvm.of(JobInstance.class, arguments)
-			.redirectErrorStream(true)
-			.redirectOutput(log.toFile())
-			.start();
-		this.instances.add(instance);
-		this.logs.add(log);
-		await().atMost(Duration.ofMinutes(3))
-			.until(() -> !instance.isAlive() || Files.readString(log).contains("READY"));
-		assertThat(log).content().contains("READY");
-		return instance;
+		return this.jvms.start(log, Duration.ofSeconds(lead), this.stores.setups, "seconds=1 period=900ms");
 	}
 
 	private static void awaitSecond(long second) {
-		await().atMost(Duration.ofSeconds(TRIGGERS + 60L)).until(() -> Instant.now().getEpochSecond() >= second);
+		Jvms.awaitTime(second * 1000);
 	}
 
 	private void report(Setup setup, long first, SoftAssertions softly) throws IOException {
@@ -124,16 +102,11 @@ class CronTriggerDrill {
 	}
 
 	private List<Run> runs(Setup setup) throws IOException {
-		List<Run> runs = new ArrayList<>();
-		for (Path log : this.logs) {
-			Files.readAllLines(log)
-				.stream()
-				.map((line) -> line.split(" "))
-				.filter((words) -> words.length == 5 && words[0].equals("RUN") && words[1].equals(setup.name()))
-				.forEach((words) -> runs
-					.add(new Run(Long.parseLong(words[2]), Long.parseLong(words[3]), Boolean.parseBoolean(words[4]))));
-		}
-		return runs;
+		return this.jvms.lines("RUN " + setup.name())
+			.stream()
+			.filter((words) -> words.length == 3)
+			.map((words) -> new Run(Long.parseLong(words[0]), Long.parseLong(words[1]), Boolean.parseBoolean(words[2])))
+			.toList();
 	}
 
 	/**

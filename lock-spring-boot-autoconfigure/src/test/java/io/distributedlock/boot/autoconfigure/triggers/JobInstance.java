@@ -38,15 +38,17 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
- * A JVM of {@link CronTriggerDrill}, with one application context for each setup. The
- * first argument is the offset of its clock. Each further argument contains a name and
- * properties, separated by spaces.
+ * A JVM of a drill, with one application context for each setup. The first argument is
+ * the offset of its clock. Each further argument contains a name and properties,
+ * separated by spaces.
  */
 final class JobInstance {
 
 	static final String SHEDLOCK = "shedlock-";
 
-	private static final String EVERY_SECOND = "* * * * * *";
+	static final String INTERVALS = "intervals=true";
+
+	private static final String CRON = "0/${seconds} * * * * *";
 
 	private static volatile boolean hangs;
 
@@ -57,8 +59,7 @@ final class JobInstance {
 		try {
 			for (String setup : List.of(arguments).subList(1, arguments.length)) {
 				List<String> words = List.of(setup.split(" "));
-				new SpringApplicationBuilder(Scheduling.class,
-						words.get(0).startsWith(SHEDLOCK) ? ShedLocked.class : Locked.class)
+				new SpringApplicationBuilder(Scheduling.class).sources(jobs(setup))
 					.sources(clients(setup))
 					.web(WebApplicationType.NONE)
 					.properties(words.subList(1, words.size()).toArray(String[]::new))
@@ -78,6 +79,14 @@ final class JobInstance {
 		Runtime.getRuntime().halt(0);
 	}
 
+	private static Class<?>[] jobs(String setup) {
+		boolean intervals = setup.contains(INTERVALS);
+		if (setup.startsWith(SHEDLOCK)) {
+			return new Class<?>[] { ShedLock.class, intervals ? IntervalJobs.ShedLocked.class : ShedLocked.class };
+		}
+		return new Class<?>[] { Library.class, intervals ? IntervalJobs.Locked.class : Locked.class };
+	}
+
 	private static Class<?>[] clients(String setup) {
 		if (setup.contains("spring.data.redis.")) {
 			return new Class<?>[] { Redis.class };
@@ -92,6 +101,17 @@ final class JobInstance {
 			System.out.println("RUN " + this.setup + " " + trigger + " " + (now() - trigger) + " " + killed);
 			if (killed) {
 				// The drill kills this JVM while the job holds its lock.
+				Thread.sleep(60_000);
+			}
+		}
+
+		void runInterval(String job) throws InterruptedException {
+			long start = System.currentTimeMillis();
+			// Models the work of the job.
+			Thread.sleep(10);
+			System.out.println("INTERVAL %s %s %d %d %d".formatted(this.setup, job, start, System.currentTimeMillis(),
+					ProcessHandle.current().pid()));
+			if (hangs && job.startsWith("hanging")) {
 				Thread.sleep(60_000);
 			}
 		}
@@ -115,6 +135,7 @@ final class JobInstance {
 		@Bean
 		static ThreadPoolTaskScheduler taskScheduler(Recorder recorder) {
 			ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+			scheduler.setPoolSize(IntervalJobs.NAMES.size());
 			scheduler.setClock(recorder.clock());
 			scheduler.setThreadNamePrefix(recorder.setup() + "-");
 			return scheduler;
@@ -126,6 +147,10 @@ final class JobInstance {
 			JdbcLockStoreAutoConfiguration.class, EtcdLockStoreAutoConfiguration.class,
 			ZooKeeperLockStoreAutoConfiguration.class, DistributedLockAutoConfiguration.class,
 			DistributedLockAspectAutoConfiguration.class })
+	static class Library {
+
+	}
+
 	static class Locked {
 
 		private final Recorder recorder;
@@ -137,7 +162,7 @@ final class JobInstance {
 			this.jobs = jobs;
 		}
 
-		@Scheduled(cron = EVERY_SECOND)
+		@Scheduled(cron = CRON)
 		@DistributedLock(name = "job")
 		public void run() throws InterruptedException {
 			this.recorder.run(Objects.requireNonNull(this.jobs.jobs().get(0).activity().latestRun()).getEpochSecond());
@@ -146,13 +171,7 @@ final class JobInstance {
 	}
 
 	@EnableSchedulerLock(defaultLockAtMostFor = "10m")
-	static class ShedLocked {
-
-		private final Recorder recorder;
-
-		ShedLocked(Recorder recorder) {
-			this.recorder = recorder;
-		}
+	static class ShedLock {
 
 		@Bean
 		static LockProvider lockProvider(ObjectProvider<RedisConnectionFactory> redis,
@@ -165,9 +184,19 @@ final class JobInstance {
 						.build());
 		}
 
+	}
+
+	static class ShedLocked {
+
+		private final Recorder recorder;
+
+		ShedLocked(Recorder recorder) {
+			this.recorder = recorder;
+		}
+
 		// ShedLock's manual sets both durations slightly below the interval.
-		@Scheduled(cron = EVERY_SECOND)
-		@SchedulerLock(name = "job", lockAtLeastFor = "900ms", lockAtMostFor = "900ms")
+		@Scheduled(cron = CRON)
+		@SchedulerLock(name = "job", lockAtLeastFor = "${period}", lockAtMostFor = "${period}")
 		public void run() throws InterruptedException {
 			this.recorder.run(this.recorder.now());
 		}

@@ -21,7 +21,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * The servers of {@link CronTriggerDrill}.
+ * The servers of the drills.
  */
 final class Stores {
 
@@ -29,8 +29,11 @@ final class Stores {
 
 	private final List<Runnable> faults = new ArrayList<>();
 
+	private final List<Runnable> repairs = new ArrayList<>();
+
 	private final Deque<AutoCloseable> servers = new ArrayDeque<>();
 
+	/** Starts every store. The faults restart a Redis server, and kill a primary. */
 	void start() throws Exception {
 		addRedis("redis", closeLater(RedisServerProcess.start()));
 		addRestartingRedis();
@@ -46,9 +49,36 @@ final class Stores {
 		}
 	}
 
-	/** Restarts one Redis server, and kills the primary behind the Sentinels. */
+	void startRedisAndPostgres() {
+		addRedis("redis", closeLater(RedisServerProcess.start()));
+		addDatabase("postgresql", closeLater(PostgresServer.start()).url());
+	}
+
+	/** Starts servers that are killed or unreachable between the two calls below. */
+	void startWithOutages() {
+		RedisServerProcess frozen = closeLater(RedisServerProcess.start());
+		addRedis("redis-frozen", frozen);
+		addOutage(frozen::freeze, frozen::thaw);
+		RedisServerProcess killed = closeLater(
+				RedisServerProcess.start("--appendonly", "yes", "--appendfsync", "always"));
+		addRedis("redis-killed", killed);
+		addOutage(killed::kill, killed::restart);
+		PostgresServer database = closeLater(PostgresServer.start());
+		addDatabase("postgresql-killed", database.url());
+		addOutage(database::kill, database::restart);
+	}
+
+	private void addOutage(Runnable fault, Runnable repair) {
+		this.faults.add(fault);
+		this.repairs.add(repair);
+	}
+
 	void causeFaults() {
 		this.faults.forEach(Runnable::run);
+	}
+
+	void endFaults() {
+		this.repairs.forEach(Runnable::run);
 	}
 
 	void stop() throws Exception {

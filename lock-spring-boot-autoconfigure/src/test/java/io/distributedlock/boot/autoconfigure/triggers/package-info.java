@@ -1,5 +1,5 @@
 /**
- * The drill of cron jobs on real stores.
+ * The drills of scheduled jobs on real stores.
  */
 @NullMarked
 package io.distributedlock.boot.autoconfigure.triggers;
