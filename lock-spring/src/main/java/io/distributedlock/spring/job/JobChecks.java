@@ -19,8 +19,10 @@ import io.distributedlock.spring.job.ScheduledMethod.Rule;
 import io.distributedlock.spring.method.LockOperation;
 import io.distributedlock.text.Printable;
 
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
-import org.springframework.scheduling.config.TaskManagementConfigUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
@@ -50,9 +52,13 @@ public final class JobChecks {
 	/**
 	 * Returns whether Spring's scheduler calls a method.
 	 */
-	public static boolean isScheduled(Method method, ConfigurableBeanFactory beans) {
-		return beans.containsBean(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME)
-				&& !Schedule.of(method, beans).isEmpty();
+	public static boolean isScheduled(Method method, ConfigurableListableBeanFactory beans) {
+		return isSchedulingEnabled(beans) && !Schedule.of(method, beans).isEmpty();
+	}
+
+	// The name of this bean differs between Spring 6 and 7.
+	static boolean isSchedulingEnabled(ListableBeanFactory beans) {
+		return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0;
 	}
 
 	// The annotation of a class also covers its other methods. An abstract method can

@@ -23,7 +23,6 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.util.ClassUtils;
@@ -153,7 +152,7 @@ public final class JobDetector implements BeanPostProcessor, SmartInitializingSi
 	// other starters, which may set the scheduler. Injection by type does not see it.
 	@Override
 	public void afterSingletonsInstantiated() {
-		if (this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0) {
+		if (JobChecks.isSchedulingEnabled(this.beanFactory)) {
 			RootBeanDefinition configurer = new RootBeanDefinition(SchedulingConfigurer.class, () -> this::configure);
 			configurer.setAutowireCandidate(false);
 			configurer.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
