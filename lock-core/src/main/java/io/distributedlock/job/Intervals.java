@@ -2,6 +2,7 @@ package io.distributedlock.job;
 
 import java.time.Duration;
 
+import io.distributedlock.LockSettings;
 import io.distributedlock.spi.Ticker;
 
 /**
@@ -58,7 +59,8 @@ public final class Intervals {
 	 * tick, so its own time does not reveal when the second one is due.
 	 */
 	public synchronized void scheduled(Duration initialDelay) {
-		this.origin = Math.min(this.origin, now() + Durations.max(initialDelay, Duration.ZERO).toNanos());
+		Duration delay = Durations.min(Durations.max(initialDelay, Duration.ZERO), LockSettings.MAX_DURATION);
+		this.origin = Math.min(this.origin, now() + delay.toNanos());
 	}
 
 	/**

@@ -162,7 +162,7 @@ public final class JobRetry {
 		return Thread.currentThread().isInterrupted() || this.stopped.getAsBoolean();
 	}
 
-	Duration elapsed() {
+	private Duration elapsed() {
 		return Duration.ofNanos(this.ticker.nanoTime() - this.start);
 	}
 

@@ -83,7 +83,7 @@ public final class JobChecks {
 			return ambiguous(job);
 		}
 		if (job.rule() == Rule.ONE_INSTANCE && !job.repeats()) {
-			return error(job, "a schedule with only an initial delay has no trigger that the instances share.",
+			return error(job, "a schedule that fires only once has no trigger that the instances share.",
 					"Replace runOn with waitTime = \"0s\", onFailure = OnFailure.SKIP and a keepFor that covers"
 							+ " the startup of all instances.");
 		}

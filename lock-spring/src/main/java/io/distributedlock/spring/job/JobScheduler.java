@@ -75,7 +75,7 @@ record JobScheduler(TaskScheduler delegate, Jobs jobs) implements TaskScheduler 
 	private ScheduledFuture<?> schedule(Runnable task, Intervals intervals, Instant startTime,
 			Function<Runnable, ScheduledFuture<?>> scheduling) {
 		Method method = this.jobs.methodOf(task);
-		if (method == null) {
+		if (method == null || Schedule.ofInterval(intervals.length()) instanceof Schedule.OneTime) {
 			return scheduling.apply(task);
 		}
 		ScheduledFuture<?> future = scheduling.apply(new TriggeredTask(task, method, () -> fire(intervals), this.jobs));

@@ -8,6 +8,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
+import io.distributedlock.LockSettings;
+
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
@@ -62,11 +64,19 @@ sealed interface Schedule permits CronSchedule, Schedule.Interval, Schedule.OneT
 		DurationFormat.Unit unit = DurationFormat.Unit.fromChronoUnit(scheduled.timeUnit().toChronoUnit());
 		long number = Math.max(scheduled.fixedRate(), scheduled.fixedDelay());
 		if (number >= 0) {
-			return new Interval(Duration.of(number, unit.asChronoUnit()));
+			return ofInterval(Duration.of(number, unit.asChronoUnit()));
 		}
 		// Spring accepts only one of the two.
 		String text = resolver.apply(scheduled.fixedRateString()) + resolver.apply(scheduled.fixedDelayString());
-		return text.isEmpty() ? new OneTime() : new Interval(DurationFormatterUtils.detectAndParse(text, unit));
+		return text.isEmpty() ? new OneTime() : ofInterval(DurationFormatterUtils.detectAndParse(text, unit));
+	}
+
+	/**
+	 * Returns the schedule of a fixed rate or delay. Applications use an endless one,
+	 * such as {@code Long.MAX_VALUE}, to run a task once.
+	 */
+	static Schedule ofInterval(Duration length) {
+		return (length.compareTo(LockSettings.MAX_DURATION) > 0) ? new OneTime() : new Interval(length);
 	}
 
 	/**
@@ -84,7 +94,7 @@ sealed interface Schedule permits CronSchedule, Schedule.Interval, Schedule.OneT
 	}
 
 	/**
-	 * A schedule that has only an initial delay.
+	 * A schedule that fires only once.
 	 */
 	record OneTime() implements Schedule {
 

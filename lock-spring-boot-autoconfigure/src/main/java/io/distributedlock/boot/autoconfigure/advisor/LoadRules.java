@@ -23,6 +23,7 @@ import io.distributedlock.boot.autoconfigure.properties.DistributedLockPropertie
 import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
+import io.distributedlock.job.Markers;
 import io.distributedlock.policy.TtlDivisors;
 
 /**
@@ -222,9 +223,8 @@ final class LoadRules {
 							+ " LockRequest.of(\"order\", id), or increase distributed-lock.metrics.max-names.");
 		}
 		for (LockStatistics name : names) {
-			boolean critical = this.properties.entryFor(name.name())
-				.filter((lock) -> lock.needs().critical())
-				.isPresent();
+			boolean critical = name.name().equals(Markers.NAME)
+					|| this.properties.entryFor(name.name()).filter((lock) -> lock.needs().critical()).isPresent();
 			if (name.acquired() >= MANY_CALLS && !critical && !this.usage.of(name.name()).wasEverContended()) {
 				this.findings.add(Rule.NEVER_CONTENDED, name.name(),
 						"The lock was acquired " + name.acquired() + " times without any contention.",

@@ -2,6 +2,7 @@ package io.distributedlock.boot.autoconfigure.advisor;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -17,6 +18,7 @@ import io.distributedlock.boot.autoconfigure.properties.DistributedLockPropertie
 import io.distributedlock.boot.autoconfigure.remedy.Remedies;
 import io.distributedlock.boot.autoconfigure.spelling.LockNames;
 import io.distributedlock.hook.StoreActivity;
+import io.distributedlock.job.Markers;
 import io.distributedlock.spi.LockStore;
 import io.distributedlock.spi.internal.PooledStore;
 import io.distributedlock.spi.internal.SentinelStore;
@@ -101,7 +103,9 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 	public Findings advise(LockInspector inspector) {
 		Findings findings = new Findings();
 		Map<String, List<StoreServer>> servers = checkStores(inspector, findings);
-		Map<String, LockSettings> names = inspector.settingsInForce();
+		Map<String, LockSettings> names = new LinkedHashMap<>(inspector.settingsInForce());
+		// The application cannot configure the markers of its jobs.
+		names.remove(Markers.NAME);
 		LoadRules load = new LoadRules(this.properties, this.usage, findings);
 		Remedies remedies = new Remedies(this.properties, this.beans);
 		boolean singleInstance = "memory".equalsIgnoreCase(this.properties.store());

@@ -72,15 +72,16 @@ class RunOnTests {
 
 	@ParameterizedTest
 	@CsvSource({ "rate=1h, minHold=50m", "delay=1h, keepFor=50m", "rate=1h, distributed-lock.locks.job.min-hold=50m",
-			"rate=1h, distributed-lock.locks.job.permits=2", "cron=-, wait=30s" })
-	void jobWithAPeriodSeveralPermitsOrADisabledScheduleStarts(String schedule, String setting) {
+			"rate=1h, distributed-lock.locks.job.permits=2", "cron=-, wait=30s",
+			"delay=" + Long.MAX_VALUE + ", wait=" })
+	void jobWithAPeriodOrSeveralPermitsOrWithoutRepetitionStarts(String schedule, String setting) {
 		assertThatNoException().isThrownBy(() -> this.instances.start(List.of(Undecided.class), schedule, setting));
 	}
 
 	@Test
 	void oneTimeTaskStartsOnlyWithoutOneInstance() {
 		assertThatNoException().isThrownBy(() -> this.instances.start(List.of(OneTime.class)));
-		assertThat(rejection(OneTimeOnOneInstance.class)).contains("only an initial delay", "keepFor");
+		assertThat(rejection(OneTimeOnOneInstance.class)).contains("fires only once", "keepFor");
 	}
 
 	@ParameterizedTest
