@@ -47,11 +47,12 @@ public final class IntervalClaim implements Claim {
 			return Result.COVERED;
 		}
 		boolean overlaps = this.tick.overlaps();
+		Duration waitTime = overlaps ? this.waitTime : Duration.ZERO;
+		Duration ownMarker = this.tick.ownMarkerRemaining();
 		// With the length in the name, a long interval cannot block a shorter successor.
 		String ofClass = this.tick.length() + " " + this.names.ofClass();
 		for (String name : List.of(ofClass, this.names.ofApplication())) {
-			Duration waitTime = overlaps ? this.waitTime : this.tick.ownMarkerRemaining();
-			if (!this.markers.acquireForRun(name, this.tick.length(), waitTime)) {
+			if (!this.markers.acquireForRun(name, this.tick.length(), waitTime, ownMarker)) {
 				return overlaps ? Result.OVERLAPPING : Result.TAKEN;
 			}
 		}

@@ -15,7 +15,7 @@ import io.distributedlock.spi.Ticker;
  */
 public final class Intervals {
 
-	/** ZooKeeper, the least precise store, can end a period about two seconds late. */
+	/** How late a slow store may end the period of a marker. */
 	private static final Duration STORE_LATENESS = Duration.ofSeconds(3);
 
 	private final Duration length;
@@ -123,7 +123,7 @@ public final class Intervals {
 		}
 
 		/**
-		 * Returns how long a busy marker may be that of this instance's previous run.
+		 * Returns how long a kept marker may be that of this instance's previous run.
 		 */
 		Duration ownMarkerRemaining() {
 			return Durations.min(Duration.ofNanos(Math.max(0, this.markerGone - now())), lateness());

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import io.distributedlock.LockNotAcquiredException;
@@ -32,7 +32,7 @@ public final class JobRetry {
 	/** The default time for which Lettuce, and thus ShedLock, waits for Redis. */
 	private static final Duration OUTAGE_LIMIT = Duration.ofMinutes(1);
 
-	private static final long FIRST_PAUSE = Duration.ofMillis(10).toNanos();
+	private static final long FIRST_PAUSE = Duration.ofMillis(2).toNanos();
 
 	private static final long LONGEST_PAUSE = Duration.ofMillis(500).toNanos();
 
@@ -101,10 +101,10 @@ public final class JobRetry {
 	 * Also repeats an acquisition for the given time while the lock is held or kept.
 	 */
 	public <T> T acquire(Supplier<T> acquisition, Duration contentionLimit) {
-		return acquire(acquisition, (_) -> true, contentionLimit);
+		return acquire(acquisition, (_) -> contentionLimit);
 	}
 
-	<T> T acquire(Supplier<T> acquisition, Predicate<LockNotAcquiredException> temporary, Duration contentionLimit) {
+	<T> T acquire(Supplier<T> acquisition, Function<LockNotAcquiredException, Duration> contentionLimit) {
 		LockStoreException unknownOutcome = null;
 		for (long pause = FIRST_PAUSE;; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
 			Duration before = elapsed();
@@ -118,10 +118,10 @@ public final class JobRetry {
 				pauseOrThrow(pause, limit(ex, elapsed().minus(before)), ex);
 			}
 			catch (LockNotAcquiredException ex) {
-				if (!isContention(ex) || !temporary.test(ex)) {
+				if (!isContention(ex)) {
 					throw ex;
 				}
-				pauseAfterRejection(pause, contentionLimit, ex, unknownOutcome);
+				pauseAfterRejection(pause, contentionLimit.apply(ex), ex, unknownOutcome);
 			}
 		}
 	}

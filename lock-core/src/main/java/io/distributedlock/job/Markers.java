@@ -82,7 +82,7 @@ public final class Markers {
 		LockKey key = LockKey.of(NAME, this.ids, name, second);
 		for (LockSettings job : this.settingsByStore.values()) {
 			LockSettings settings = settings(job, period);
-			Claim.Result result = acquire(LockRequest.of(key, settings), decisionLimit);
+			Claim.Result result = acquire(LockRequest.of(key, settings), decisionLimit, Duration.ZERO);
 			if (result != Claim.Result.CLAIMED) {
 				return result;
 			}
@@ -96,14 +96,15 @@ public final class Markers {
 	 * @param name a name of the job
 	 * @param period how long the marker lasts at least
 	 * @param waitTime how long to wait for it
+	 * @param keptLimit how long to poll if it is only kept
 	 * @return whether it was acquired
 	 */
-	boolean acquireForRun(String name, Duration period, Duration waitTime) {
+	boolean acquireForRun(String name, Duration period, Duration waitTime, Duration keptLimit) {
 		LockKey key = LockKey.of(NAME, this.ids, name, RUN);
 		for (LockSettings job : this.settingsByStore.values()) {
 			LockSettings settings = settings(job, period).withWaitTime(waitTime)
 				.withTtl(Durations.min(Objects.requireNonNullElse(job.ttl(), LONGEST_TTL), LONGEST_TTL));
-			if (acquire(LockRequest.of(key, settings).asWork(), Duration.ZERO) != Claim.Result.CLAIMED) {
+			if (acquire(LockRequest.of(key, settings).asWork(), Duration.ZERO, keptLimit) != Claim.Result.CLAIMED) {
 				return false;
 			}
 		}
@@ -117,11 +118,11 @@ public final class Markers {
 			.withMinHold(Durations.min(period, LockSettings.MAX_DURATION));
 	}
 
-	private Claim.Result acquire(LockRequest marker, Duration decisionLimit) {
+	private Claim.Result acquire(LockRequest marker, Duration heldLimit, Duration keptLimit) {
 		LockRequest request = marker.withOwner(this.owner).asGlobal();
 		try {
 			Lease lease = this.retry.acquire(() -> this.locks.acquire(request),
-					(rejection) -> !rejection.earlierCallCompleted(), decisionLimit);
+					(rejection) -> rejection.earlierCallCompleted() ? keptLimit : heldLimit);
 			this.held.add(new Held(request, lease));
 			return Claim.Result.CLAIMED;
 		}

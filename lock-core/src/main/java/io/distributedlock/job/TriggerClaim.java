@@ -64,7 +64,7 @@ public final class TriggerClaim implements Claim {
 		if (result != Result.CLAIMED) {
 			return result;
 		}
-		boolean idle = this.ofRun.acquireForRun(this.names.ofClass(), Duration.ZERO, this.waitTime);
+		boolean idle = this.ofRun.acquireForRun(this.names.ofClass(), Duration.ZERO, this.waitTime, Duration.ZERO);
 		return idle ? Result.CLAIMED : Result.OVERLAPPING;
 	}
 

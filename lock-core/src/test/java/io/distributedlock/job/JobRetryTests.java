@@ -80,7 +80,7 @@ class JobRetryTests {
 		assertFails(() -> retry(JOB, JobRetry.outageLimit(interval)).acquire(always(REFUSED)), REFUSED);
 		assertThat(elapsed()).isEqualTo(limit);
 		assertThat((long) this.attempts).as("two attempts per second")
-			.isBetween(2 * limit.toSeconds(), 2 * limit.toSeconds() + 8);
+			.isBetween(2 * limit.toSeconds(), 2 * limit.toSeconds() + 10);
 	}
 
 	@Test

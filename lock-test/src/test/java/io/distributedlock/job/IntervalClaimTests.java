@@ -256,7 +256,8 @@ class IntervalClaimTests extends VirtualTimeFixture {
 		}
 
 		Claim claim(Tick tick, JobNames names) {
-			JobRetry retry = new JobRetry(REQUESTS, Duration.ZERO, () -> false);
+			JobRetry retry = new JobRetry(REQUESTS, Duration.ZERO, () -> false, IntervalClaimTests.this.clock,
+					(nanos) -> IntervalClaimTests.this.clock.sleep(Duration.ofNanos(nanos)));
 			return new IntervalClaim(this.engine, REQUESTS, retry, names, tick, this.waitTime);
 		}
 
