@@ -1,7 +1,7 @@
 # The code and the tests of each part, for .ci/steps/mutations.sh. Java code is a class, or Class.method with a regular
 # expression for the method. A survivor runs every test that covers it, so list only fast and deterministic tests.
 
-readonly PARTS=(engine handoff queues engine-faults spring jobs redlock recovery rows transactions sql zookeeper zookeeper-faults etcd etcd-faults
+readonly PARTS=(engine handoff queues engine-faults spring jobs jobs-faults redlock recovery rows transactions sql zookeeper zookeeper-faults etcd etcd-faults
   lua lua-queues lua-shares lua-redlock lua-recovery lua-eviction redis-faults)
 readonly JDBC=lock-stores/lock-store-jdbc MARIADB=verification/lock-store-jdbc-mariadb
 readonly ZOOKEEPER=lock-stores/lock-store-zookeeper ETCD=lock-stores/lock-store-etcd
@@ -56,6 +56,8 @@ part_jobs() {
   local tests=({TriggerClaim,IntervalClaim,JobRetry}Tests)
   timeout=4000 mutate_java lock-core lock-core lock-test
 }
+
+part_jobs-faults() { seed_faults lock-core lock-test; }
 
 part_redlock() {
   local code=(RedlockTally RedlockRound RedlockExtend 'RedlockNodes.(quorum|preventQuorum)' 'RedlockContext.(isOver|takeBackEverywhere)'
