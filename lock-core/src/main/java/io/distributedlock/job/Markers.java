@@ -160,7 +160,7 @@ public final class Markers {
 				CancellableMinHold.cancel(marker.lease());
 			}
 		}
-		catch (LockException _) {
+		catch (LockException ex) {
 			// The marker was lost, or the thread is interrupted. Its first period
 			// applies.
 		}

@@ -54,7 +54,7 @@ sealed interface Schedule permits CronSchedule, Schedule.Interval, Schedule.OneT
 			return Optional.of(new CronSchedule(CronExpression.parse(cron),
 					zone.isBlank() ? ZoneId.systemDefault() : StringUtils.parseTimeZoneString(zone).toZoneId()));
 		}
-		catch (IllegalArgumentException | BeansException _) {
+		catch (IllegalArgumentException | BeansException ex) {
 			// Spring reports an invalid schedule itself.
 			return Optional.empty();
 		}
