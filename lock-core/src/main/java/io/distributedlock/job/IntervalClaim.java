@@ -52,7 +52,7 @@ public final class IntervalClaim implements Claim {
 		// With the length in the name, a long interval cannot block a shorter successor.
 		String ofClass = this.tick.length() + " " + this.names.ofClass();
 		for (String name : List.of(ofClass, this.names.ofApplication())) {
-			if (!this.markers.acquireForRun(name, this.tick.length(), waitTime, ownMarker)) {
+			if (!this.markers.acquireForRun(name, this.tick.length(), waitTime, Duration.ZERO, ownMarker)) {
 				return overlaps ? Result.OVERLAPPING : Result.TAKEN;
 			}
 		}

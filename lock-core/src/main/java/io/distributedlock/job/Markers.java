@@ -96,15 +96,16 @@ public final class Markers {
 	 * @param name a name of the job
 	 * @param period how long the marker lasts at least
 	 * @param waitTime how long to wait for it
+	 * @param heldLimit how long to poll if it is held
 	 * @param keptLimit how long to poll if it is only kept
 	 * @return whether it was acquired
 	 */
-	boolean acquireForRun(String name, Duration period, Duration waitTime, Duration keptLimit) {
+	boolean acquireForRun(String name, Duration period, Duration waitTime, Duration heldLimit, Duration keptLimit) {
 		LockKey key = LockKey.of(NAME, this.ids, name, RUN);
 		for (LockSettings job : this.settingsByStore.values()) {
 			LockSettings settings = settings(job, period).withWaitTime(waitTime)
 				.withTtl(Durations.min(Objects.requireNonNullElse(job.ttl(), LONGEST_TTL), LONGEST_TTL));
-			if (acquire(LockRequest.of(key, settings).asWork(), Duration.ZERO, keptLimit) != Claim.Result.CLAIMED) {
+			if (acquire(LockRequest.of(key, settings).asWork(), heldLimit, keptLimit) != Claim.Result.CLAIMED) {
 				return false;
 			}
 		}

@@ -20,6 +20,12 @@ public final class TriggerClaim implements Claim {
 	/** How long an instance waits to learn whether another one starts the run. */
 	private static final Duration DECISION_LIMIT = Duration.ofSeconds(1);
 
+	/**
+	 * If the clocks differ by more than the interval, two triggers can fire at the same
+	 * moment. A short run of one must not displace the other.
+	 */
+	private static final Duration SHORT_RUN = Duration.ofMillis(500);
+
 	private final Markers ofTrigger;
 
 	private final Markers ofRun;
@@ -64,7 +70,8 @@ public final class TriggerClaim implements Claim {
 		if (result != Result.CLAIMED) {
 			return result;
 		}
-		boolean idle = this.ofRun.acquireForRun(this.names.ofClass(), Duration.ZERO, this.waitTime, Duration.ZERO);
+		boolean idle = this.ofRun.acquireForRun(this.names.ofClass(), Duration.ZERO, this.waitTime, SHORT_RUN,
+				Duration.ZERO);
 		return idle ? Result.CLAIMED : Result.OVERLAPPING;
 	}
 

@@ -147,14 +147,24 @@ class TriggerClaimTests extends VirtualTimeFixture {
 	}
 
 	@Test
-	void runThatOutlastsItsIntervalIsNotAwaitedByDefault() {
+	void runThatOutlastsItsIntervalIsAwaitedOnlyBriefly() {
 		Claim running = start(this.engine);
 		this.clock.sleep(Duration.ofMinutes(2));
 		long start = this.clock.nanoTime();
 		assertThat(run(this.other, NAMES, NOON.plus(INTERVAL))).isEqualTo(Result.OVERLAPPING);
-		assertThat(since(start)).isLessThan(Duration.ofMillis(10));
+		assertThat(since(start)).isLessThan(Duration.ofMillis(600));
 		running.close();
 		assertThat(run(this.other, NAMES, NOON.plus(INTERVAL))).isEqualTo(Result.CLAIMED);
+	}
+
+	@Test
+	void shortRunOfAnInstanceWithAFastClockDoesNotDisplaceATrigger() throws Exception {
+		Claim running = start(this.engine);
+		Future<Result> waiting = onThread(() -> run(this.other, NAMES, NOON.minus(INTERVAL)));
+		this.clock.sleep(Duration.ofMillis(400));
+		running.close();
+		advanceUntil(waiting::isDone);
+		assertThat(waiting.get()).isEqualTo(Result.CLAIMED);
 	}
 
 	@Test
