@@ -298,7 +298,7 @@ public final class LockedBeans implements SmartInstantiationAwareBeanPostProcess
 				findings.addAll(FuturePropagation.check(bean.type(), locked.locks(), advisor, this.beanFactory));
 				findings.addAll(this.listeners.check(bean.type(), locked.locks()));
 			}
-			if (this.injectedEarly.contains(bean.name())) {
+			if (advisor.isEnabled() && this.injectedEarly.contains(bean.name())) {
 				findings.addAll(EarlyProxies.check(bean.name(), locked.locks(),
 						(method) -> JobChecks.isScheduled(method, this.beanFactory)));
 			}

@@ -36,8 +36,6 @@ public final class JobChecks {
 	/** No daily interval is shorter, so shorter periods need no look at the calendar. */
 	private static final Duration HALF_A_DAY = Duration.ofHours(12);
 
-	private static final String EVERY_INSTANCE = "To run it on every instance in turn, set runOn = RunOn.EVERY_INSTANCE.";
-
 	private JobChecks() {
 	}
 
@@ -87,6 +85,14 @@ public final class JobChecks {
 					"Replace runOn with waitTime = \"0s\", onFailure = OnFailure.SKIP and a keepFor that covers"
 							+ " the startup of all instances.");
 		}
+		if (job.declaredRunOn().contains(RunOn.ONE_INSTANCE) && job.hasOneTimeSchedule()) {
+			return error(job, "one of its schedules fires only once, so every instance would run that one.",
+					"Move that @Scheduled to a separate method with the same lock, and without runOn.");
+		}
+		if (job.rule() == Rule.ONE_INSTANCE && job.hasEqualIntervals()) {
+			return error(job, "two of its schedules have the same interval, so one would skip the runs of the other.",
+					"Replace them with one @Scheduled that has a shorter interval.");
+		}
 		if (job.rule() == Rule.ONE_INSTANCE && !job.isBlocking()) {
 			return error(job,
 					"every instance would run each trigger, because only a synchronous method can run once per trigger.",
@@ -95,7 +101,16 @@ public final class JobChecks {
 		return job.locks()
 			.stream()
 			.flatMap((lock) -> skippedDay(job, lock.operation()).or(() -> conflictingWait(job, lock)).stream())
-			.findFirst();
+			.findFirst()
+			.or(() -> missingWait(job));
+	}
+
+	private static Optional<Finding> missingWait(ScheduledMethod job) {
+		if (job.rule() != Rule.EVERY_INSTANCE || !excludesOthersWithoutWait(job)) {
+			return Optional.empty();
+		}
+		return error(job, "with a waitTime of zero, an instance that finds the lock busy would not run the job.",
+				"Remove the waitTime from the annotation and the lock's properties. To run the job once, set runOn = RunOn.ONE_INSTANCE instead.");
 	}
 
 	private static Optional<Finding> ambiguous(ScheduledMethod job) {
@@ -103,7 +118,7 @@ public final class JobChecks {
 		String once = "To run the job once per " + (job.hasInterval() ? "interval" : "trigger")
 				+ " across all instances, set runOn = RunOn.ONE_INSTANCE. ";
 		return error(job, "with " + cause + ", it is ambiguous whether one instance or every instance runs the job.",
-				job.isBlocking() ? once + EVERY_INSTANCE : asynchronousRemedy(job));
+				job.isBlocking() ? once + everyInstanceRemedy(job) : asynchronousRemedy(job));
 	}
 
 	private static String asynchronousRemedy(ScheduledMethod job) {
@@ -116,7 +131,17 @@ public final class JobChecks {
 			.dividedBy(10);
 		return "To run the job once, make the method synchronous and set runOn = RunOn.ONE_INSTANCE, or set"
 				+ " waitTime = \"0s\", minHold = \"" + format(minHold)
-				+ "\", onFailure = OnFailure.SKIP without runOn. " + EVERY_INSTANCE;
+				+ "\", onFailure = OnFailure.SKIP without runOn. " + everyInstanceRemedy(job);
+	}
+
+	private static String everyInstanceRemedy(ScheduledMethod job) {
+		return "To run it on every instance in turn, set runOn = RunOn.EVERY_INSTANCE"
+				+ (excludesOthersWithoutWait(job) ? " and remove the waitTime." : ".");
+	}
+
+	private static boolean excludesOthersWithoutWait(ScheduledMethod job) {
+		return job.hasExplicitWaitTime() && job.waitTime().isZero()
+				&& job.exclusiveLocks().anyMatch(JobChecks::hasConstantKey);
 	}
 
 	private static Optional<Finding> skippedDay(ScheduledMethod job, LockOperation lock) {
@@ -158,7 +183,7 @@ public final class JobChecks {
 			return error(job,
 					describePeriod(operation)
 							+ ", which exceeds its waitTime, so not every instance would run the job.",
-					"Remove " + attribute(operation) + ". To run the job once, remove runOn instead.");
+					"Remove " + attribute(operation) + " and the waitTime. To run the job once, remove runOn instead.");
 		}
 		return Optional.empty();
 	}

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -39,7 +40,7 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 			return declared.contains(RunOn.ONE_INSTANCE) ? Rule.ONE_INSTANCE : Rule.EVERY_INSTANCE;
 		}
 		// Read locks and semaphores are meant to admit several instances.
-		if (!repeats() || !hasExclusiveLock() || this.locks.stream().anyMatch(ScheduledMethod::hasOwnPeriod)) {
+		if (!repeats() || exclusiveLocks().findAny().isEmpty() || this.locks.stream().anyMatch(ScheduledMethod::hasOwnPeriod)) {
 			return Rule.LOCK_ONLY;
 		}
 		boolean waits = this.locks.stream().anyMatch(MethodLock::declaresWait);
@@ -67,6 +68,15 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 
 	boolean repeats() {
 		return !this.schedules.stream().allMatch(Schedule.OneTime.class::isInstance);
+	}
+
+	boolean hasOneTimeSchedule() {
+		return this.schedules.stream().anyMatch(Schedule.OneTime.class::isInstance);
+	}
+
+	boolean hasEqualIntervals() {
+		List<Schedule> intervals = this.schedules.stream().filter(Schedule.Interval.class::isInstance).toList();
+		return Set.copyOf(intervals).size() < intervals.size();
 	}
 
 	boolean hasInterval() {
@@ -99,9 +109,9 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 		return Objects.requireNonNull(operations().getFirst().settings().maxHold());
 	}
 
-	private boolean hasExclusiveLock() {
+	Stream<LockOperation> exclusiveLocks() {
 		return operations().stream()
-			.anyMatch((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
+			.filter((lock) -> lock.mode() == LockMode.WRITE && Objects.equals(lock.settings().permits(), 1));
 	}
 
 	static boolean hasOwnPeriod(MethodLock lock) {

@@ -49,6 +49,12 @@ class JobBeanTests {
 	}
 
 	@Test
+	void jobInACycleIsAcceptedIfLocksAreDisabled() {
+		assertThatNoException().isThrownBy(() -> this.instances
+			.start(List.of(Invoices.class, Customers.class, ManualScheduler.class), "distributed-lock.enabled=false"));
+	}
+
+	@Test
 	void jobInACycleRunsOnceWithTheRemedy() {
 		assertThat(runOnTwoInstances(Invoices.class, LazyCustomers.class)).containsExactly("locked");
 	}

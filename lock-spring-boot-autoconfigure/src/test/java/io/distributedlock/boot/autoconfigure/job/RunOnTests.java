@@ -102,6 +102,21 @@ class RunOnTests {
 	}
 
 	@Test
+	void zeroWaitContradictsEveryInstance() {
+		assertThat(rejection(Everywhere.class, "wait=0s")).contains("would not run the job", "Remove the waitTime");
+		assertThat(rejection(Undecided.class, "rate=1h", "wait=0s")).contains("EVERY_INSTANCE and remove the waitTime");
+		assertThatNoException()
+			.isThrownBy(() -> start(Everywhere.class, "wait=0s", "distributed-lock.locks.job.permits=9"));
+	}
+
+	@Test
+	void secondScheduleThatOneInstanceCannotRunOnceIsRejected() {
+		assertThat(rejection(RateAndAnother.class, "rate=1h")).contains("same interval");
+		assertThat(rejection(RateAndAnother.class, "rate=")).contains("fires only once", "separate method");
+		assertThatNoException().isThrownBy(() -> start(RateAndAnother.class, "rate=2h"));
+	}
+
+	@Test
 	void reactiveIntervalIsRejectedWithItsPeriod() {
 		assertThat(rejection(Reactive.class)).contains("only a synchronous method", "minHold = \"9m\"");
 		assertThatNoException().isThrownBy(() -> start(ReactiveEverywhere.class));
@@ -200,6 +215,16 @@ class RunOnTests {
 		@Scheduled(cron = Instances.AT_NOON)
 		@Scheduled(fixedDelay = 3_600_000)
 		@DistributedLock(name = "job")
+		public void run() {
+		}
+
+	}
+
+	static class RateAndAnother {
+
+		@Scheduled(fixedRateString = "1h", initialDelayString = "1h")
+		@Scheduled(fixedRateString = "${rate}", initialDelayString = "90m")
+		@DistributedLock(name = "job", runOn = RunOn.ONE_INSTANCE)
 		public void run() {
 		}
 
