@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 import io.distributedlock.LockException;
+import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 
@@ -22,6 +23,8 @@ import org.springframework.web.servlet.mvc.support.DefaultHandlerExceptionResolv
  * Handles the lock exceptions that a Spring MVC application does not handle. This advice
  * has the lowest precedence, and is registered after the application's.
  */
+// The springdoc version of Knife4j fails on Spring 6.2 for advice that is not hidden.
+@Hidden
 @RestControllerAdvice
 class MvcLockExceptionHandler {
 

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 
 import io.distributedlock.LockException;
+import io.swagger.v3.oas.annotations.Hidden;
 import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -18,6 +19,8 @@ import org.springframework.web.server.WebExceptionHandler;
  * Handles the lock exceptions that a WebFlux application does not handle. This advice has
  * the lowest precedence, and is registered after the application's.
  */
+// The springdoc version of Knife4j fails on Spring 6.2 for advice that is not hidden.
+@Hidden
 @RestControllerAdvice
 class WebFluxLockExceptionHandler {
 
