@@ -21,12 +21,12 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 
 /**
  * {@link EnableAutoConfiguration Auto-configuration} of {@link ProblemDetail} responses
- * for lock exceptions.
+ * for lock exceptions. An application's advice may inject {@link LockProblemDetails}, so
+ * that bean also exists in web slices and without a web server.
  */
 @AutoConfiguration
 // The advice of other auto-configurations is then registered first, and takes precedence.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
-@ConditionalOnWebApplication
 @ConditionalOnClass(ProblemDetail.class)
 @ConditionalOnLockSwitches(onByDefault = "problem-details.enabled")
 @EnableConfigurationProperties(LockProblemDetailsProperties.class)
@@ -40,6 +40,7 @@ public final class LockProblemDetailsAutoConfiguration {
 
 	@Bean
 	@Lazy(false)
+	@ConditionalOnWebApplication
 	CatchAllHandlerCheck distributedLockCatchAllHandlerCheck(ApplicationContext context) {
 		return new CatchAllHandlerCheck(context);
 	}
