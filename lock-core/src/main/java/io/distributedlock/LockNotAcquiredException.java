@@ -15,7 +15,8 @@ public class LockNotAcquiredException extends LockException {
 
 	private static final long serialVersionUID = 1L;
 
-	private final Reason reason;
+	// Null if Mockito has instantiated the class without a constructor.
+	private final @Nullable Reason reason;
 
 	private final @Nullable String holder;
 
@@ -90,7 +91,7 @@ public class LockNotAcquiredException extends LockException {
 	 * @return the reason
 	 */
 	public Reason reason() {
-		return this.reason;
+		return (this.reason != null) ? this.reason : Reason.BUSY;
 	}
 
 	/**
