@@ -27,8 +27,9 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 	 * Describes the call.
 	 * @param entry the entry method
 	 * @param definite whether the code shows that the call is a mistake
+	 * @param proxyAvailable whether the bean can obtain its proxy whenever the call runs
 	 */
-	Finding toFinding(String entry, boolean definite) {
+	Finding toFinding(String entry, boolean definite, boolean proxyAvailable) {
 		String location = this.needed.operation().location() + " called from " + entry;
 		String subject = "the call through 'this'" + ((this.call.line() > 0) ? " in line " + this.call.line() : "");
 		String name = Printable.of(name());
@@ -39,10 +40,13 @@ record BypassedLock(SymbolicLock needed, boolean onMethod, Call call, List<Symbo
 					"Set the same attributes on the annotation of the calling method, or inject the bean into itself"
 							+ " with @Lazy and call the method on that reference.");
 		}
+		String useProxy = proxyAvailable
+				? "Inject the bean into itself with @Lazy and call the method on that reference, move"
+				: "A bean cannot obtain its own proxy while it is created or destroyed. Move";
 		boolean sameName = this.held.stream().anyMatch((lock) -> lock.operation().name().equals(name()));
 		return new Finding(location, subject + " bypasses the proxy and does not acquire the lock '" + name + "'."
 				+ (sameName ? " The caller holds a lock of that name, but its key, mode or condition may differ." : ""),
-				"Inject the bean into itself with @Lazy and call the method on that reference, move the method to"
+				useProxy + " the method to"
 						+ " another bean, or acquire the lock around the call with LockTemplate.execute and the same"
 						+ " settings. If the lock is always held already, write LockContext.assertHeld(\"" + name
 						+ "\") before the call. If the call needs no lock, as in a fallback, move the body of the"

@@ -3,6 +3,7 @@ package io.distributedlock.spring.audit;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 import io.distributedlock.spring.method.SpringCalls;
@@ -21,6 +22,8 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class LifecycleMethods {
 
+	private static final Set<String> INJECTION_ANNOTATIONS = Set.of("Autowired", "Inject", "Resource", "Value");
+
 	private LifecycleMethods() {
 	}
 
@@ -31,6 +34,25 @@ public final class LifecycleMethods {
 		return (definition != null && definition.getInitMethodName() != null)
 				|| Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS))
 					.anyMatch(SpringCalls::isLifecycle);
+	}
+
+	/**
+	 * Returns whether Spring may call a method while it creates or destroys the bean.
+	 */
+	static boolean mayRunWithoutProxy(Method method, AuditedBean bean) {
+		if (SpringCalls.isLifecycle(method) || mayInject(method)) {
+			return true;
+		}
+		return bean.definition() instanceof AbstractBeanDefinition definition
+				&& (isNamed(method, definition.getInitMethodNames())
+						|| isNamed(method, definition.getDestroyMethodNames())
+						|| isNamed(method, inferredDestroyMethod(definition, bean.type())));
+	}
+
+	// Properties and the Aware interfaces have setters without an annotation.
+	private static boolean mayInject(Method method) {
+		return method.getName().matches("set[A-Z].*") || Arrays.stream(method.getAnnotations())
+			.anyMatch((annotation) -> INJECTION_ANNOTATIONS.contains(annotation.annotationType().getSimpleName()));
 	}
 
 	static Stream<Finding> check(AuditedBean bean) {

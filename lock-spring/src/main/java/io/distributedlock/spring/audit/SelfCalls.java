@@ -46,6 +46,8 @@ final class SelfCalls {
 	// Recursion over a property, as in visit(node.parent()), has ever new arguments.
 	private static final int MAX_VISITS_OF_METHOD = 16;
 
+	private final AuditedBean bean;
+
 	private final BeanMethods methods;
 
 	private final String internalName;
@@ -71,6 +73,7 @@ final class SelfCalls {
 	private final List<Finding> findings = new ArrayList<>();
 
 	private SelfCalls(AuditedBean bean) {
+		this.bean = bean;
 		this.methods = new BeanMethods(bean.type());
 		this.internalName = ClassFiles.internalName(bean.type());
 		this.interfaceProxy = bean.instance() instanceof Proxy;
@@ -287,8 +290,20 @@ final class SelfCalls {
 		void report() {
 			for (BypassedLock lock : this.bypassed) {
 				boolean definite = !mayBeHeld(lock) && !mayBeIntended(lock) && !mayBeUnused(lock);
-				SelfCalls.this.findings.add(lock.toFinding(describe(this.entry), definite));
+				boolean proxyAvailable = SelfCalls.this.entries.stream()
+					.noneMatch((other) -> other.callsWithoutProxy(lock));
+				SelfCalls.this.findings.add(lock.toFinding(describe(this.entry), definite, proxyAvailable));
 			}
+		}
+
+		private boolean callsWithoutProxy(BypassedLock lock) {
+			Method called = lock.needed().operation().method();
+			if (this.bypassed.stream().noneMatch((own) -> own.needed().operation().method().equals(called))) {
+				return false;
+			}
+			Method method = SelfCalls.this.methods.find(this.entry);
+			return this.entry.isConstructor()
+					|| (method != null && LifecycleMethods.mayRunWithoutProxy(method, SelfCalls.this.bean));
 		}
 
 		// A public step of a locked method may have no other caller.
