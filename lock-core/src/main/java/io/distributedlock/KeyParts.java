@@ -26,12 +26,14 @@ final class KeyParts {
 			throw new IllegalArgumentException(at(name, index) + " " + ex.getMessage(), ex);
 		}
 		if (part == null) {
-			throw new IllegalArgumentException(at(name, index) + " is null. A null key would make all callers share one"
-					+ " lock. If that is intended, use a key without parts.");
+			throw new IllegalArgumentException(at(name, index) + " is null, so unrelated callers would share one lock."
+					+ " Validate the value before the call. If it is optional, substitute a constant for this part, as in"
+					+ " \"#coupon ?: 'none'\" in an annotation, or Objects.requireNonNullElse(coupon, \"none\") in code."
+					+ " For an Optional, use orElse.");
 		}
 		if (part.text().isBlank()) {
-			throw new IllegalArgumentException(
-					at(name, index) + " is blank. Use a key without parts for one lock" + " per name.");
+			throw new IllegalArgumentException(at(name, index) + " is blank, so unrelated callers would share one lock."
+					+ " Validate the value before the call. If it is optional, pass a constant such as \"none\" for this part.");
 		}
 		return part;
 	}
