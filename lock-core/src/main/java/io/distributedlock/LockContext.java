@@ -194,7 +194,7 @@ public final class LockContext {
 	public static void assertHeld(String name) {
 		List<Lease> innermost = innermost(name);
 		if (innermost.isEmpty()) {
-			throw missing(name, "no lock with that name");
+			throw missing(name, "name");
 		}
 		innermost.forEach((lease) -> assertHeld(lease, (outer) -> outer.name().equals(name)));
 	}
@@ -206,7 +206,7 @@ public final class LockContext {
 	 * @throws LockLostException if it had one and lost it
 	 */
 	public static void assertHeld(LockKey key) {
-		Lease innermost = current(key).orElseThrow(() -> missing(key.toDisplayString(), "no lock with that key"));
+		Lease innermost = current(key).orElseThrow(() -> missing(key.toDisplayString(), "key"));
 		assertHeld(innermost, innermost.key()::equals);
 	}
 
@@ -230,10 +230,13 @@ public final class LockContext {
 		innermost.assertHeld();
 	}
 
-	private static IllegalStateException missing(String lock, String held) {
+	private static IllegalStateException missing(String lock, String kind) {
 		return new IllegalStateException("This code must run under the lock '" + Printable.of(lock) + "', but "
-				+ owner() + " holds " + held + ". Check whether the annotated method was called from its"
-				+ " own class (self-invocation), which bypasses the proxy.");
+				+ owner() + " holds no lock with that " + kind + ". A subtask on another thread does not inherit the"
+				+ " locks of the method that starts it. In that method, obtain the lease with LockContext.current("
+				+ kind
+				+ ").orElseThrow(), and call lease.assertHeld() in the subtask. If this code is not a subtask, check that"
+				+ " it is called by an annotated method, and that no call from the same class bypasses the proxy.");
 	}
 
 	/**
