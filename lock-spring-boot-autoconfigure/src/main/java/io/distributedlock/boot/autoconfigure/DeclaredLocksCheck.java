@@ -120,7 +120,7 @@ final class DeclaredLocksCheck implements SmartInitializingSingleton {
 						"distributed-lock.locks.{} does not match the name of any"
 								+ " @DistributedLock.{} Ignore this warning if the lock is only"
 								+ " acquired through LockTemplate.",
-						Printable.of(entry), Printable.of(hint(entry, locks, names)));
+						Printable.of(LockNames.decoded(entry)), Printable.of(hint(entry, locks, names)));
 			}
 			else {
 				warnOfSimilarNames(entry, names.stream().filter((name) -> LockNames.matches(name, entry)).toList());

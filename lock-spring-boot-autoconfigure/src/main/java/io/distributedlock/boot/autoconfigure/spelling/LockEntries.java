@@ -74,7 +74,7 @@ final class LockEntries<T> {
 		}
 		Map<Object, Object> combined = new LinkedHashMap<>(bound);
 		combined.replaceAll((key, entry) -> {
-			String name = key.toString();
+			String name = LockNames.decoded(key.toString());
 			List<Spelling> spellings = applicable(name, byLock.getOrDefault(LockNames.canonical(name), List.of()));
 			return (spellings.size() > 1) ? bind(spellings, sources, entry) : entry;
 		});
@@ -165,7 +165,7 @@ final class LockEntries<T> {
 			ConfigurationPropertyName entry = setting.chop(NAME + 1);
 			String key = entry.getLastElement(Form.ORIGINAL);
 			boolean bracketed = entry.isLastElementIndexed();
-			return new Spelling(key, bracketed,
+			return new Spelling(LockNames.decoded(key), bracketed,
 					LOCKS + (bracketed ? "[" + key + "]" : "." + entry.getLastElement(Form.DASHED)));
 		}
 

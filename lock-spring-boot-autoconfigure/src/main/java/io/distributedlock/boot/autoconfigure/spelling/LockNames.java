@@ -1,5 +1,6 @@
 package io.distributedlock.boot.autoconfigure.spelling;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -32,13 +33,17 @@ public final class LockNames {
 			return Optional.of(name);
 		}
 		String wanted = canonical(name);
-		return entries.stream().filter((entry) -> canonical(entry).equals(wanted)).sorted().findFirst();
+		return entries.stream()
+			.filter((entry) -> canonical(entry).equals(wanted))
+			.min(Comparator.comparing((String entry) -> !decoded(entry).equals(name))
+				.thenComparing(Comparator.naturalOrder()));
 	}
 
 	/** Writes a property of one lock. A name with a dot needs brackets. */
 	public static String property(String name, String setting) {
-		return "distributed-lock.locks" + (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + Printable.of(name) + "]")
-				+ "." + setting;
+		return "distributed-lock.locks"
+				+ (name.matches("[A-Za-z0-9-]+") ? "." + name : "[" + Printable.of(decoded(name)) + "]") + "."
+				+ setting;
 	}
 
 	public static boolean matches(String name, String entry) {
@@ -85,10 +90,23 @@ public final class LockNames {
 				&& distance(name, other) <= Math.min(2, (other.length() + 1) / 4);
 	}
 
+	/**
+	 * Restores a name from a {@code .properties} file in UTF-8, which Spring Boot reads
+	 * as ISO 8859-1. Any other name is returned unchanged.
+	 */
+	public static String decoded(String name) {
+		if (name.chars().allMatch((c) -> c < 128)) {
+			return name;
+		}
+		String decoded = new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+		String misread = new String(decoded.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+		return misread.equals(name) ? decoded : name;
+	}
+
 	static String canonical(String name) {
 		StringBuilder canonical = new StringBuilder(name.length());
-		name.codePoints().filter(Character::isLetterOrDigit).forEach(canonical::appendCodePoint);
-		return (canonical.length() > 0) ? canonical.toString().toLowerCase(Locale.ROOT) : name;
+		decoded(name).codePoints().filter(Character::isLetterOrDigit).forEach(canonical::appendCodePoint);
+		return (canonical.length() > 0) ? canonical.toString().toLowerCase(Locale.ROOT) : decoded(name);
 	}
 
 	// Letters to insert, remove, replace, or swap with their neighbour.

@@ -158,7 +158,7 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			if (name == null || !LOCKS.isAncestorOf(name)) {
 				continue;
 			}
-			String lock = entry.group(1);
+			String lock = LockNames.decoded(entry.group(1));
 			boolean unbindable = errors.containsKey(name) || (LOCKS.isParentOf(name) && !hasSettings(name, environment)
 					&& !environment.resolvePlaceholders(String.valueOf(properties.getProperty(written))).isEmpty());
 			if (entry.group(2) == null && unbindable) {
@@ -168,9 +168,9 @@ public final class LockPropertiesCheck implements BeanFactoryPostProcessor, Envi
 			}
 			else if (entry.group(2) != null
 					&& lock.codePoints().anyMatch((c) -> c > 127 && Character.isLetterOrDigit(c))) {
-				String problem = "Spring Boot removes the non-ASCII characters from the lock name in '" + written
-						+ "'. Write '" + LockNames.property(lock, entry.group(2)) + "'; in YAML the key is \"[" + lock
-						+ "]\".";
+				String problem = "Spring Boot removes the non-ASCII characters from the lock name in '"
+						+ LockNames.decoded(written) + "'. Write '" + LockNames.property(lock, entry.group(2))
+						+ "'; in YAML the key is \"[" + lock + "]\".";
 				if (unbindable) {
 					errors.put(name, problem);
 				}
