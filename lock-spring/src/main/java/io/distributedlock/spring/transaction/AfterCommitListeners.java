@@ -63,7 +63,7 @@ public final class AfterCommitListeners {
 	}
 
 	/** Returns whether a method runs on another thread than its caller. */
-	public static boolean isAsynchronous(Method method, Class<?> type, BeanFactory beans) {
+	private static boolean isAsynchronous(Method method, Class<?> type, BeanFactory beans) {
 		boolean enabled = beans.containsBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
 				|| beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME);
 		return enabled && (AnnotatedElementUtils.hasAnnotation(method, Async.class)

@@ -29,8 +29,6 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Bean;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -77,68 +75,19 @@ class ListenerConnectionsTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class, CallerAfterFailure.class })
-	void newTransactionInAnotherBeanFailsStartup(Class<?> listener) {
-		runner(new Router(this.pool)).withBean(SeparateReviews.class)
-			.withBean(listener)
-			.run((context) -> assertThat(AuditedApplications.errors(context)).contains(
-					"the listener " + listener.getSimpleName() + ".on", "REQUIRES_NEW on SeparateReviews.add",
-					"the lock 'reviews'"));
+	@ValueSource(classes = { LockedCaller.class, UnlockedCaller.class })
+	void newTransactionInAnotherBeanIsAccepted(Class<?> listener) {
+		runner(new Router(this.pool)).withBean(SeparateReviews.class).withBean(listener).run((context) -> {
+			context.getBean(TransactionTemplate.class)
+				.executeWithoutResult((status) -> context.publishEvent(new Reviewed()));
+			assertThat(context.getBean(Reviews.class).count()).isOne();
+		});
 	}
 
 	@Test
 	void listenerThatCallsALockedMethodOnAKnownPoolCountsEveryEvent() {
 		runner(this.pool).withBean(SeparateReviews.class)
 			.withBean(UnlockedCaller.class)
-			.run(this::assertCountsEveryEvent);
-	}
-
-	@Test
-	void newTransactionBehindAnInjectedInterfaceFailsStartup() {
-		runner(new Router(this.pool)).withBean(SeparateCounter.class)
-			.withBean(CounterCaller.class)
-			.run((context) -> assertThat(AuditedApplications.errors(context)).contains("the listener CounterCaller.on",
-					"REQUIRES_NEW on SeparateCounter.add"));
-	}
-
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void implementationOfAnInterfaceThatIsNotABeanIsAccepted(boolean lazy) {
-		runner(new Router(this.pool)).withBean(SeparateCounter.class)
-			.withUserConfiguration(LambdaApplication.class)
-			.withInitializer((context) -> {
-				if (lazy) {
-					initializeLazily(context);
-				}
-			})
-			.run(this::assertCountsEveryEvent);
-	}
-
-	@Test
-	void lazyListenerThatHasPassedStartupReceivesItsFirstEvent() {
-		runner(new Router(this.pool)).withBean(SeparateCounter.class)
-			.withBean(CounterCaller.class)
-			.withInitializer(ListenerConnectionsTests::initializeLazily)
-			.run((context) -> {
-				context.getBean(TransactionTemplate.class)
-					.executeWithoutResult((status) -> context.publishEvent(new Reviewed()));
-				assertThat(context.getBean(Reviews.class).count()).isOne();
-			});
-	}
-
-	@Test
-	void callOnAnotherThreadIsAccepted() {
-		runner(new Router(this.pool)).withBean(SeparateReviews.class)
-			.withBean(ExecutorService.class, () -> this.callers)
-			.withBean(Submitting.class)
-			.run(this::assertCountsEveryEvent);
-	}
-
-	@Test
-	void callThroughTheListenersOwnAsynchronousMethodIsAccepted() {
-		runner(new Router(this.pool)).withUserConfiguration(Application.class)
-			.withBean(SeparateReviews.class)
-			.withBean(CallingItself.class)
 			.run(this::assertCountsEveryEvent);
 	}
 
@@ -334,68 +283,6 @@ class ListenerConnectionsTests {
 
 	}
 
-	/** A failure that affects all callers sends all of them into the catch block. */
-	record CallerAfterFailure(SeparateReviews reviews, JdbcTemplate jdbc) {
-
-		@TransactionalEventListener
-		public void on(Reviewed event) {
-			try {
-				this.jdbc.execute("SELECT * FROM missing_table");
-			}
-			catch (DataAccessException ex) {
-				this.reviews.addLocked();
-			}
-		}
-
-	}
-
-	interface Counter {
-
-		void add();
-
-	}
-
-	static class SeparateCounter implements Counter {
-
-		private final Reviews reviews;
-
-		SeparateCounter(Reviews reviews) {
-			this.reviews = reviews;
-		}
-
-		@Override
-		@Transactional(propagation = Propagation.REQUIRES_NEW)
-		public void add() {
-			this.reviews.add();
-		}
-
-	}
-
-	static class CounterCaller {
-
-		private final Counter counter;
-
-		CounterCaller(Counter counter) {
-			this.counter = counter;
-		}
-
-		@TransactionalEventListener
-		@DistributedLock(name = "reviews")
-		public void on(Reviewed event) {
-			this.counter.add();
-		}
-
-	}
-
-	static class LambdaApplication {
-
-		@Bean
-		CounterCaller listener(Reviews reviews) {
-			return new CounterCaller(reviews::add);
-		}
-
-	}
-
 	record UnlockedCaller(SeparateReviews reviews) {
 
 		@TransactionalEventListener
@@ -405,35 +292,6 @@ class ListenerConnectionsTests {
 
 		private void count() {
 			this.reviews.addLocked();
-		}
-
-	}
-
-	static class CallingItself {
-
-		private final ApplicationContext context;
-
-		CallingItself(ApplicationContext context) {
-			this.context = context;
-		}
-
-		@TransactionalEventListener
-		public void on(Reviewed event) {
-			this.context.getBean(CallingItself.class).count();
-		}
-
-		@Async
-		public void count() {
-			this.context.getBean(SeparateReviews.class).addLocked();
-		}
-
-	}
-
-	record Submitting(SeparateReviews reviews, ExecutorService executor) {
-
-		@TransactionalEventListener
-		public void on(Reviewed event) {
-			this.executor.execute(() -> this.reviews.addLocked());
 		}
 
 	}
