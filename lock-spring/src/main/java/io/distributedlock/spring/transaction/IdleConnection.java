@@ -12,9 +12,9 @@ import io.distributedlock.spring.connection.Connections;
 import io.distributedlock.spring.connection.HibernateSessions;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -164,12 +164,19 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 		if (this.finished.isReadOnly()) {
 			this.connection.setReadOnly(false);
 		}
-		// Spring's JPA support has no getter for the level.
-		String field = isJdbc() ? "previousIsolationLevel" : "transactionData.previousIsolationLevel";
-		DirectFieldAccessor fields = new DirectFieldAccessor(this.finished.getTransaction());
-		if (fields.isReadableProperty(field) && fields.getPropertyValue(field) instanceof Integer level) {
+		if (previousIsolationLevel() instanceof Integer level) {
 			this.connection.setTransactionIsolation(level);
 		}
+	}
+
+	private @Nullable Object previousIsolationLevel() {
+		Object transaction = this.finished.getTransaction();
+		if (isJdbc()) {
+			return (transaction instanceof JdbcTransactionObjectSupport jdbc) ? jdbc.getPreviousIsolationLevel() : null;
+		}
+		// Spring's JPA support has no getter for the level.
+		Object data = PrivateField.JPA_TRANSACTION_DATA.readIfInstance(transaction);
+		return PrivateField.HIBERNATE_PREVIOUS_ISOLATION.readIfInstance(data);
 	}
 
 	private static RuntimeException failure(SQLException cause) {

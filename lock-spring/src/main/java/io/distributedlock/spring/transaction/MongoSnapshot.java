@@ -1,6 +1,7 @@
 package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
+import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,44 +16,42 @@ import org.springframework.util.ReflectionUtils;
  */
 final class MongoSnapshot {
 
-	private static final @Nullable Method SESSION = find("org.springframework.data.mongodb.MongoResourceHolder",
-			"getSession");
+	static final String FACTORY = "org.springframework.data.mongodb.MongoDatabaseFactory";
 
-	private static final @Nullable Method OPERATION_TIME = find("com.mongodb.session.ClientSession",
-			"getOperationTime");
+	static final String SESSION = "com.mongodb.client.ClientSession";
 
-	private static final @Nullable Method ACTIVE = find("com.mongodb.client.ClientSession", "hasActiveTransaction");
+	private static final @Nullable Class<?> FACTORY_TYPE = find(FACTORY);
+
+	private static final @Nullable Class<?> SESSION_TYPE = find(SESSION);
 
 	private MongoSnapshot() {
 	}
 
 	/** Returns whether a MongoDB transaction of the thread has executed a command. */
 	static boolean isTaken() {
-		for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-			Object session = invoke(SESSION, resource);
-			if (Boolean.TRUE.equals(invoke(ACTIVE, session)) && invoke(OPERATION_TIME, session) != null) {
+		if (FACTORY_TYPE == null || SESSION_TYPE == null) {
+			return false;
+		}
+		for (Map.Entry<Object, Object> resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {
+			Object session = FACTORY_TYPE.isInstance(resource.getKey())
+					? PrivateField.MONGO_SESSION.read(resource.getValue()) : null;
+			if (session != null && hasExecutedCommand(SESSION_TYPE, session)) {
 				return true;
 			}
 		}
 		return false;
 	}
 
-	private static @Nullable Object invoke(@Nullable Method method, @Nullable Object target) {
-		return (method != null && method.getDeclaringClass().isInstance(target))
-				? ReflectionUtils.invokeMethod(method, target) : null;
+	private static boolean hasExecutedCommand(Class<?> type, Object session) {
+		Method active = ClassUtils.getMethod(type, "hasActiveTransaction");
+		Method operationTime = ClassUtils.getMethod(type, "getOperationTime");
+		return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(active, session))
+				&& ReflectionUtils.invokeMethod(operationTime, session) != null;
 	}
 
-	private static @Nullable Method find(String type, String name) {
+	private static @Nullable Class<?> find(String type) {
 		ClassLoader loader = MongoSnapshot.class.getClassLoader();
-		// Applications with the reactive driver lack the types that the holder refers to.
-		if (!ClassUtils.isPresent("com.mongodb.client.ClientSession", loader) || !ClassUtils.isPresent(type, loader)) {
-			return null;
-		}
-		Method method = ReflectionUtils.findMethod(ClassUtils.resolveClassName(type, loader), name);
-		if (method != null) {
-			ReflectionUtils.makeAccessible(method);
-		}
-		return method;
+		return ClassUtils.isPresent(type, loader) ? ClassUtils.resolveClassName(type, loader) : null;
 	}
 
 }

@@ -7,9 +7,9 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
+import io.distributedlock.spring.transaction.PrivateField;
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -17,7 +17,6 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -115,11 +114,8 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 		}
 	}
 
-	// The field has no getter.
 	private static boolean hasReplica(DelegatingDataSource wrapper) {
-		DirectFieldAccessor fields = new DirectFieldAccessor(wrapper);
-		return wrapper instanceof LazyConnectionDataSourceProxy
-				&& fields.getPropertyValue("readOnlyDataSource") != null;
+		return PrivateField.READ_ONLY_DATA_SOURCE.readIfInstance(wrapper) != null;
 	}
 
 	@SuppressWarnings("serial")

@@ -1,0 +1,26 @@
+package io.distributedlock.spring.transaction;
+
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+
+/**
+ * Registers the members that the checks of transactions access by reflection.
+ */
+final class TransactionRuntimeHints implements RuntimeHintsRegistrar {
+
+	@Override
+	public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+		for (PrivateField field : PrivateField.ALL) {
+			hints.reflection().registerTypeIfPresent(loader, field.type(), (type) -> type.withField(field.name()));
+		}
+		for (String type : List.of(MongoSnapshot.FACTORY, MongoSnapshot.SESSION, "com.mongodb.session.ClientSession")) {
+			hints.reflection().registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS);
+		}
+	}
+
+}
