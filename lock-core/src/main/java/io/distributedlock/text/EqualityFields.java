@@ -24,7 +24,7 @@ final class EqualityFields {
 				return fields.stream().allMatch(Field::trySetAccessible) ? fields : List.of();
 			}
 			catch (IOException | ReflectiveOperationException | IllegalArgumentException
-					| UnsupportedOperationException _) {
+					| UnsupportedOperationException ex) {
 				return List.of();
 			}
 		}

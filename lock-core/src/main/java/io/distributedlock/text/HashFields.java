@@ -30,7 +30,7 @@ final class HashFields {
 			try {
 				return EqualityFields.isOfJdk(type) ? List.of() : new HashFields(type).find();
 			}
-			catch (IOException | IllegalArgumentException | UnsupportedOperationException _) {
+			catch (IOException | IllegalArgumentException | UnsupportedOperationException ex) {
 				return EqualityFields.of(type);
 			}
 		}

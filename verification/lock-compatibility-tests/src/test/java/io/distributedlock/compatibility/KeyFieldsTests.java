@@ -95,7 +95,7 @@ class KeyFieldsTests {
 			}
 			return Optional.of(type);
 		}
-		catch (ClassNotFoundException | LinkageError _) {
+		catch (ClassNotFoundException | LinkageError ex) {
 			return Optional.empty();
 		}
 	}

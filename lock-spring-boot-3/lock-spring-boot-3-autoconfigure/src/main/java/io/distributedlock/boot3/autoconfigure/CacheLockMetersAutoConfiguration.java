@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Bean;
 @AutoConfiguration(after = CacheLockAutoConfiguration.class)
 @ConditionalOnClass({ Cache.class, CacheMeterBinderProvider.class, MeterBinder.class })
 @ConditionalOnBean(LockingCaches.class)
-public final class CacheLockMetersAutoConfiguration {
+final class CacheLockMetersAutoConfiguration {
 
 	@Bean
 	LockedCacheMeterBinderProvider lockedCacheMeterBinderProvider(
