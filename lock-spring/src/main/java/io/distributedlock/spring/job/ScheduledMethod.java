@@ -40,7 +40,8 @@ record ScheduledMethod(List<MethodLock> locks, List<Schedule> schedules) {
 			return declared.contains(RunOn.ONE_INSTANCE) ? Rule.ONE_INSTANCE : Rule.EVERY_INSTANCE;
 		}
 		// Read locks and semaphores are meant to admit several instances.
-		if (!repeats() || exclusiveLocks().findAny().isEmpty() || this.locks.stream().anyMatch(ScheduledMethod::hasOwnPeriod)) {
+		if (!repeats() || exclusiveLocks().findAny().isEmpty()
+				|| this.locks.stream().anyMatch(ScheduledMethod::hasOwnPeriod)) {
 			return Rule.LOCK_ONLY;
 		}
 		boolean waits = this.locks.stream().anyMatch(MethodLock::declaresWait);
