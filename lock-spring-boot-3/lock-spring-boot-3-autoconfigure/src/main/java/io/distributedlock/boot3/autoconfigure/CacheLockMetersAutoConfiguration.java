@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Bean;
 @AutoConfiguration(after = CacheLockAutoConfiguration.class)
 @ConditionalOnClass({ Cache.class, CacheMeterBinderProvider.class, MeterBinder.class })
 @ConditionalOnBean(LockingCaches.class)
-final class CacheLockMetersAutoConfiguration {
+public final class CacheLockMetersAutoConfiguration {
 
 	@Bean
 	LockedCacheMeterBinderProvider lockedCacheMeterBinderProvider(
