@@ -74,10 +74,7 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 			DatabaseMetaData meta = connection.getMetaData();
 			Dialect dialect = Dialect.of(meta.getDatabaseProductName());
 			Sessions sessions = new Sessions(source, dialect, JdbcErrors.address(meta.getURL()));
-			if (dialect == Dialect.H2 && isOlderThan(meta, 2, 3)) {
-				throw StoreFailures.notExecuted("Locks require H2 2.3.232 or later, but " + sessions.address()
-						+ " has version " + meta.getDatabaseProductVersion() + ". Upgrade com.h2database:h2.", null);
-			}
+			dialect.sql().requireSupportedVersion(meta);
 			if (REPLAYING_URL.matcher(String.valueOf(meta.getURL())).find()) {
 				throw StoreFailures.notExecuted("The driver for " + sessions.address()
 						+ " has transactionReplay=true. After a"
@@ -107,11 +104,6 @@ record Database(Sessions sessions, boolean severalStatements, FastPath fastPath,
 		catch (SQLException ex) {
 			throw JdbcErrors.of(ex, Phase.WORKING).exception(ex, Phase.WORKING, "of the DataSource", null);
 		}
-	}
-
-	private static boolean isOlderThan(DatabaseMetaData meta, int major, int minor) throws SQLException {
-		int found = meta.getDatabaseMajorVersion();
-		return found < major || (found == major && meta.getDatabaseMinorVersion() < minor);
 	}
 
 	/** Rule D23: an instance that guessed would not see the locks of the others. */

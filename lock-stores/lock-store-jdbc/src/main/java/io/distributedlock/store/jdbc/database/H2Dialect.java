@@ -1,8 +1,11 @@
 package io.distributedlock.store.jdbc.database;
 
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.UUID;
+
+import io.distributedlock.spi.internal.StoreFailures;
 
 /**
  * H2 2.3.232 or later.
@@ -17,6 +20,15 @@ final class H2Dialect implements SqlDialect {
 	@Override
 	public boolean matches(String product) {
 		return product.equals("h2");
+	}
+
+	@Override
+	public void requireSupportedVersion(DatabaseMetaData database) throws SQLException {
+		int major = database.getDatabaseMajorVersion();
+		if (major < 2 || (major == 2 && database.getDatabaseMinorVersion() < 3)) {
+			throw StoreFailures.notExecuted("Locks require H2 2.3.232 or later, but the database has version "
+					+ database.getDatabaseProductVersion() + ". Upgrade com.h2database:h2.", null);
+		}
 	}
 
 	@Override

@@ -1,6 +1,7 @@
 package io.distributedlock.store.jdbc.database;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
@@ -27,6 +28,12 @@ public interface SqlDialect {
 	 * @return whether the name matches
 	 */
 	boolean matches(String product);
+
+	/**
+	 * Rejects a version of the database that cannot run the statements of this dialect.
+	 */
+	default void requireSupportedVersion(DatabaseMetaData database) throws SQLException {
+	}
 
 	/**
 	 * Returns the query that reads the clock. It runs after the rows are locked, and its
