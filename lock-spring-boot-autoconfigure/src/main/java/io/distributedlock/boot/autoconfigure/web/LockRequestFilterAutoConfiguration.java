@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 @ConditionalOnClass(Filter.class)
 @ConditionalOnWebApplication(type = Type.SERVLET)
-final class LockRequestFilterAutoConfiguration {
+public final class LockRequestFilterAutoConfiguration {
 
 	@Bean
 	Registration distributedLockRequestFilter() {
