@@ -104,8 +104,10 @@ class KeyShapesTests {
 	void releaseGivesTheRecordedIdsAndNoOthers() throws Exception {
 		try (ReleasedKeys release = new ReleasedKeys()) {
 			for (Row row : rows()) {
-				String id = release.id(row.method(), row.parts());
-				if (row.outcome().matches("=|N|rejected")) {
+				boolean unambiguous = row.outcome().matches("=|N|rejected");
+				String id = unambiguous ? release.id(row.method(), row.parts())
+						: release.confirmedId(row.method(), row.parts());
+				if (unambiguous) {
 					assertThat(id).as(row.key()).isEqualTo(row.outcome().equals("=") ? row.expectedKey().id() : null);
 				}
 				else if (id != null) {
@@ -123,7 +125,7 @@ class KeyShapesTests {
 			.collect(Collectors.groupingBy((text) -> text, Collectors.counting()));
 		long accepted = 0;
 		for (String text : occurrences.keySet()) {
-			String id = release.id("ids", text);
+			String id = release.confirmedId("ids", text);
 			if (id != null) {
 				accepted += occurrences.get(text);
 				assertThat(confirmedKey("ids", text).id()).as("%s (seed %d)", text, SEED).isEqualTo(id);

@@ -39,9 +39,9 @@ final class ReleasedKeys extends URLClassLoader {
 		Object settings = settings();
 		Supplier<Object> settingsSupplier = () -> settings;
 		Supplier<Object> beans = () -> shapes.beans;
-		this.parser = constructor("LockOperationParser", Supplier.class, StringValueResolver.class, Supplier.class)
+		this.parser = constructor("aop.LockOperationParser", Supplier.class, StringValueResolver.class, Supplier.class)
 			.newInstance(settingsSupplier, shapes.placeholders, beans);
-		this.placement = constructor("LockAnnotations$Placement", MergedAnnotation.class, Method.class);
+		this.placement = constructor("aop.LockAnnotations$Placement", MergedAnnotation.class, Method.class);
 		this.parse = this.parser.getClass()
 			.getDeclaredMethod("parse", this.placement.getDeclaringClass(), Method.class, Class.class);
 		this.parse.setAccessible(true);
@@ -67,8 +67,19 @@ final class ReleasedKeys extends URLClassLoader {
 	 * call.
 	 */
 	String id(String method, String... key) throws ReflectiveOperationException {
+		return idWithName("n", method, key);
+	}
+
+	/**
+	 * Returns the id also for an ambiguous key, which this form of the name confirms.
+	 */
+	String confirmedId(String method, String... key) throws ReflectiveOperationException {
+		return idWithName("${:n}", method, key);
+	}
+
+	private String idWithName(String lockName, String method, String[] key) throws ReflectiveOperationException {
 		try {
-			return lockKey(method, key).toString();
+			return lockKey(lockName, method, key).toString();
 		}
 		catch (InvocationTargetException ex) {
 			return null;
@@ -77,21 +88,24 @@ final class ReleasedKeys extends URLClassLoader {
 
 	private Object settings() throws ReflectiveOperationException {
 		Class<?> settings = loadClass("io.distributedlock.LockSettings");
-		Class<?> rule = loadClass(SPRING + "OnActiveTransaction");
+		Class<?> rule = loadClass(SPRING + "transaction.OnActiveTransaction");
 		Object none = settings.getField("NONE").get(null);
 		Function<String, Object> byName = (name) -> none;
-		return constructor("AspectSettings", boolean.class, settings, Function.class, rule).newInstance(true,
-				settings.getField("DEFAULTS").get(null), byName, rule.getField("DEFER").get(null));
+		return constructor("aop.AspectSettings", boolean.class, settings, Function.class, rule, boolean.class,
+				String.class)
+			.newInstance(true, settings.getField("DEFAULTS").get(null), byName, rule.getField("DEFER").get(null), true,
+					null);
 	}
 
 	private Constructor<?> constructor(String type, Class<?>... parameters) throws ReflectiveOperationException {
 		return ReflectionUtils.accessibleConstructor(loadClass(SPRING + type), parameters);
 	}
 
-	private Object lockKey(String name, String[] key) throws ReflectiveOperationException {
+	private Object lockKey(String lockName, String name, String[] key) throws ReflectiveOperationException {
 		Method method = KeyShapes.method(name);
 		MergedAnnotation<?> annotation = MergedAnnotation.of(method,
-				loadClass(SPRING + "DistributedLock").asSubclass(Annotation.class), Map.of("name", "n", "key", key));
+				loadClass(SPRING + "DistributedLock").asSubclass(Annotation.class),
+				Map.of("name", lockName, "key", key));
 		Object operation = this.parse.invoke(this.parser, this.placement.newInstance(annotation, method), method,
 				Shop.class);
 		Object request = operation.getClass()
