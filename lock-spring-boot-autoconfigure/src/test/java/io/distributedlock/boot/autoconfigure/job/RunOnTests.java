@@ -113,7 +113,7 @@ class RunOnTests {
 	void secondScheduleThatOneInstanceCannotRunOnceIsRejected() {
 		assertThat(rejection(RateAndAnother.class, "rate=1h")).contains("same interval");
 		assertThat(rejection(RateAndAnother.class, "rate=")).contains("fires only once", "separate method");
-		assertThatNoException().isThrownBy(() -> start(RateAndAnother.class, "rate=2h"));
+		assertThatNoException().isThrownBy(() -> this.instances.start(List.of(RateAndAnother.class), "rate=2h"));
 	}
 
 	@Test
