@@ -59,8 +59,8 @@ public enum Rule {
 			"Additional lock names share the metrics of the name 'other', so alerts cannot distinguish them."),
 
 	NO_PERSISTENCE("info",
-			"A restart of the server loses kept keys, detached locks, and the locks of a holder that is paused or"
-					+ " cut off. Running holders restore their locks."),
+			"A restart of the server loses the locks, kept keys and detached locks that no running instance"
+					+ " restores, for example because it is paused or cut off."),
 
 	NEVER_CONTENDED("info",
 			"Either calls rarely overlap, or each call uses a different key and the lock protects nothing.");
