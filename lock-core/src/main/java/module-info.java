@@ -17,6 +17,7 @@ module io.distributedlock.core {
 	exports io.distributedlock.job;
 	exports io.distributedlock.policy;
 	exports io.distributedlock.spi.internal;
+	exports io.distributedlock.spi.options;
 	exports io.distributedlock.text;
 
 }

@@ -2,8 +2,10 @@ package io.distributedlock.spi;
 
 import java.time.Duration;
 
+import io.distributedlock.spi.options.StoreOptions;
+
 /**
- * A base class for the builder of a store that has all {@link StoreOptions}.
+ * A base class for the builder of a store that has all common options.
  *
  * @param <B> the type of the subclass
  */

@@ -33,7 +33,7 @@ import io.distributedlock.spi.SharedLockStore;
 import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.zookeeper.command.AbandonTask;
 import io.distributedlock.store.zookeeper.command.AcquireTask;
 import io.distributedlock.store.zookeeper.command.ExchangeTask;

@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.jdbc.database.Session;
 import io.distributedlock.store.jdbc.operation.Operation.Expectation;
 import io.distributedlock.store.jdbc.operation.Operation.Lane;

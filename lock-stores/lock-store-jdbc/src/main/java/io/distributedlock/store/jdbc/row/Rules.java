@@ -2,7 +2,7 @@ package io.distributedlock.store.jdbc.row;
 
 import java.util.concurrent.TimeUnit;
 
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 
 /**
  * What holds for all rows of one transaction.

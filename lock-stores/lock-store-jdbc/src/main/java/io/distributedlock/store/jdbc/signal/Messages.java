@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 
 import io.distributedlock.concurrent.ThreadRecovery;
 import io.distributedlock.spi.MessagingLockStore.MessageReceiver;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.OwnThread;
 import io.distributedlock.store.jdbc.database.PollingSessions;

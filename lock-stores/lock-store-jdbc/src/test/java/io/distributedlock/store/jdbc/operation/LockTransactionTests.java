@@ -13,7 +13,7 @@ import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ReleaseCommand;
 import io.distributedlock.spi.ReleaseReply;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.Databases;
 import io.distributedlock.store.jdbc.Proxies;

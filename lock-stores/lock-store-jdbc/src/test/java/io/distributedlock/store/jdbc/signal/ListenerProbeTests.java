@@ -14,7 +14,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.jdbc.Proxies;
 import io.distributedlock.store.jdbc.database.ConnectionIntervals;
 import io.distributedlock.store.jdbc.database.Dialect;

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.StoreOptions;
 import io.distributedlock.spi.internal.StartupRetry;
 import io.distributedlock.spi.internal.StoreFailures;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.TransportSupervisor;
 import io.distributedlock.store.redis.dispatch.Dispatcher;

@@ -2,7 +2,7 @@ package io.distributedlock.store.redis.redlock;
 
 import java.time.Duration;
 
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 
 /**
  * What is set for all servers of a Redlock alike.

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Queue;
 
 import io.distributedlock.spi.AttemptId;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.redis.client.Heartbeat;
 import io.distributedlock.store.redis.client.ScriptedTransport.ScriptCall;
 import io.distributedlock.store.redis.dispatch.Dispatcher;

@@ -17,7 +17,7 @@ import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.redis.RedlockFixture;
 import io.distributedlock.store.redis.StoreFixture;
 import io.distributedlock.store.redis.operation.RaiseOperation;

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 import org.jspecify.annotations.Nullable;
 
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.zookeeper.node.Layout;
 
 /**

@@ -23,7 +23,7 @@ import io.distributedlock.spi.ReleaseReply;
 import io.distributedlock.spi.Share;
 import io.distributedlock.spi.SharedAcquireCommand;
 import io.distributedlock.spi.SignallingLockStore.SignalReceiver;
-import io.distributedlock.spi.StoreOptions;
+import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.spi.support.ServerClock;
 import io.distributedlock.store.jdbc.database.Dialect;
 import io.distributedlock.store.jdbc.database.Session;

@@ -1,6 +1,8 @@
-package io.distributedlock.spi;
+package io.distributedlock.spi.options;
 
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.regex.Pattern;
 
 import io.distributedlock.text.Printable;
@@ -127,8 +129,10 @@ public final class StoreOptions {
 	public static String newInstanceId() {
 		String host = System.getenv("HOSTNAME");
 		String readable = (host != null) ? host.replaceAll("[^A-Za-z0-9._-]", "_") : "jvm";
+		byte[] random = new byte[6];
+		new SecureRandom().nextBytes(random);
 		return readable.substring(0, Math.min(readable.length(), 40)) + "-" + ProcessHandle.current().pid() + "-"
-				+ AttemptId.random().toString().substring(0, 8);
+				+ Base64.getUrlEncoder().encodeToString(random);
 	}
 
 	/**

@@ -1,4 +1,4 @@
-package io.distributedlock.spi;
+package io.distributedlock.spi.options;
 
 import java.time.Duration;
 
