@@ -73,6 +73,14 @@ class LostRecordTests extends ManualClockFixture {
 	}
 
 	@Test
+	void rejectedReleaseReportsTheLossAndDoesNotBlockTheKey() {
+		Lease lease = this.local.acquire(request("stock"));
+		loseRecords();
+		assertThat(lease.release()).isFalse();
+		assertThat(this.local.acquireAsync(request("stock"))).succeedsWithin(TIMEOUT).matches(Lease::isHeld);
+	}
+
+	@Test
 	void releaseDuringTheMinimumHoldReportsTheLossAndDoesNotBlockTheKey() {
 		Lease lease = this.local.acquire(request("stock").withMinHold(Duration.ofMinutes(5)));
 		loseRecords();
