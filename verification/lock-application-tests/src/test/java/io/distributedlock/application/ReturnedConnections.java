@@ -3,7 +3,9 @@ package io.distributedlock.application;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,7 +51,10 @@ public final class ReturnedConnections implements BeanPostProcessor {
 		if (target == null || !type.isInterface() || !type.getPackageName().equals("java.sql")) {
 			return target;
 		}
-		return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { type },
+		// Hibernate 6.6 casts the result of ResultSet.getStatement().
+		Class<?> view = (type == Statement.class && target instanceof PreparedStatement) ? PreparedStatement.class
+				: type;
+		return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { view },
 				(proxy, method, arguments) -> {
 					if (returned.get() && !method.getName().matches(HARMLESS)) {
 						SQLException use = new SQLException(method + " was called after the connection was returned");
