@@ -9,8 +9,8 @@ readonly ZOOKEEPER=lock-stores/lock-store-zookeeper ETCD=lock-stores/lock-store-
 readonly WITHOUT_NULLS=NEGATE_CONDITIONALS,CONDITIONALS_BOUNDARY,MATH,INCREMENTS,VOID_METHOD_CALLS,TRUE_RETURNS,FALSE_RETURNS,PRIMITIVE_RETURNS,EMPTY_RETURNS
 
 part_engine() {
-  local code=(Watchdog Grant HandoffRules)
-  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules}Tests)
+  local code=(Watchdog Grant HandoffRules LeaseConfirmation)
+  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules,LeaseConfirmation}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
 
@@ -44,10 +44,10 @@ part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
     ConnectionLender ThreadTransactions.innermostOn
     'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
-    ReactiveWork.requireHeld DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
+    'ReactiveWork.(requireHeld|leases)' Confirmations DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
     'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'
     'SpringTransactionRule.(enter|acquiring|check|checkReactive|rejectSnapshot|rejectRepetition|rejectIfConfigured)')
-  local tests=({CommitOrder,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
+  local tests=({CommitOrder,CommitConfirmation,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
   timeout=8000 mutate_java lock-spring lock-spring
 }
 
@@ -69,12 +69,12 @@ part_redlock() {
 }
 
 part_recovery() {
-  local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|replicas|countConfirmations)'
+  local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|confirmedUntil|replicas|countConfirmations)'
     ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords RecordsWithoutHolder EndingRecord
-    {Check,Recover}Operation 'StoreOperation.(hold|prolong|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
+    CommitConfirmations {Check,Confirm,Recover}Operation 'StoreOperation.(hold|prolong|confirm|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
     Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
   local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
-    {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RecordLifecycle,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
+    {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RecordLifecycle,CommitConfirmations,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
   timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }
 

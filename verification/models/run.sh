@@ -140,6 +140,14 @@ quick|fail|recovery|S|-DPROP=1 -DN=2 -DLATE|2841|a limit, not a bug: a holder mi
 quick|fail|recovery|S|-DPROP=2 -DCUTOFF -DN=2 -DEVENTS=2|18252|a limit, not a bug: a holder misses one pause and meets the next
 quick|fail|recovery|S|-DPROP=2 -DN=2 -DCUTOFF -DFLUSH|8082|a limit, not a bug: a holder misses the pause, and a flush follows
 quick|fail|recovery|S|-DPROP=3 -DN=2 -DSKEW -DALLTOKENS|326|a limit, not a bug: clock far behind, and the lock was not held
+quick|pass|commit  |S|-DVALID=5|673|no commit after another primary could grant the lock
+quick|pass|commit  |S|-DSENTINEL|5375|the same with a former primary that is cut off
+quick|fail|commit  |S|-DBUG_NOCONFIRM|16|a commit needs no confirmation
+quick|fail|commit  |S|-DBUG_FROMREPLY|169|a confirmation is valid from its reply
+quick|fail|commit  |S|-DVALID=7|163|a confirmation is valid for longer than the pause
+quick|fail|commit  |S|-DBUG_REPLICA|100|a replica confirms a record
+quick|fail|commit  |S|-DSENTINEL -DBUG_NOMAJORITY|157|a confirmation without a replica needs no majority
+quick|fail|commit  |S|-DSENTINEL -DBUG_FULLVALIDITY|152|a confirmation outlasts its majority
 ROWS
 }
 

@@ -1,14 +1,18 @@
 package io.distributedlock.spring.reactive;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
+import io.distributedlock.Lease;
+import io.distributedlock.spring.held.Confirmations;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
 import org.springframework.core.Ordered;
@@ -113,10 +117,30 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 
 	@Override
 	public Mono<Void> beforeCommit(boolean readOnly) {
-		return readOnly ? Mono.empty() : Mono.fromRunnable(() -> {
-			this.work.requireHeld();
+		return readOnly ? Mono.empty() : Mono.defer(() -> confirmAndCheck(List.of(this.work), 0));
+	}
+
+	private Mono<Void> confirmAndCheck(List<ReactiveWork> works, int round) {
+		List<Lease> leases = works.stream().flatMap((each) -> each.leases().stream()).toList();
+		CompletableFuture<?> pending = Confirmations.request(leases, round);
+		if (pending == null) {
+			works.forEach(ReactiveWork::requireHeld);
 			this.committing = true;
-		});
+			return Mono.empty();
+		}
+		// The checks of other guards are outdated after a wait. The commit must not run
+		// on a thread of the store.
+		return Mono.fromFuture(pending)
+			.publishOn(Schedulers.parallel())
+			.then(Mono.defer(() -> confirmAndCheck(worksOfTransaction(), round + 1)));
+	}
+
+	private List<ReactiveWork> worksOfTransaction() {
+		return Objects.requireNonNull(this.registered)
+			.stream()
+			.filter(ReactiveTransactionGuard.class::isInstance)
+			.map((guard) -> ((ReactiveTransactionGuard) guard).work)
+			.toList();
 	}
 
 	@Override

@@ -1,9 +1,11 @@
 package io.distributedlock.spring.reactive;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockLostException;
 import io.distributedlock.LockOwner;
 import io.distributedlock.spring.held.HeldLocks;
@@ -203,6 +205,11 @@ final class ReactiveWork {
 		if (loss != null) {
 			throw loss;
 		}
+	}
+
+	List<Lease> leases() {
+		HeldLocks locks = this.held;
+		return (locks != null) ? locks.leases() : List.of();
 	}
 
 	/**

@@ -45,6 +45,7 @@ import io.distributedlock.spi.SignallingLockStore;
 import io.distributedlock.spi.StoreBuilder;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.internal.ConfirmingStore;
 import io.distributedlock.spi.internal.DeferringStore;
 import io.distributedlock.spi.internal.RecordCheckingStore;
 import io.distributedlock.spi.internal.ResendingStore;
@@ -106,7 +107,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  */
 public final class RedisLockStore implements SharedLockStore, FairLockStore, SignallingLockStore, MessagingLockStore,
 		InspectableLockStore, MultiLockStore, SuspendableLockStore, DetachedLockStore, ClearableLockStore,
-		ResendingStore, DeferringStore, SentinelStore, RecordCheckingStore {
+		ResendingStore, DeferringStore, SentinelStore, RecordCheckingStore, ConfirmingStore {
 
 	private static final int LONGEST_MESSAGE = 65_536;
 
@@ -353,6 +354,19 @@ public final class RedisLockStore implements SharedLockStore, FairLockStore, Sig
 	@Override
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {
 		this.connector.whenConnected((connection) -> connection.keeper().onLostRecord(receiver));
+	}
+
+	@Override
+	public boolean isConfirmed(AttemptId attempt) {
+		StoreConnection connection = this.connector.connection();
+		return connection != null && connection.keeper().commits().isConfirmed(attempt, System.nanoTime());
+	}
+
+	@Override
+	public CompletionStage<?> requestConfirmation(AttemptId attempt) {
+		StoreConnection connection = this.connector.connection();
+		return (connection != null) ? connection.keeper().commits().request(attempt, System.nanoTime())
+				: notConnected();
 	}
 
 	private void withKeeper(Consumer<RecordKeeper> action) {

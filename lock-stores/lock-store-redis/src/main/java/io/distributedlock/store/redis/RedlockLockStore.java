@@ -15,6 +15,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AbandonCommand;
 import io.distributedlock.spi.AcquireCommand;
 import io.distributedlock.spi.AcquireReply;
+import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.ExtendCommand;
 import io.distributedlock.spi.ExtendReply;
 import io.distributedlock.spi.InspectableLockStore;
@@ -24,6 +25,7 @@ import io.distributedlock.spi.RenewCommand;
 import io.distributedlock.spi.RenewReply;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.spi.SuspendableLockStore;
+import io.distributedlock.spi.internal.ConfirmingStore;
 import io.distributedlock.spi.options.StoreOptions;
 import io.distributedlock.store.redis.redlock.RedlockCommands;
 import io.distributedlock.store.redis.redlock.RedlockSettings;
@@ -64,7 +66,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * Safe for use by many threads. Close it when done; the application's connection
  * factories stay open.
  */
-public final class RedlockLockStore implements InspectableLockStore, SuspendableLockStore {
+public final class RedlockLockStore implements InspectableLockStore, SuspendableLockStore, ConfirmingStore {
 
 	private final String name;
 
@@ -168,6 +170,16 @@ public final class RedlockLockStore implements InspectableLockStore, Suspendable
 	 */
 	int leftBehind() {
 		return this.commands.leftBehind();
+	}
+
+	@Override
+	public boolean isConfirmed(AttemptId attempt) {
+		return this.commands.isConfirmed(attempt);
+	}
+
+	@Override
+	public CompletionStage<?> requestConfirmation(AttemptId attempt) {
+		return this.commands.requestConfirmation(attempt);
 	}
 
 	@Override

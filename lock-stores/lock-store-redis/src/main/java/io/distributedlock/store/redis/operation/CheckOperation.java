@@ -36,6 +36,7 @@ final class CheckOperation extends StoreOperation<Boolean> {
 		switch (answer.kind()) {
 			case 'Y' -> {
 				this.record.found(sentAt);
+				this.record.confirmed(context().primaries().replication().readConfirmsUntil(sentAt));
 				complete(true);
 			}
 			case 'M' -> complete(false);

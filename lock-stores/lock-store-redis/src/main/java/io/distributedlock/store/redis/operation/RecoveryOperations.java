@@ -24,6 +24,11 @@ public record RecoveryOperations(StoreContext context) implements RecoveryComman
 	}
 
 	@Override
+	public Operation<Boolean> confirm(HeldRecord record, long deadline) {
+		return new ConfirmOperation(this.context, record, deadline);
+	}
+
+	@Override
 	public Operation<Boolean> recover(HeldRecord record, long deadline) {
 		return new RecoverOperation(this.context, record, deadline);
 	}

@@ -6,6 +6,7 @@ import io.distributedlock.LockKey;
 import io.distributedlock.spi.AttemptId;
 import io.distributedlock.spi.StoreException;
 import io.distributedlock.store.redis.dispatch.Operation;
+import io.distributedlock.store.redis.primary.Primaries;
 import io.distributedlock.store.redis.protocol.LockScript;
 import io.distributedlock.store.redis.protocol.RedisErrors;
 import io.distributedlock.store.redis.recovery.HeldRecord;
@@ -56,6 +57,7 @@ abstract class StoreOperation<R> extends Operation<R> {
 		if (this.context.keepsRecords()) {
 			HeldRecord record = new HeldRecord(id(), kind, attempt, firstToken, sentAt);
 			record.lastToken(firstToken + tokens - 1);
+			confirm(record, sentAt);
 			this.context.records().add(record, primary(), sentAt, ttl);
 		}
 	}
@@ -68,8 +70,17 @@ abstract class StoreOperation<R> extends Operation<R> {
 		HeldRecord record = this.context.records().get(attempt);
 		if (record != null) {
 			record.prolong(sentAt, ttl);
+			confirm(record, sentAt);
 		}
 		return record;
+	}
+
+	/**
+	 * Records that a grant which counts has confirmed a record.
+	 */
+	final void confirm(HeldRecord record, long sentAt) {
+		Primaries primaries = this.context.primaries();
+		record.confirmed(primaries.replication().grantConfirmsUntil(primaries.of(bucket()), sentAt));
 	}
 
 	/**

@@ -134,6 +134,15 @@ public final class Primaries {
 	}
 
 	/**
+	 * Returns whether a primary has served a bucket so recently that no successor can
+	 * have granted a lock.
+	 */
+	public boolean isConfirmed(int bucket, @Nullable String id, long now) {
+		Bucket current = this.buckets.get(bucket);
+		return current != null && current.primary().id().equals(id) && current.confirmedUntil() - now > 0;
+	}
+
+	/**
 	 * Returns one bucket of each primary that was not verified just now.
 	 */
 	public List<Integer> bucketsToVisit(long now) {
@@ -164,7 +173,7 @@ public final class Primaries {
 		Primary primary = view.primary();
 		Bucket current = view.verifies() ? this.buckets.get(bucket) : null;
 		if (primary != null && current != null && current.primary() == primary) {
-			this.buckets.compareAndSet(bucket, current, new Bucket(primary, sentAt));
+			this.buckets.compareAndSet(bucket, current, verifiedBucket(primary, sentAt));
 			primary.verified(sentAt, receivedAt);
 			this.replication.probeIfDue(primary, bucket);
 		}
@@ -218,7 +227,7 @@ public final class Primaries {
 			this.eviction.changed(report.evictionPolicy());
 		}
 		primary.reported(report, sentAt, receivedAt);
-		this.buckets.set(bucket, new Bucket(primary, sentAt));
+		this.buckets.set(bucket, verifiedBucket(primary, sentAt));
 		if (primary != former) {
 			this.known = firstBuckets();
 		}
@@ -236,6 +245,10 @@ public final class Primaries {
 		return primary;
 	}
 
+	private Bucket verifiedBucket(Primary primary, long sentAt) {
+		return new Bucket(primary, sentAt, this.replication.readConfirmsUntil(sentAt));
+	}
+
 	private Map<Primary, Integer> firstBuckets() {
 		Map<Primary, Integer> first = new LinkedHashMap<>();
 		for (int bucket = 0; bucket < this.buckets.length(); bucket++) {
@@ -247,7 +260,7 @@ public final class Primaries {
 		return first;
 	}
 
-	record Bucket(Primary primary, long verifiedAt) {
+	record Bucket(Primary primary, long verifiedAt, long confirmedUntil) {
 	}
 
 }

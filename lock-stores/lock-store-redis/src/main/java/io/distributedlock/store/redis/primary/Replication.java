@@ -115,8 +115,9 @@ public final class Replication {
 		return RedisErrors.unacknowledged(error, this.transport.address());
 	}
 
-	private boolean hasLostReplicas(Primary primary) {
-		return primary.replicas().hasLostReplicas(this.sentinels.replicas());
+	private boolean needsSentinels(@Nullable Primary primary) {
+		return primary != null && this.rule.followsOnlineReplicas()
+				&& primary.replicas().hasLostReplicas(this.sentinels.replicas());
 	}
 
 	/**
@@ -125,8 +126,7 @@ public final class Replication {
 	 * @return why no grant of the primary counts now, or null if they do
 	 */
 	public @Nullable StoreException objection(@Nullable Primary primary) {
-		if (primary == null || !this.rule.followsOnlineReplicas() || !hasLostReplicas(primary)
-				|| this.sentinels.isConfirmed(System.nanoTime())) {
+		if (!needsSentinels(primary) || this.sentinels.isConfirmed(System.nanoTime())) {
 			return null;
 		}
 		return StoreFailures.outcomeUnknownRetryable("The Redis primary has lost replicas, and no majority of the"
@@ -134,6 +134,22 @@ public final class Replication {
 				+ " Restore the connection to the Sentinels or the replicas. List exactly the existing Sentinels in"
 				+ " that property, and run SENTINEL RESET on each Sentinel if a replica was removed. [server "
 				+ this.transport.address() + "]", null);
+	}
+
+	/**
+	 * Returns until when a grant that counts proves that no successor has granted the
+	 * lock.
+	 */
+	public long grantConfirmsUntil(@Nullable Primary primary, long sentAt) {
+		return needsSentinels(primary) ? readConfirmsUntil(sentAt)
+				: sentAt + PrimaryTracker.CONFIRMATION_VALIDITY.toNanos();
+	}
+
+	/**
+	 * Returns the same for a reply that no replica has acknowledged.
+	 */
+	public long readConfirmsUntil(long sentAt) {
+		return this.sentinels.confirmedUntil(sentAt);
 	}
 
 	/**

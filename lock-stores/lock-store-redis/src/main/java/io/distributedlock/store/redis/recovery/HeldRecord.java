@@ -59,6 +59,9 @@ public final class HeldRecord {
 	/** The record is a detached lock or a kept key. */
 	volatile boolean withoutHolder;
 
+	/** Until then, no other primary can have granted the lock. */
+	volatile long confirmedUntil;
+
 	/** The holder stops relying on the record before this time. */
 	private volatile long deadline;
 
@@ -69,6 +72,7 @@ public final class HeldRecord {
 		this.firstToken = firstToken;
 		this.lastToken = firstToken;
 		this.restorableUntil = sentAt;
+		this.confirmedUntil = sentAt;
 		this.deadline = sentAt;
 	}
 
@@ -121,6 +125,15 @@ public final class HeldRecord {
 
 	public void found(long sentAt) {
 		this.foundAt = sentAt;
+	}
+
+	/**
+	 * Records a confirmation. A race between two can only keep the earlier time.
+	 */
+	public void confirmed(long until) {
+		if (until - this.confirmedUntil > 0) {
+			this.confirmedUntil = until;
+		}
 	}
 
 	public void beginDowngrade() {

@@ -49,6 +49,7 @@ public final class HeldRecords {
 		HeldRecord known = this.held.putIfAbsent(record.attempt, record);
 		if (known != null && known.firstToken == record.firstToken) {
 			known.prolong(sentAt, ttl);
+			known.confirmed(record.confirmedUntil);
 		}
 		else if (known != null) {
 			this.held.put(record.attempt, record);

@@ -59,6 +59,8 @@ public final class RecordKeeper {
 
 	private final RecordSampler sampler;
 
+	private final CommitConfirmations commits;
+
 	/** The records whose confirmation has not been sent yet. */
 	private final Deque<HeldRecord> queued = new ArrayDeque<>();
 
@@ -92,6 +94,11 @@ public final class RecordKeeper {
 		this.connected = connected;
 		this.timeout = timeout.toNanos();
 		this.sampler = new RecordSampler(primaries.dialect().layout(), records, this::check);
+		this.commits = new CommitConfirmations(records, primaries, commands, dispatcher, this.timeout, this::checked);
+	}
+
+	public CommitConfirmations commits() {
+		return this.commits;
 	}
 
 	public void onLostRecord(BiConsumer<String, AttemptId> receiver) {

@@ -19,6 +19,11 @@ public interface RecoveryCommands {
 	Operation<Boolean> check(HeldRecord record, long deadline);
 
 	/**
+	 * Checks whether a record exists, with a write that the replicas acknowledge.
+	 */
+	Operation<Boolean> confirm(HeldRecord record, long deadline);
+
+	/**
 	 * Restores a record if the server permits that. The result is whether it exists
 	 * afterwards.
 	 */

@@ -135,6 +135,14 @@ public final class RedlockCommands implements AutoCloseable {
 		});
 	}
 
+	public boolean isConfirmed(AttemptId attempt) {
+		return new RedlockConfirmations(this.context).isConfirmed(attempt);
+	}
+
+	public CompletionStage<?> requestConfirmation(AttemptId attempt) {
+		return new RedlockConfirmations(this.context).request(attempt);
+	}
+
 	public CompletionStage<ExtendReply> extend(ExtendCommand command) {
 		keep(command.attempt(), command.ttl());
 		return new RedlockExtend(this.context, command, this.context.attempts().current(command.attempt())).start();

@@ -47,6 +47,7 @@ import io.distributedlock.store.redis.operation.RenewOperation;
 import io.distributedlock.store.redis.operation.StoreContext;
 import io.distributedlock.store.redis.protocol.KeyLayout;
 import io.distributedlock.store.redis.protocol.RedisDialect;
+import io.distributedlock.store.redis.recovery.CommitConfirmations;
 import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.startup.ServerProbe;
 import io.distributedlock.store.redis.startup.StartupChecks;
@@ -348,6 +349,11 @@ final class RedlockNode implements AutoCloseable {
 		return IntStream.range(0, commands.size())
 			.mapToObj((i) -> replies.get(i).thenCompose((reply) -> keepIfRenewed(commands.get(i), reply, deadline)))
 			.toList();
+	}
+
+	/** Returns the confirmations of this server, unless it has never been connected. */
+	Optional<CommitConfirmations> commits() {
+		return Optional.ofNullable(this.link).map((opened) -> opened.keeper().commits());
 	}
 
 	private CompletableFuture<RenewReply> keepIfRenewed(RenewCommand command, RenewReply reply, long deadline) {

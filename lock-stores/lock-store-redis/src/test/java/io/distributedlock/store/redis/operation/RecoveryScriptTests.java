@@ -225,6 +225,16 @@ class RecoveryScriptTests {
 	}
 
 	@Test
+	void replicaDoesNotConfirmARecordThatItHas() {
+		try (RedisServerProcess server = RedisServerProcess.start()) {
+			server.command("SET", RECORD, "1h" + this.holder + TOKEN + TOKEN + "one", "PX", String.valueOf(TTL));
+			server.command("REPLICAOF", "127.0.0.1", "0");
+			assertThat(eval(server, LockScript.CHECK, false, List.of(RECORD), "8", 'w' + this.holder)).startsWith("E")
+				.contains("READONLY");
+		}
+	}
+
+	@Test
 	void evictionPolicyIsReportedOnlyIfTheServerCanEvict() {
 		redis.command("CONFIG", "SET", "maxmemory", "1gb");
 		assertThat(visit("s").view()).isEqualTo(id + ",0,");

@@ -10,6 +10,7 @@ import io.distributedlock.store.redis.client.RecordingTransport;
 import io.distributedlock.store.redis.client.RedisTransport.ReplicatedAnswer;
 import io.distributedlock.store.redis.client.ScriptedTransport;
 import io.distributedlock.store.redis.replica.ReplicaRule;
+import io.distributedlock.store.redis.sentinel.PrimaryTracker;
 import io.distributedlock.store.redis.sentinel.SentinelVotes;
 import org.junit.jupiter.api.Test;
 
@@ -189,6 +190,16 @@ class ReplicationTests extends PrimaryFixture {
 			.matches(StoreException::mayHaveExecuted);
 		SentinelVotes.cast(this.sentinels, 2, 2);
 		assertThat(this.replication.objection(this.primary)).isNull();
+	}
+
+	@Test
+	void withoutAMajorityOnlyAnAcknowledgedGrantConfirmsALock() {
+		SentinelVotes.cast(this.sentinels, 1, 2);
+		assertThat(this.replication.readConfirmsUntil(NOW)).isEqualTo(NOW);
+		assertThat(this.replication.grantConfirmsUntil(this.primary, NOW))
+			.isEqualTo(NOW + PrimaryTracker.CONFIRMATION_VALIDITY.toNanos());
+		this.replication.timedOut(this.primary, 1);
+		assertThat(this.replication.grantConfirmsUntil(this.primary, NOW)).isEqualTo(NOW);
 	}
 
 	@Test

@@ -341,6 +341,18 @@ class PrimaryTrackerTests {
 	}
 
 	@Test
+	void replyOfThePrimaryConfirmsALockOnlyAsLongAsTheMajority() {
+		long validity = PrimaryTracker.CONFIRMATION_VALIDITY.toNanos();
+		elapse(Duration.ofMinutes(1));
+		assertThat(new PrimaryTracker().confirmedUntil(this.now)).isEqualTo(this.now + validity);
+		report(0, A, 1);
+		assertThat(this.tracker.confirmedUntil(this.now)).isEqualTo(this.now);
+		report(1, A, 1);
+		assertThat(this.tracker.confirmedUntil(this.now - 5)).isEqualTo(this.now - 5 + validity);
+		assertThat(this.tracker.confirmedUntil(this.now + 5)).isEqualTo(this.now + validity);
+	}
+
+	@Test
 	void halfOfTheSentinelsDoesNotConfirmThePrimary() {
 		start(4);
 		for (int sentinel = 0; sentinel < 4; sentinel++) {
