@@ -5,8 +5,8 @@
 -- the mark that the primary had when it was first met, if it had one.
 -- 'known' is s if the client is starting, else r, and then "id=end of the pause," for each primary that the client knows.
 -- Returns the report for the client: '!' time, end of the pause, and the view. Then it returns the view (id, online replicas,
--- eviction policy, and in a Cluster the node), the end of the pause, whether it has written anything, and that mark with a
--- leading comma. If the server cannot be identified, it returns only the reply to the client.
+-- eviction policy, and in a Cluster the node), the end of the pause, whether it has written anything, that mark with a
+-- leading comma, and the node. If the server cannot be identified, it returns only the reply to the client.
 local function meet_server(mark_key, server_key, time, known)
   local PAUSE, RESTART_PAUSE, YOUNG_SECONDS = 1500000, 5000000, 30
   local info = redis.pcall('INFO')
@@ -66,6 +66,6 @@ local function meet_server(mark_key, server_key, time, known)
   local view = id .. ',' .. replicas .. ',' .. policy
   local node = field('cluster_enabled') == '1' and redis.pcall('CLUSTER', 'MYID')
   if type(node) == 'string' then view = view .. ',' .. node end
-  return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored, inherited
+  return string.format('!%.0f,%.0f,%s', time, ends, view), view, ends, state ~= stored, inherited, node
 end
 

@@ -2,10 +2,11 @@
 -- KEYS: mark, then for each holder: record; last, the server key
 -- ARGV: where the id begins in a record key, instance, then for each holder: kind, attempt (22), first and last token
 -- (16 each), id of the primary that last had the record (24), not after (16), and the milliseconds that the lease has left.
--- An empty argument has no key, and only requests the report. Last, what the client knows (part-server.lua).
--- Returns lines: the report, then for each: Y held, M missing, L too late, or an error
+-- An empty argument has no key, and only requests the report. The argument S also requests the slots of a Cluster node.
+-- Last, what the client knows (part-server.lua).
+-- Returns lines: the report, then for each: Y held, M missing, L too late, or an error. For S: Y, and the slots.
 local instance, server_key = ARGV[2], table.remove(KEYS)
-local report, view, pause_end, _, inherited = meet_server(KEYS[1], server_key, now(), table.remove(ARGV))
+local report, view, pause_end, _, inherited, node = meet_server(KEYS[1], server_key, now(), table.remove(ARGV))
 if not view then return report end
 local id, now_text = sub(view, 1, 24), format('%.0f', now())
 -- A call that restores many records is probably followed by another one, for which the pause must not end.
@@ -101,10 +102,17 @@ local function recover(record_key, holder)
   return 'Y'
 end
 
+local function own_slots()
+  local nodes = node and redis.pcall('CLUSTER', 'NODES')
+  return type(nodes) == 'string' and string.match(nodes, ' myself,[^\n]- connected ([^\r\n]*)') or ''
+end
+
 local answers, k = { report }, 2
 for i = 3, #ARGV do
   if ARGV[i] == '' then
     answers[i - 1] = 'Y'
+  elseif ARGV[i] == 'S' then
+    answers[i - 1] = 'Y' .. own_slots()
   else
     answers[i - 1] = recover(KEYS[k], decode(ARGV[i]))
     k = next_record(k)

@@ -19,6 +19,11 @@ public record RecoveryOperations(StoreContext context) implements RecoveryComman
 	}
 
 	@Override
+	public Operation<Long> visitAllSlots(int bucket, long deadline) {
+		return new SlotsOperation(this.context, bucket, deadline);
+	}
+
+	@Override
 	public Operation<Boolean> check(HeldRecord record, long deadline) {
 		return new CheckOperation(this.context, record, deadline);
 	}

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -139,7 +140,24 @@ public final class Primaries {
 	 */
 	public boolean isConfirmed(int bucket, @Nullable String id, long now) {
 		Bucket current = this.buckets.get(bucket);
-		return current != null && current.primary().id().equals(id) && current.confirmedUntil() - now > 0;
+		return current != null && current.primary().id().equals(id) && (current.confirmedUntil() - now > 0
+				|| current.primary().confirms(this.dialect.layout().mark(bucket), now));
+	}
+
+	/**
+	 * Records the slots that a primary has listed as its own.
+	 */
+	public void reportedSlots(String id, String slots, long sentAt) {
+		find(id).ifPresent(
+				(primary) -> primary.reported(ServedSlots.parse(slots, this.replication.readConfirmsUntil(sentAt))));
+	}
+
+	/**
+	 * Returns the bucket that represents all buckets of the same primary.
+	 */
+	public int representative(int bucket) {
+		Primary primary = of(bucket);
+		return (primary != null) ? this.known.getOrDefault(primary, bucket) : bucket;
 	}
 
 	/**
@@ -217,11 +235,7 @@ public final class Primaries {
 
 	private synchronized Primary register(int bucket, ServerReport report, long sentAt, long receivedAt) {
 		Primary former = of(bucket);
-		Primary primary = this.known.keySet()
-			.stream()
-			.filter((candidate) -> candidate.id().equals(report.id()))
-			.findFirst()
-			.orElseGet(() -> new Primary(report));
+		Primary primary = find(report.id()).orElseGet(() -> new Primary(report));
 		boolean isNew = !this.known.containsKey(primary);
 		if (!this.starting && !report.evictionPolicy().equals(primary.evictionPolicy())) {
 			this.eviction.changed(report.evictionPolicy());
@@ -243,6 +257,10 @@ public final class Primaries {
 					+ " their locks.", this.address, report.pause().toMillis());
 		}
 		return primary;
+	}
+
+	private Optional<Primary> find(String id) {
+		return this.known.keySet().stream().filter((candidate) -> candidate.id().equals(id)).findFirst();
 	}
 
 	private Bucket verifiedBucket(Primary primary, long sentAt) {

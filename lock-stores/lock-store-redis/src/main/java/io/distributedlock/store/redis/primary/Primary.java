@@ -42,6 +42,8 @@ public final class Primary {
 
 	private volatile String evictionPolicy = "";
 
+	private volatile @Nullable ServedSlots slots;
+
 	Primary(ServerReport report) {
 		this.id = report.id();
 		this.view = report.view();
@@ -64,6 +66,18 @@ public final class Primary {
 		this.roundTrip.accumulateAndGet(receivedAt - sentAt, Math::min);
 		View trusted = new View(this, Ascii.bytes(this.clock.at(sentAt + TRUST) + this.id + this.node), false);
 		this.trust.set(new Trust(sentAt, sentAt + TRUST / 2, trusted));
+	}
+
+	void reported(ServedSlots slots) {
+		this.slots = slots;
+	}
+
+	/**
+	 * Returns whether this Cluster node has recently listed the slot of a key as its own.
+	 */
+	boolean confirms(byte[] key, long now) {
+		ServedSlots current = this.slots;
+		return current != null && current.confirms(key, now);
 	}
 
 	void distrust() {

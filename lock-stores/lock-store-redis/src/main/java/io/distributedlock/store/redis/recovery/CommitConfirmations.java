@@ -10,7 +10,6 @@ import io.distributedlock.spi.AttemptId;
 import io.distributedlock.store.redis.dispatch.Dispatcher;
 import io.distributedlock.store.redis.dispatch.Operation;
 import io.distributedlock.store.redis.primary.Primaries;
-import io.distributedlock.store.redis.primary.ServerReport;
 
 /**
  * Decides whether a held lock is confirmed for a commit (rule R20). A new primary begins
@@ -39,7 +38,7 @@ public final class CommitConfirmations {
 
 	private final BiConsumer<HeldRecord, Boolean> checked;
 
-	/** The latest visit of each bucket. */
+	/** The latest visit of each primary, by the bucket that represents it. */
 	private final Map<Integer, Visit> visits = new ConcurrentHashMap<>();
 
 	/**
@@ -64,21 +63,21 @@ public final class CommitConfirmations {
 	}
 
 	/**
-	 * Visits the primary, which usually suffices for all locks of the bucket. Otherwise,
-	 * the primary has changed or the Sentinels are unavailable, and a write follows.
+	 * Visits the primary, which usually suffices for all of its locks. If the visit is
+	 * only too old, the caller repeats it. Otherwise, the lock has another primary now or
+	 * the Sentinels are unavailable, and a write follows.
 	 */
 	public CompletableFuture<?> request(AttemptId attempt, long now) {
 		HeldRecord record = this.records.get(attempt);
 		if (record == null) {
 			return DONE;
 		}
-		return visit(bucket(record), now)
-			.thenCompose((_) -> isConfirmed(attempt, System.nanoTime()) ? DONE : write(record));
+		return visit(bucket(record), now).thenCompose((sentAt) -> isConfirmed(attempt, sentAt) ? DONE : write(record));
 	}
 
-	private CompletableFuture<ServerReport> visit(int bucket, long now) {
-		Visit next = new Visit(this.commands.visit(bucket, now + this.timeout), now);
-		Visit current = this.visits.merge(bucket, next, (last, _) -> last.canBeShared(now) ? last : next);
+	private CompletableFuture<Long> visit(int bucket, long now) {
+		Visit next = new Visit(this.commands.visitAllSlots(bucket, now + this.timeout), now);
+		Visit current = this.visits.merge(this.primaries.representative(bucket), next, (last, _) -> last.canBeShared(now) ? last : next);
 		if (current == next) {
 			this.dispatcher.sendAlone(next.operation());
 		}
@@ -96,7 +95,7 @@ public final class CommitConfirmations {
 		return this.primaries.dialect().layout().bucket(record.id);
 	}
 
-	private record Visit(Operation<ServerReport> operation, long sentAt) {
+	private record Visit(Operation<Long> operation, long sentAt) {
 
 		boolean canBeShared(long now) {
 			return !this.operation.isDone() || now - this.sentAt < VISIT_INTERVAL;

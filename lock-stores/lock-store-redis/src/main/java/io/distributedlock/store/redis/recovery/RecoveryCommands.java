@@ -14,6 +14,12 @@ public interface RecoveryCommands {
 	Operation<ServerReport> visit(int bucket, long deadline);
 
 	/**
+	 * Identifies the primary of a bucket, and the other buckets that it serves. The
+	 * result is the time of the request.
+	 */
+	Operation<Long> visitAllSlots(int bucket, long deadline);
+
+	/**
 	 * Checks whether a record exists.
 	 */
 	Operation<Boolean> check(HeldRecord record, long deadline);
