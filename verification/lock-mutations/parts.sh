@@ -71,9 +71,9 @@ part_redlock() {
 part_recovery() {
   local code=(Primary Primaries ScriptArguments Eviction OnlineReplicas Replication ServerReport 'PrimaryTracker.(isConfirmed|confirmedUntil|replicas|countConfirmations)'
     ServerCheck GrantsAwaitingReplicas RecordKeeper RecordSampler RecordCursor KeeperSignals HeldRecord HeldRecords RecordsWithoutHolder EndingRecord
-    CommitConfirmations {Check,Confirm,Recover}Operation 'StoreOperation.(hold|prolong|confirm|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
+    CommitConfirmations ServedSlots {Check,Confirm,Recover,Slots}Operation 'StoreOperation.(hold|prolong|confirm|missing|lost)' RecoveryOperations StoreContext.keepWithoutHolder
     Call.usefulUntil Operation.withinHalf ScriptUploads OutageCallbacks.resultOf ReplicaBatch)
-  local tests=({Primary,Primaries,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
+  local tests=({Primary,Primaries,ServedSlots,OnlineReplicas,Replication,PrimaryTracker,ServerCheck,GrantsAwaitingReplicas}Tests
     {RecordKeeper,RecordSampler,HeldRecords,RecordsWithoutHolder,RecordLifecycle,CommitConfirmations,ScriptUploads,OutageCallbacks,ReplicaBatch}Tests)
   timeout=4000 mutate_java lock-stores/lock-store-redis lock-stores/lock-store-redis
 }

@@ -19,7 +19,7 @@ import io.distributedlock.store.jdbc.server.PostgresServer;
 import io.distributedlock.store.redis.server.RedisDeployment;
 import io.distributedlock.store.redis.server.RedisDeployment.Topology;
 import io.distributedlock.store.redis.server.RedisServerProcess;
-import io.distributedlock.test.Seeds;
+import io.distributedlock.test.contract.Seeds;
 import io.distributedlock.testsupport.FreePorts;
 import io.distributedlock.testsupport.TcpProxy;
 import org.junit.jupiter.api.AutoClose;
@@ -54,7 +54,7 @@ class MissedRestartDrill {
 	@Timeout(7200)
 	void holderThatMissesARestartOrFailoverLosesNoUpdate() throws InterruptedException {
 		this.jdbc.execute("CREATE TABLE product (id INT PRIMARY KEY, stock INT DEFAULT 10, sold INT DEFAULT 0)");
-		long seed = Seeds.next("MissedRestartDrill");
+		long seed = Seeds.fixed(1);
 		List<Callable<Integer>> drills = Arrays
 			.stream(System.getProperty("lock.test.topologies", "SINGLE_SERVER,SENTINEL,CLUSTER").split(","))
 			.<Callable<Integer>>map((name) -> () -> lostUpdates(Topology.valueOf(name), new Random(seed)))

@@ -173,6 +173,22 @@ class RecoveryScriptTests {
 		}
 	}
 
+	@Test
+	void onlyAClusterNodeListsItsSlots() {
+		List<String> keys = List.of("{b}:mark", "{b}:server");
+		redis.command("CONFIG", "RESETSTAT");
+		assertThat(eval(redis, LockScript.RECOVER, false, keys, "7", "one", "S", "s")).endsWith("\nY");
+		assertThat(redis.command("INFO", "errorstats")).doesNotContain("errorstat_ERR");
+		try (RedisServerProcess node = RedisServerProcess.start("--cluster-enabled", "yes",
+				"--cluster-require-full-coverage", "no")) {
+			node.command("CLUSTER", "ADDSLOTSRANGE", "0", "9000", "9002", "9002");
+			Awaitility.await().until(() -> node.command("CLUSTER", "INFO").contains("cluster_state:ok"));
+			assertThat(eval(node, LockScript.RECOVER, false, keys, "7", "one", "S", "s")).endsWith("\nY0-9000 9002");
+			node.command("ACL", "SETUSER", "default", "-cluster|nodes");
+			assertThat(eval(node, LockScript.RECOVER, false, keys, "7", "one", "S", "s")).endsWith("\nY");
+		}
+	}
+
 	private String acquireOnNode(RedisServerProcess node, String view) {
 		return eval(node, LockScript.LEASE, true, List.of("{b}:mark", "{b}:l:stock", "{b}:server"), "one",
 				"1000,1000,7,lock:i:", "00010001" + FUTURE + "n" + TTL, "1h" + this.holder, view);

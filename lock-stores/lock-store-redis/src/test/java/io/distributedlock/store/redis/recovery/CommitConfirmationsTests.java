@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 import io.distributedlock.LockKey;
 import io.distributedlock.spi.AcquireCommand;
@@ -136,8 +137,6 @@ class CommitConfirmationsTests extends KeeperFixture {
 		List<CompletableFuture<?>> requests = new ArrayList<>();
 		for (int i = 0; i < 10_000; i++) {
 			HeldRecord record = hold("stock:" + i);
-			// The confirmation of the visit could expire while the machine pauses.
-			record.confirmed(deadline());
 			requests.add(this.commits.request(record.attempt, now + i * CommitConfirmations.VISIT_INTERVAL));
 		}
 		assertThat(serve()).containsExactly(VISIT);
@@ -190,6 +189,34 @@ class CommitConfirmationsTests extends KeeperFixture {
 			assertThat(visit.keys()).contains(Ascii.text(dialect.layout().server(dialect.layout().bucket(KEY.id()))));
 			serve(visit);
 			assertThat(this.transport.take().waiting().deadline() - System.nanoTime()).isPositive();
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "a, 0-16383, true", "a, '', false", "b, 0-16383, false" })
+	void oneVisitConfirmsAllBucketsThatAClusterNodeLists(String node, String slots, boolean confirmed) {
+		RedisDialect dialect = this.primaries.dialect().onShards();
+		Primaries cluster = new Primaries(dialect, "nowhere", "jvm-1",
+				new Replication(ReplicaRule.NONE, this.transport, dialect, new PrimaryTracker(), null));
+		long now = System.nanoTime();
+		for (int bucket = 0; bucket < dialect.layout().buckets(); bucket++) {
+			cluster.reported(bucket, new ServerReport(TIME, 0, "a", 0, "", ""), now - VALIDITY, now);
+		}
+		try (Dispatcher sender = new Dispatcher(this.transport, cluster, new Heartbeat(this.transport, TIMEOUT))) {
+			StoreContext store = new StoreContext(cluster, "nowhere", StoreOptions.defaults(), () -> true, sender,
+					true);
+			CommitConfirmations confirmations = store.createKeeper(() -> true, TIMEOUT).commits();
+			List<HeldRecord> held = IntStream.range(0, 20_000).mapToObj((i) -> hold("stock:" + i)).toList();
+			held.forEach((record) -> store.records().add(record, "a", now, TTL));
+			long before = System.nanoTime();
+			held.forEach((record) -> confirmations.request(record.attempt, before));
+			ScriptCall visit = this.transport.take();
+			assertThat(this.transport.hasCalls()).isFalse();
+			visit.reply("!" + TIME + ",0," + node + ",0,\nY" + slots);
+			AttemptId last = held.getLast().attempt;
+			assertThat(confirmations.isConfirmed(last, before + VALIDITY - 1)).isEqualTo(confirmed);
+			assertThat(confirmations.isConfirmed(last, System.nanoTime() + VALIDITY)).isFalse();
+			assertThat(this.transport.hasCalls()).as("writes").isEqualTo(!confirmed);
 		}
 	}
 

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
+import org.springframework.data.redis.connection.ClusterSlotHashUtil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -84,6 +86,30 @@ class CutOffHolderTests {
 			return leases.stream().noneMatch(CutOffHolderTests::needsConfirmation);
 		});
 		assertThat(leases).allMatch(Lease::isHeld);
+	}
+
+	@BothClients
+	void lockWhoseSlotHasMovedToAnUnreachableNodeIsNotConfirmedByItsFormerNode(String client) {
+		RedisClusterGroup cluster = this.deployment.add(RedisClusterGroup.start());
+		LockEngine holder = this.deployment.instance(cluster.connections(client));
+		List<Lease> others = holdMany(holder);
+		Lease lease = Deployment.hold(holder, Deployment.EXCLUSIVE.withTtl(Duration.ofHours(1)));
+		List<RedisServerProcess> primaries = cluster.nodes().subList(0, 3);
+		RedisServerProcess from = primaries.stream().filter((node) -> !exclusiveKey(node).isEmpty()).findFirst().get();
+		RedisServerProcess to = primaries.get((primaries.indexOf(from) + 1) % 3);
+		cluster.moveSlot(ClusterSlotHashUtil.calculateSlot(exclusiveKey(from)), from, to);
+		cluster.nodes().get(primaries.indexOf(to) + 3).kill();
+		to.freeze();
+		confirm(others);
+		Deployment.eventually().until(() -> needsConfirmation(lease));
+		Deployment.eventually().during(Duration.ofSeconds(2)).until(() -> needsConfirmation(lease));
+		to.thaw();
+		assertThat(confirm(List.of(lease))).succeedsWithin(TIMEOUT);
+		assertThat(lease.isHeld()).isTrue();
+	}
+
+	private static String exclusiveKey(RedisServerProcess node) {
+		return node.command("KEYS", "*:l:exclusive*");
 	}
 
 	@BothClients
