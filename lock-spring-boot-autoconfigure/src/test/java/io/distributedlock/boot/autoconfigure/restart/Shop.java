@@ -5,6 +5,7 @@ import java.util.Scanner;
 
 import io.distributedlock.boot.autoconfigure.DistributedLockAspectAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.DistributedLockAutoConfiguration;
+import io.distributedlock.boot.autoconfigure.DistributedLockTransactionAutoConfiguration;
 import io.distributedlock.boot.autoconfigure.redis.RedisLockStoreAutoConfiguration;
 import io.distributedlock.spring.DistributedLock;
 import org.redisson.Redisson;
@@ -121,7 +122,8 @@ final class Shop {
 
 	@Import(AnnotatedSeller.class)
 	@ImportAutoConfiguration({ DataRedisAutoConfiguration.class, RedisLockStoreAutoConfiguration.class,
-			DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class })
+			DistributedLockAutoConfiguration.class, DistributedLockAspectAutoConfiguration.class,
+			DistributedLockTransactionAutoConfiguration.class })
 	static class WithAnnotation {
 
 	}
