@@ -1,24 +1,20 @@
 package io.distributedlock.boot.autoconfigure.triggers;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
 import io.distributedlock.boot.autoconfigure.triggers.Stores.Setup;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs a job every 30 seconds in three JVMs with equal clocks. The stores are unavailable
  * for ten seconds around each trigger.
  */
-class CronOutageDrill {
+class CronOutageDrill extends JobDrillFixture {
 
 	private static final long INTERVAL = 30_000;
 
@@ -29,22 +25,12 @@ class CronOutageDrill {
 	 */
 	private static final List<Long> OFFSETS = List.of(-9_000L, -5_000L, -1_000L, 5L);
 
-	private final Stores stores = new Stores();
-
-	private final Jvms jvms = new Jvms();
-
-	@AfterEach
-	void stop() throws Exception {
-		this.jvms.stop();
-		this.stores.stop();
-	}
-
 	@Test
 	@Timeout(600)
-	void eachTriggerRunsOnce(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+	void eachTriggerRunsOnce() throws Exception {
 		this.stores.startWithOutages();
 		for (String name : List.of("first", "second", "third")) {
-			this.jvms.start(directory.resolve(name), Duration.ZERO, this.stores.setups, "seconds=30 period=27s");
+			startJvm(name, Duration.ZERO, "seconds=30 period=27s");
 		}
 		long first = Math.ceilDiv(System.currentTimeMillis() + OUTAGE, INTERVAL) * INTERVAL;
 		for (int i = 0; i < OFFSETS.size(); i++) {
@@ -55,14 +41,11 @@ class CronOutageDrill {
 			this.stores.endFaults();
 		}
 		Jvms.awaitTime(System.currentTimeMillis() + OUTAGE);
-		SoftAssertions softly = new SoftAssertions();
-		for (Setup setup : this.stores.setups) {
-			report(setup, first, softly);
-		}
-		softly.assertAll();
+		reportAll(first);
 	}
 
-	private void report(Setup setup, long first, SoftAssertions softly) throws IOException {
+	@Override
+	void report(Setup setup, long first, SoftAssertions softly) throws IOException {
 		List<String[]> runs = this.jvms.lines("RUN " + setup.name());
 		List<Long> counts = IntStream.range(0, OFFSETS.size())
 			.mapToObj((trigger) -> runs.stream()

@@ -1,7 +1,6 @@
 package io.distributedlock.boot.autoconfigure.triggers;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,11 +11,8 @@ import java.util.stream.Collectors;
 
 import io.distributedlock.boot.autoconfigure.triggers.Stores.Setup;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
 import static org.awaitility.Awaitility.await;
 
@@ -26,7 +22,7 @@ import static org.awaitility.Awaitility.await;
  * {@code -Dlock.test.triggers} scales the drill. A short drill may miss triggers, because
  * the outages keep their length.
  */
-class CronTriggerDrill {
+class CronTriggerDrill extends JobDrillFixture {
 
 	private static final int FULL_LENGTH = 300;
 
@@ -39,23 +35,13 @@ class CronTriggerDrill {
 
 	private static final Pattern MARKER = Pattern.compile("distributed-lock\\.trigger\\S*?:(\\d{10})\\b");
 
-	private final Stores stores = new Stores();
-
-	private final Jvms jvms = new Jvms();
-
-	@AfterEach
-	void stop() throws Exception {
-		this.jvms.stop();
-		this.stores.stop();
-	}
-
 	@Test
 	@Timeout(1800)
-	void eachTriggerRunsOnce(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+	void eachTriggerRunsOnce() throws Exception {
 		this.stores.start();
-		start(directory.resolve("first"), 0);
-		start(directory.resolve("second"), 0);
-		Process ahead = start(directory.resolve("ahead"), LEAD);
+		start("first", 0);
+		start("second", 0);
+		Process ahead = start("ahead", LEAD);
 		long first = Instant.now().getEpochSecond() + 3;
 		// From now on, only the markers of the third JVM prevent a second run.
 		awaitSecond(first + LEAD + LEAD / 12);
@@ -63,22 +49,19 @@ class CronTriggerDrill {
 		awaitSecond(first + TRIGGERS / 2);
 		Jvms.killDuringARun(ahead, Duration.ofSeconds(2));
 		awaitSecond(first + TRIGGERS + 15);
-		SoftAssertions softly = new SoftAssertions();
-		for (Setup setup : this.stores.setups) {
-			report(setup, first, softly);
-		}
-		softly.assertAll();
+		reportAll(first);
 	}
 
-	private Process start(Path log, int lead) throws IOException {
-		return this.jvms.start(log, Duration.ofSeconds(lead), this.stores.setups, "seconds=1 period=900ms");
+	private Process start(String name, int lead) throws IOException {
+		return startJvm(name, Duration.ofSeconds(lead), "seconds=1 period=900ms");
 	}
 
 	private static void awaitSecond(long second) {
 		Jvms.awaitTime(second * 1000);
 	}
 
-	private void report(Setup setup, long first, SoftAssertions softly) throws IOException {
+	@Override
+	void report(Setup setup, long first, SoftAssertions softly) throws IOException {
 		List<Run> runs = runs(setup).stream()
 			.filter((run) -> run.trigger() >= first && run.trigger() < first + TRIGGERS)
 			.toList();

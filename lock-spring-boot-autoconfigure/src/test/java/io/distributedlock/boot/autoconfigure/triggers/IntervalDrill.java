@@ -1,7 +1,6 @@
 package io.distributedlock.boot.autoconfigure.triggers;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -10,55 +9,43 @@ import java.util.stream.IntStream;
 
 import io.distributedlock.boot.autoconfigure.triggers.Stores.Setup;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs jobs with a fixed rate and a fixed delay in three JVMs, for 300 intervals. The
  * first JVM is killed midway. The gap of a rate lies between two starts, and that of a
  * delay between an end and the next start.
  */
-class IntervalDrill {
+class IntervalDrill extends JobDrillFixture {
 
 	private static final int INTERVALS = 300;
 
 	private static final long LENGTH = INTERVALS * IntervalJobs.MILLIS;
 
-	private final Stores stores = new Stores();
-
-	private final Jvms jvms = new Jvms();
-
-	@AfterEach
-	void stop() throws Exception {
-		this.jvms.stop();
-		this.stores.stop();
-	}
-
 	@Test
 	@Timeout(600)
-	void eachIntervalRunsOnce(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+	void eachIntervalRunsOnce() throws Exception {
 		this.stores.startRedisAndPostgres();
-		Process first = start(directory.resolve("first"));
-		start(directory.resolve("second"));
-		start(directory.resolve("third"));
+		Process first = start("first");
+		start("second");
+		start("third");
 		long start = System.currentTimeMillis() + 3000;
 		Jvms.awaitTime(start + LENGTH / 2);
 		Jvms.killDuringARun(first, Duration.ofMillis(2 * IntervalJobs.MILLIS));
 		Jvms.awaitTime(start + LENGTH + 1000);
-		SoftAssertions softly = new SoftAssertions();
-		for (Setup setup : this.stores.setups) {
-			for (String job : IntervalJobs.NAMES) {
-				report(setup, job, start, softly);
-			}
-		}
-		softly.assertAll();
+		reportAll(start);
 	}
 
-	private Process start(Path log) throws IOException {
-		return this.jvms.start(log, Duration.ZERO, this.stores.setups, JobInstance.INTERVALS);
+	private Process start(String name) throws IOException {
+		return startJvm(name, Duration.ZERO, JobInstance.INTERVALS);
+	}
+
+	@Override
+	void report(Setup setup, long start, SoftAssertions softly) throws IOException {
+		for (String job : IntervalJobs.NAMES) {
+			report(setup, job, start, softly);
+		}
 	}
 
 	private void report(Setup setup, String job, long start, SoftAssertions softly) throws IOException {

@@ -112,6 +112,7 @@ final class JobInstance {
 			System.out.println("INTERVAL %s %s %d %d %d".formatted(this.setup, job, start, System.currentTimeMillis(),
 					ProcessHandle.current().pid()));
 			if (hangs && job.startsWith("hanging")) {
+				// The drill kills this JVM while the job holds its lock.
 				Thread.sleep(60_000);
 			}
 		}
