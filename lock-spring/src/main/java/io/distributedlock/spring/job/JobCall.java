@@ -60,6 +60,10 @@ public final class JobCall {
 		if (this.run != null) {
 			this.run.end(failed);
 		}
+		else if (failed && this.triggered != null) {
+			// The call has failed before its claim, for example in a key expression.
+			this.triggered.job().record(this.triggered.firing().due().time(), JobOutcome.FAILED);
+		}
 	}
 
 	/**

@@ -42,6 +42,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
 /**
  * Tests which instance runs a trigger, in virtual time.
@@ -112,6 +113,15 @@ class OncePerTriggerTests {
 		assertThat(Instances.outcome(first)).isEqualTo(JobOutcome.FAILED);
 		runAt(NOON, start(Failing.class));
 		assertThat(this.runs).hasSize(1);
+	}
+
+	@Test
+	void triggerThatFailsInItsKeyIsReported() {
+		ApplicationContext instance = start(Prototypes.class);
+		instance.getBean(Regional.class, new Object[] { null });
+		assertThatRuntimeException().isThrownBy(() -> runAt(NOON, instance))
+			.withMessageContaining("#root.target.region");
+		assertThat(Instances.outcome(instance)).isEqualTo(JobOutcome.FAILED);
 	}
 
 	@Test
