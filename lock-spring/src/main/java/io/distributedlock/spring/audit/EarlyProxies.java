@@ -2,13 +2,15 @@ package io.distributedlock.spring.audit;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 import io.distributedlock.spring.method.LockOperation;
 
-import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.util.StringUtils;
 
 /**
  * Checks a bean whose proxy was injected while the bean was being created. Spring then
@@ -18,6 +20,13 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 public final class EarlyProxies {
 
 	private static final String MESSAGE_MAPPING = "org.springframework.messaging.handler.annotation.MessageMapping";
+
+	/** The annotations of listeners that {@link #MESSAGE_MAPPING} does not identify. */
+	private static final Set<String> OTHER_LISTENERS = Set.of("org.springframework.kafka.annotation.DltHandler",
+			"org.springframework.integration.annotation.InboundChannelAdapter",
+			"io.awspring.cloud.sqs.annotation.SqsListener", "io.awspring.cloud.sqs.annotation.SqsHandler",
+			"com.azure.spring.messaging.servicebus.implementation.core.annotation.ServiceBusListener",
+			"com.azure.spring.messaging.eventhubs.implementation.core.annotation.EventHubsListener");
 
 	private EarlyProxies() {
 	}
@@ -36,18 +45,26 @@ public final class EarlyProxies {
 			.toList();
 	}
 
-	// Event listeners and the methods of controllers, which have @MessageMapping itself,
-	// obtain their bean by its name, and thus the proxy.
 	private static boolean isMessageListener(Method method) {
-		MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
-		if (annotations.isPresent(EventListener.class)) {
-			return false;
+		return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
+			.stream()
+			.anyMatch(EarlyProxies::registersListener);
+	}
+
+	// Only a library's annotation reveals how the method is called. That of an
+	// application can belong to an aspect or a controller, which obtain the proxy.
+	private static boolean registersListener(MergedAnnotation<?> annotation) {
+		String name = annotation.getType().getName();
+		if (OTHER_LISTENERS.contains(name)) {
+			return true;
 		}
-		return annotations.stream().map((annotation) -> annotation.getType()).anyMatch((type) -> {
-			boolean handlesMessages = MergedAnnotations.from(type).isDirectlyPresent(MESSAGE_MAPPING);
-			boolean ofSpring = type.getName().startsWith("org.springframework.");
-			return (handlesMessages && ofSpring) || type.getSimpleName().endsWith("Listener");
-		});
+		// Without a channel, a flow calls the method through the bean that it was given.
+		if (name.startsWith("org.springframework.integration.annotation.")) {
+			return annotation.getValue("inputChannel", String.class).filter(StringUtils::hasText).isPresent();
+		}
+		// Spring marks its annotations for JMS, Kafka, RabbitMQ, Pulsar and Redis.
+		return name.startsWith("org.springframework.")
+				&& MergedAnnotations.from(annotation.getType()).isDirectlyPresent(MESSAGE_MAPPING);
 	}
 
 	private static Finding finding(String beanName, LockOperation operation) {

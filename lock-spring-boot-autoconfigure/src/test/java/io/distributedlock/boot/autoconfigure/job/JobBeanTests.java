@@ -1,7 +1,5 @@
 package io.distributedlock.boot.autoconfigure.job;
 
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,11 +67,6 @@ class JobBeanTests {
 		ApplicationContext instance = start(LazyCycle.class);
 		assertThat(Instances.rejection(() -> instance.getBean(Invoices.class))).contains("circular reference");
 		assertThat(instance.getBean(ManualScheduler.class).tasks()).isEmpty();
-	}
-
-	@Test
-	void messageListenerThatInjectsItselfIsRejected() {
-		assertThat(Instances.rejection(() -> start(Orders.class))).contains("circular reference", "onMessage");
 	}
 
 	@Test
@@ -161,25 +154,6 @@ class JobBeanTests {
 		@Lazy
 		static Customers customers() {
 			return new Customers();
-		}
-
-	}
-
-	/** Stands for the annotations of Kafka, JMS, RabbitMQ and SQS. */
-	@Retention(RetentionPolicy.RUNTIME)
-	@interface QueueListener {
-
-	}
-
-	static class Orders {
-
-		@Autowired
-		void setSelf(Orders self) {
-		}
-
-		@QueueListener
-		@DistributedLock(name = "orders")
-		public void onMessage(String message) {
 		}
 
 	}
