@@ -121,7 +121,7 @@ class MissedRestartDrill {
 				loseLocks(shard, failover);
 				eventually(() -> sell(product));
 			}, Thread.ofPlatform()::start);
-			// The absence is the fault. A holder that is cut off tries to commit before it ends.
+			// Both sleeps are the absence. A holder that is cut off begins its commit in it.
 			Thread.sleep(Duration.ofNanos(returnAt - System.nanoTime()).minusMillis(500));
 			this.holder.pay();
 			Thread.sleep(500);
