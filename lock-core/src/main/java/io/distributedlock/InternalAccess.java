@@ -89,6 +89,11 @@ final class InternalAccess implements Internals {
 	}
 
 	@Override
+	public LockKey hashed(String name, String id) {
+		return LockKey.hashed(name, id);
+	}
+
+	@Override
 	public @Nullable KeyForm form(LockKey key) {
 		return key.form();
 	}

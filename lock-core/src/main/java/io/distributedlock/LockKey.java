@@ -314,6 +314,11 @@ public final class LockKey {
 		return tooLong ? idOnly() : this;
 	}
 
+	/** Returns the key with a hashed id, whose parts are unknown. */
+	static LockKey hashed(String name, String id) {
+		return new LockKey(name, id, null);
+	}
+
 	/** Returns an equal key that retains no parts. */
 	LockKey idOnly() {
 		return new LockKey(this.name, this.id, null);

@@ -67,6 +67,8 @@ public interface Internals {
 
 	LockKey compact(LockKey key);
 
+	LockKey hashed(String name, String id);
+
 	@Nullable KeyForm form(LockKey key);
 
 	LockRequest asDeclared(LockRequest request);

@@ -11,6 +11,8 @@ import io.distributedlock.LockInspector.HeldLock;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockSettings;
+import io.distributedlock.boot.autoconfigure.incident.Outages;
+import io.distributedlock.boot.autoconfigure.incident.Outages.Outage;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.monitoring.Background;
 import io.distributedlock.boot.autoconfigure.monitoring.Elections;
@@ -41,6 +43,8 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 	private final Background background = new Background("advisor");
 
 	private final Pauses pauses = new Pauses();
+
+	private final Outages outages = new Outages();
 
 	private final DistributedLockProperties properties;
 
@@ -80,6 +84,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 	@Override
 	public void onStart(LockInspector inspector) {
 		this.atCurrentPeriod = inspector.storeActivity();
+		this.outages.start(inspector);
 		this.background.every(Pauses.TICK, this::sample);
 		this.background.every(Usage.PERIOD, () -> {
 			this.usage.nextPeriod();
@@ -137,6 +142,11 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 		return findings;
 	}
 
+	/** Returns the latest outages, newest first. */
+	public List<Outage> outages() {
+		return this.outages.recent();
+	}
+
 	private Map<String, List<StoreServer>> checkStores(LockInspector inspector, Findings findings) {
 		StoreRules rules = new StoreRules(inspector, this.history, findings);
 		Map<String, List<StoreServer>> servers = new HashMap<>();
@@ -151,7 +161,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 			}
 		}
 		for (StoreActivity now : inspector.storeActivity()) {
-			servers.put(now.store(), rules.checkServers(now));
+			servers.put(now.store(), rules.checkServers(now.store(), this.outages.check(inspector, now)));
 			this.atPreviousPeriod.stream()
 				.filter((before) -> before.store().equals(now.store()))
 				.forEach((before) -> rules.checkLatency(now, before, shared.get(now.store())));
@@ -162,6 +172,7 @@ public final class LockAdvisor implements LockListener, SmartInitializingSinglet
 	@Override
 	public void close() {
 		this.background.close();
+		this.outages.close();
 	}
 
 }

@@ -50,8 +50,8 @@ public enum Rule {
 			"When its memory is full, the server can evict held locks, so two holders can run concurrently."),
 
 	SERVER_RESTARTED("warning",
-			"Running holders restored their locks. Kept keys, detached locks, and the locks of a holder that was"
-					+ " paused or cut off were lost unless the server had written them to disk."),
+			"Holders may have lost their locks, so two holders may have run concurrently. Kept keys and detached"
+					+ " locks may also have been lost, unless the server had written them to disk."),
 
 	NEED_NOT_MET("warning", "The lock does not meet the requirements that are declared in its 'needs' properties."),
 

@@ -1,12 +1,14 @@
 package io.distributedlock.boot.autoconfigure.advisor;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
 import io.distributedlock.LockInspector;
 import io.distributedlock.LockInspector.StoreServer;
 import io.distributedlock.LockStoreException;
+import io.distributedlock.boot.autoconfigure.incident.Outages.Outage;
 import io.distributedlock.boot.autoconfigure.incident.ServerHistory;
 import io.distributedlock.boot.autoconfigure.properties.Times;
 import io.distributedlock.hook.StoreActivity;
@@ -56,14 +58,13 @@ final class StoreRules {
 	 * Asks the servers of a store, and looks at what they say.
 	 * @return their answers, empty if there are none
 	 */
-	List<StoreServer> checkServers(StoreActivity activity) {
-		String store = activity.store();
-		if (activity.outage() != null) {
+	List<StoreServer> checkServers(String store, @Nullable Outage outage) {
+		if (outage != null) {
 			this.findings.add(Rule.STORE_OUT, store,
-					"The store has been unavailable for " + Times.text(activity.outage()) + ".",
+					"The store has been unavailable for " + Times.text(Duration.between(outage.start(), Instant.now()))
+							+ " or longer.",
 					"Correct the cause of the store's last error. This instance then recovers without a restart. "
-							+ Objects.requireNonNullElse(activity.lastError(),
-									"The LockStoreException of a caller contains the error."));
+							+ outage.error());
 			return List.of();
 		}
 		try {

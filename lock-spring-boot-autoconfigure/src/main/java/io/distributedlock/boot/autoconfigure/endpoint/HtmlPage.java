@@ -27,10 +27,15 @@ final class HtmlPage {
 			body { margin: 1.5rem; overflow-wrap: anywhere; }
 			h1 { font-size: 1.5rem; }
 			h2 { font-size: 1.1rem; margin: 1.6rem 0 .3rem; }
-			form { display: flex; flex-wrap: wrap; gap: .3rem .5rem; max-width: 34rem; }
-			label { flex-basis: 100%; }
-			input, button { padding: .5rem .7rem; font: inherit; font-size: 16px; }
-			input { flex: 1; width: 0; }
+			form { display: flex; flex-wrap: wrap; align-items: end; gap: .4rem .5rem; max-width: 44rem; }
+			label { display: grid; flex: 1 1 9rem; gap: .2rem; }
+			label + label { flex: 2 1 14rem; }
+			input, textarea, button { box-sizing: border-box; padding: .5rem .7rem; font: inherit; font-size: 16px; }
+			input, textarea { width: 100%; margin: 0; }
+			textarea { field-sizing: content; resize: vertical; }
+			summary { padding: .3rem 0; cursor: pointer; }
+			.alerts { margin: 1rem 0; padding: .1rem .7rem; border-left: .3rem solid #d33; background: #d332; }
+			.alerts p { margin: .4rem 0; font-weight: 600; }
 			table { border-collapse: collapse; }
 			th, td { border-bottom: 1px solid #8885; padding: .3rem 1.2rem .3rem 0; text-align: left; vertical-align: top; }
 			th { overflow-wrap: normal; }
@@ -55,15 +60,31 @@ final class HtmlPage {
 		this.html.append("<" + tag + ">" + escape(text) + "</" + tag + ">\n");
 	}
 
-	/** Adds a form that reloads the page with the parameter {@code id}. */
-	void lookupForm(String id) {
+	void alerts(List<String> texts) {
+		if (!texts.isEmpty()) {
+			this.html.append("<div class=\"alerts\" role=\"alert\">\n");
+			texts.forEach((text) -> element("p", text));
+			this.html.append("</div>\n");
+		}
+	}
+
+	/** Adds a collapsed section with the elements that {@code content} adds. */
+	void details(String summary, Runnable content) {
+		this.html.append("<details>\n");
+		element("summary", summary);
+		content.run();
+		this.html.append("</details>\n");
+	}
+
+	/** Adds a form that reloads the page with a {@link LookupRequest}. */
+	void lookupForm(String name, String key) {
 		this.html.append("""
-				<form role="search">
-				<label for="id">Lock name and key, such as stock:42</label>
-				<input id="id" name="id" value="%s" autocapitalize="none" autocorrect="off" spellcheck="false">
+				<form role="search" autocapitalize="none" autocorrect="off" spellcheck="false">
+				<label>Lock name <input name="name" value="%s" required></label>
+				<label>Key, one part per line <textarea name="key" rows="2">%s</textarea></label>
 				<button>Look up</button>
 				</form>
-				""".formatted(escape(id)));
+				""".formatted(escape(name), escape(key)));
 	}
 
 	<T> void table(List<T> rows, List<String> headings, Function<T, List<?>> cells) {

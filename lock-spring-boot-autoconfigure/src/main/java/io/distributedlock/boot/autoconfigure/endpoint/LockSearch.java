@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selects, for one request, the lock and the store that it refers to: of all
- * {@linkplain LockPath possible keys} in all stores, the first one with the strongest
+ * Selects, for one request, the store of a lock: the first one with the strongest
  * {@link Match}.
  */
 final class LockSearch {
@@ -49,66 +48,34 @@ final class LockSearch {
 
 	/**
 	 * Finds the lock.
-	 * @throws IllegalArgumentException if the request is invalid, or if no lock was found
-	 * and the request may refer to a key that cannot be derived from it
+	 * @throws IllegalArgumentException if there is no such store
 	 */
-	Found find(String name, String[] parts, @Nullable String encoded, @Nullable String store) {
-		List<LockKey> local = Stream
-			.concat(this.held.stream().map(HeldLock::key), this.waiting.stream().map(WaitedLock::key))
-			.toList();
-		LockPath path = LockPath.parse(name, parts, encoded, local);
+	Found find(LockKey requested, @Nullable String store) {
+		// The key of a local caller also has the parts that a hashed id omits.
+		LockKey key = Stream.concat(this.held.stream().map(HeldLock::key), this.waiting.stream().map(WaitedLock::key))
+			.filter(requested::equals)
+			.findFirst()
+			.orElse(requested);
 		List<String> stores = stores(store);
-		if (path.keys().size() == 1 && stores.size() == 1 && path.incomplete() == null) {
-			return new Found(path.fallback(), stores.get(0), true);
-		}
-		Found found = strongest(path, stores);
-		if (this.token == null && found.certain()) {
-			requireUnambiguous(path, found);
-		}
-		return found;
+		return (stores.size() == 1) ? new Found(key, stores.getFirst(), true) : strongest(key, stores);
 	}
 
-	private void requireUnambiguous(LockPath path, Found found) {
-		List<LockKey> others = path.otherReadings(found.key())
-			.filter((other) -> match(other, found.store()) != Match.NONE)
-			.toList();
-		if (!others.isEmpty()) {
-			throw new IllegalArgumentException("The id matches two locks, because it may or may not be URL-encoded."
-					+ " Specify the lock name in the path, followed by " + choice(found.key()) + ", or by "
-					+ choice(others.get(0)) + ".");
-		}
-	}
-
-	private static String choice(LockKey key) {
-		return LockPath.keyParameter(key) + " for '" + key.toDisplayString() + "'";
-	}
-
-	private Found strongest(LockPath path, List<String> stores) {
-		Found best = null;
+	private Found strongest(LockKey key, List<String> stores) {
+		String best = null;
 		Match strongest = Match.NONE;
 		Match sufficient = (this.token != null) ? Match.TOKEN : Match.HELD;
-		for (LockKey key : path.keys()) {
-			for (String each : localFirst(stores, key)) {
-				Match match = match(key, each);
-				if (match.compareTo(sufficient) >= 0) {
-					return new Found(key, each, true);
-				}
-				if (match.compareTo(strongest) > 0) {
-					strongest = match;
-					best = new Found(key, each, true);
-				}
+		for (String store : localFirst(stores, key)) {
+			Match match = match(key, store);
+			if (match.compareTo(sufficient) >= 0) {
+				return new Found(key, store, true);
+			}
+			if (match.compareTo(strongest) > 0) {
+				strongest = match;
+				best = store;
 			}
 		}
-		if (best != null) {
-			return new Found(best.key(), best.store(), this.unavailable.isEmpty());
-		}
-		if (path.incomplete() != null) {
-			throw new IllegalArgumentException(path.incomplete());
-		}
-		if (!this.unavailable.isEmpty()) {
-			return new Found(path.fallback(), this.unavailable.get(0), false);
-		}
-		return new Found(path.fallback(), stores.get(0), true);
+		boolean certain = this.unavailable.isEmpty();
+		return new Found(key, (best != null) ? best : (certain ? stores : this.unavailable).getFirst(), certain);
 	}
 
 	private List<String> stores(@Nullable String store) {
@@ -131,7 +98,7 @@ final class LockSearch {
 
 	private Match match(LockKey key, String store) {
 		Match local = localMatch(key, store);
-		if (local == Match.TOKEN || (local == Match.HELD && this.token == null) || this.unavailable.contains(store)) {
+		if (local == Match.TOKEN || (local == Match.HELD && this.token == null)) {
 			return local;
 		}
 		try {

@@ -3,6 +3,7 @@ package io.distributedlock.boot.autoconfigure.endpoint;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -77,7 +78,7 @@ public final class LocksEndpointWebExtension {
 			@org.springframework.lang.Nullable @Nullable String store,
 			@org.springframework.lang.Nullable @Nullable String key) {
 		return explainingErrors(
-				() -> delete(context, LockPath.name(path), LockPath.parts(path), token, period, store, key));
+				() -> delete(context, RequestedKeys.name(path), RequestedKeys.parts(path), token, period, store, key));
 	}
 
 	// Both operations use DELETE, so that a security rule for one also covers the other.
@@ -151,17 +152,24 @@ public final class LocksEndpointWebExtension {
 	WebEndpointResponse<?> read(@Selector(match = Match.ALL_REMAINING) String[] path,
 			@org.springframework.lang.Nullable @Nullable String store,
 			@org.springframework.lang.Nullable @Nullable String key,
-			@org.springframework.lang.Nullable @Nullable String id) {
+			@org.springframework.lang.Nullable @Nullable String id,
+			@org.springframework.lang.Nullable @Nullable String name) {
 		boolean ofLock = path.length != 1 || store != null || key != null || this.delegate.hasLockNamed(path[0]);
 		if (!ofLock && path[0].equals("advice")) {
 			return new WebEndpointResponse<>(this.delegate.advice());
 		}
-		if (path.length == 1 && path[0].equals("index.html") && (!ofLock || id != null)) {
-			String page = new LocksPage(this.delegate.locks(null)).render(this.delegate.advice(),
-					(id != null) ? id : "", (text) -> this.delegate.lock(text, new String[0], store, null));
-			return new WebEndpointResponse<>(page, HTML);
+		if (path.length == 1 && path[0].equals("index.html") && (!ofLock || id != null || name != null)) {
+			return page(new LookupRequest(Objects.toString(id, ""), Objects.toString(name, ""), Objects.toString(key, "")),
+					store);
 		}
 		return explainingErrors(() -> lock(path, store, key));
+	}
+
+	private WebEndpointResponse<String> page(LookupRequest lookup, @Nullable String store) {
+		// The advisor runs first, because it detects the outage of an idle store.
+		AdviceDescriptor advice = this.delegate.advice();
+		LocksPage page = new LocksPage(this.delegate.locks(null), advice, this.delegate.incidents());
+		return new WebEndpointResponse<>(page.render(lookup, () -> this.delegate.lock(lookup::toKey, store)), HTML);
 	}
 
 	/**
@@ -174,7 +182,7 @@ public final class LocksEndpointWebExtension {
 	 * the store gave no answer
 	 */
 	public WebEndpointResponse<LockDescriptor> lock(String[] path, @Nullable String store, @Nullable String key) {
-		return lock(LockPath.name(path), LockPath.parts(path), store, key);
+		return lock(RequestedKeys.name(path), RequestedKeys.parts(path), store, key);
 	}
 
 	/**
@@ -208,7 +216,7 @@ public final class LocksEndpointWebExtension {
 	 */
 	public WebEndpointResponse<ForceReleaseDescriptor> forceRelease(SecurityContext context, String[] path, long token,
 			@Nullable String store, @Nullable String key) {
-		return forceRelease(context, LockPath.name(path), LockPath.parts(path), token, store, key);
+		return forceRelease(context, RequestedKeys.name(path), RequestedKeys.parts(path), token, store, key);
 	}
 
 	/**

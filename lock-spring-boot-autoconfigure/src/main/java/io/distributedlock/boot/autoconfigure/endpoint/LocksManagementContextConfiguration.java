@@ -14,21 +14,40 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.context.annotation.Bean;
 
 /**
- * Registers the {@link PastedIdFilter} on the server that serves the endpoint, which may
- * have a separate management port.
+ * Registers the filter for {@link PastedIds} on the server that serves the endpoint,
+ * which may have a separate management port.
  */
 @ManagementContextConfiguration(proxyBeanMethods = false)
-@ConditionalOnClass(Filter.class)
-@ConditionalOnWebApplication(type = Type.SERVLET)
+@ConditionalOnWebApplication
 @ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class, exposure = EndpointExposure.WEB)
 class LocksManagementContextConfiguration {
 
-	@Bean
-	PastedIdFilter locksEndpointPastedIdFilter(ObjectProvider<PathMappedEndpoints> paths) {
-		return new PastedIdFilter(() -> {
+	private static PastedIds pastedIds(ObjectProvider<PathMappedEndpoints> paths) {
+		return new PastedIds(() -> {
 			PathMappedEndpoints endpoints = paths.getIfAvailable();
 			return (endpoints != null) ? endpoints.getPath(EndpointId.of("locks")) : null;
 		});
+	}
+
+	@ConditionalOnClass(Filter.class)
+	@ConditionalOnWebApplication(type = Type.SERVLET)
+	static class Servlet {
+
+		@Bean
+		PastedIdFilter locksEndpointPastedIdFilter(ObjectProvider<PathMappedEndpoints> paths) {
+			return new PastedIdFilter(pastedIds(paths));
+		}
+
+	}
+
+	@ConditionalOnWebApplication(type = Type.REACTIVE)
+	static class Reactive {
+
+		@Bean
+		PastedIdWebFilter locksEndpointPastedIdWebFilter(ObjectProvider<PathMappedEndpoints> paths) {
+			return new PastedIdWebFilter(pastedIds(paths));
+		}
+
 	}
 
 }

@@ -7,11 +7,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor.FindingDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.HtmlPage.Link;
+import io.distributedlock.boot.autoconfigure.endpoint.IncidentSection.Incidents;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.BreachDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HeldLockDescriptor;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HolderDescriptor;
@@ -32,28 +34,36 @@ final class LocksPage {
 
 	private final LocksDescriptor locks;
 
-	LocksPage(LocksDescriptor locks) {
+	private final AdviceDescriptor advice;
+
+	private final Incidents incidents;
+
+	LocksPage(LocksDescriptor locks, AdviceDescriptor advice, Incidents incidents) {
 		this.locks = locks;
+		this.advice = advice;
+		this.incidents = incidents;
 	}
 
 	/**
 	 * Returns the markup.
-	 * @param id the text to look up, or an empty string
-	 * @param search finds the lock for a text
+	 * @param search finds the lock of the lookup
 	 */
-	String render(AdviceDescriptor advice, String id, Function<String, LockDescriptor> search) {
+	String render(LookupRequest lookup, Supplier<LockDescriptor> search) {
+		IncidentSection incidents = new IncidentSection(this.page, this::lock);
 		this.page.element("h1", "Locks of " + this.locks.instance());
 		this.page.element("p", "State of this instance at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ".");
-		this.page.lookupForm(id);
-		if (!id.isBlank()) {
-			new LookupSection(this.page, search).write(id);
+		incidents.writeAlerts(this.locks.error(), this.incidents);
+		this.page.lookupForm(lookup.name(), lookup.key());
+		if (!lookup.equals(LookupRequest.NONE)) {
+			new LookupSection(this.page).write(search);
 		}
-		incidents(this.locks);
-		table("Findings", advice.findings(), advice.findings().size(),
+		incidents.writeReports(this.locks.breaches());
+		waiting(this.locks);
+		table("Findings", this.advice.findings(), this.advice.findings().size(),
 				List.of("Rule", "Subject", "Observation", "Consequence", "Remedy"),
 				(finding) -> List.of(finding.rule() + "\n" + finding.severity(), subject(finding), finding.seen(),
 						finding.consequence(), remedy(finding.remedy(), finding.subject())));
-		advice.unchecked().forEach((what) -> this.page.element("p", "Not checked: " + what));
+		this.advice.unchecked().forEach((what) -> this.page.element("p", "Not checked: " + what));
 		activity(this.locks);
 		return this.page.finish();
 	}
@@ -89,18 +99,12 @@ final class LocksPage {
 		return id.contains("*") ? Printable.ofId(id) + note : new Link(Printable.ofId(id), query, note);
 	}
 
-	/** The page shows a subject decoded, but a URL requires the encoded id. */
+	/** The page shows a subject decoded, but a URL requires the URL-encoded id. */
 	private static String remedy(String remedy, String subject) {
-		return remedy.replace("?id=<subject>", "?id=" + Printable.of(subject));
+		return remedy.replace("?id=<subject>", "?id=" + Printable.of(subject).replace("%", "%25"));
 	}
 
-	private void incidents(LocksDescriptor locks) {
-		table("Lock-loss reports", locks.breaches(), locks.breaches().size(),
-				List.of("Lock", "Detected at", "Owner", "Cause", "Other holders", "Minimum overlap"),
-				(breach) -> List.of(lock(breach.id(), breach.store()), breach.noticedAt(),
-						breach.owner() + (breach.running() ? ", still running" : ""),
-						breach.cause() + ": " + breach.explanation(), String.join(", ", breach.otherHolders()),
-						breach.overlap()));
+	private void waiting(LocksDescriptor locks) {
 		table("Waiting", locks.waiting(), locks.waitingCount(), List.of("Lock", "Waiters", "Longest wait", "Holders"),
 				(lock) -> List.of(lock(lock.id(), lock.store()), lock.waiters(), lock.longestWait(),
 						(lock.holders() != null)

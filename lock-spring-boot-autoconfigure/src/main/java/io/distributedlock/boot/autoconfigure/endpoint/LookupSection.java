@@ -2,7 +2,8 @@ package io.distributedlock.boot.autoconfigure.endpoint;
 
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import io.distributedlock.LockInspector.StoredLock.State;
 import io.distributedlock.boot.autoconfigure.endpoint.LockDescriptor.StoredLockDescriptor;
@@ -17,28 +18,18 @@ final class LookupSection {
 
 	private final HtmlPage page;
 
-	private final Function<String, LockDescriptor> search;
-
-	LookupSection(HtmlPage page, Function<String, LockDescriptor> search) {
+	LookupSection(HtmlPage page) {
 		this.page = page;
-		this.search = search;
 	}
 
-	void write(String id) {
+	void write(Supplier<LockDescriptor> search) {
 		try {
-			write(find(id));
+			write(search.get());
 		}
 		catch (InvalidEndpointRequestException ex) {
-			this.page.element("h2", "Lookup of " + Printable.of(id));
+			this.page.element("h2", "Lookup");
 			this.page.element("p", "The lookup failed, so the lock may be held. " + ex.getReason());
 		}
-	}
-
-	/** Pasted text often has surrounding spaces, but a key may also have them. */
-	private LockDescriptor find(String id) {
-		LockDescriptor lock = this.search.apply(id);
-		boolean retry = !lock.isKnown() && lock.error() == null && !id.equals(id.strip());
-		return retry ? this.search.apply(id.strip()) : lock;
 	}
 
 	private void write(LockDescriptor lock) {
@@ -64,9 +55,28 @@ final class LookupSection {
 			case SHARED -> "The lock has read locks or permits in " + store + ".";
 			case RESERVED -> "The lock is reserved for a waiting instance in " + store + ".";
 			case COOLING -> "The lock has no holder, but minHold or keepFor keeps its key in " + store + ".";
-			case FREE -> "The lock is not held in " + store + ". The id of a tenant's lock must include the tenant,"
-					+ " as in stock:@tenant=acme:42.";
+			case FREE -> free(lock, store);
 		};
+	}
+
+	/** Repeats the exact name and parts, because a typing error also finds a free lock. */
+	private static String free(LockDescriptor lock, String store) {
+		// A hashed id can omit both the name and the parts.
+		if (lock.id().contains("~")) {
+			return "The lock is not held in " + store + ".";
+		}
+		if (lock.key().isEmpty()) {
+			return "No key was specified. Locks with the name " + quote(lock.name()) + " and a key may be held, so"
+					+ " enter the key in its field. The lock without a key is free in " + store + ".";
+		}
+		return "The lock is not held in " + store + ". Its name is " + quote(lock.name()) + ", and its key is "
+				+ lock.key().stream().map(LookupSection::quote).collect(Collectors.joining(", "))
+				+ ". Enter each part of a key on a separate line."
+				+ " The first part of a tenant's key names the tenant, as in @tenant=acme.";
+	}
+
+	private static String quote(String text) {
+		return "'" + Printable.of(text) + "'";
 	}
 
 	private void write(StoredLockDescriptor stored) {

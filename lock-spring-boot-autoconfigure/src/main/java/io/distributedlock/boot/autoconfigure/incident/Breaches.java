@@ -1,11 +1,14 @@
 package io.distributedlock.boot.autoconfigure.incident;
 
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import io.distributedlock.Lease;
@@ -29,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports locks that were lost under running work: in the log, as an event, and to the
- * endpoint. A report comes as soon as the store answers, and is kept current while the
- * work goes on.
+ * endpoint. The endpoint shows a report immediately. The log entry and the event follow
+ * when the store responds, because its response can reveal the cause.
  * <p>
  * A restart takes thousands of leases at once and for one reason, so only a few are
  * looked into. All questions to stores are asked by one thread of its own.
@@ -53,9 +56,11 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	private final LogLimit limit = new LogLimit(KEPT, Duration.ofSeconds(30), Ticker.SYSTEM);
 
-	private final ConcurrentSkipListMap<Long, LockBreachEvent> reports = new ConcurrentSkipListMap<>();
+	private final ConcurrentSkipListMap<Long, Report> reports = new ConcurrentSkipListMap<>();
 
 	private final AtomicLong numbers = new AtomicLong();
+
+	private final AtomicReference<@Nullable Losses> losses = new AtomicReference<>();
 
 	/** By store, when a renewal last failed. */
 	private final Map<String, Long> failedRenewals = new ConcurrentHashMap<>();
@@ -76,7 +81,12 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	/** Returns the last reports, newest first. */
 	public List<LockBreachEvent> recent() {
-		return List.copyOf(this.reports.descendingMap().values());
+		return this.reports.descendingMap().values().stream().map(Report::current).toList();
+	}
+
+	/** Returns all losses, including those without a report, or null if there are none. */
+	public @Nullable Losses losses() {
+		return this.losses.get();
 	}
 
 	@Override
@@ -86,6 +96,9 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	@Override
 	public void onLost(Lease lease, LockLostException exception, Duration held) {
+		Instant now = Instant.now();
+		this.losses.updateAndGet(
+				(known) -> (known != null) ? new Losses(known.count() + 1, known.first(), now) : new Losses(1, now, now));
 		LockInspector engine = this.inspector;
 		if (engine != null && exception.reason() != LossReason.OWNER_GONE && !lease.isDegraded()
 				&& this.limit.tryPass() >= 0) {
@@ -123,13 +136,18 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	private void open(Investigation investigation) {
 		LockBreachEvent breach = investigation.advance();
+		long number = this.numbers.incrementAndGet();
+		this.reports.put(number, Report.of(breach, investigation));
+		this.reports.remove(number - KEPT);
+		publishWhenAnswered(number, investigation, breach);
+	}
+
+	private void publishWhenAnswered(long number, Investigation investigation, LockBreachEvent breach) {
+		this.reports.replace(number, Report.of(breach, investigation));
 		if (!investigation.isAnswered() && investigation.age().compareTo(LONGEST) < 0) {
-			this.background.after(PAUSE, () -> open(investigation));
+			this.background.after(PAUSE, () -> publishWhenAnswered(number, investigation, investigation.advance()));
 			return;
 		}
-		long number = this.numbers.incrementAndGet();
-		this.reports.put(number, compact(breach));
-		this.reports.remove(number - KEPT);
 		log(breach);
 		if (breach.running()) {
 			this.background.after(PAUSE, () -> follow(number, investigation));
@@ -139,19 +157,13 @@ public final class Breaches implements LockListener, AutoCloseable {
 
 	private void follow(long number, Investigation investigation) {
 		LockBreachEvent breach = investigation.advance();
-		if (this.reports.replace(number, compact(breach)) != null && breach.running()
+		if (this.reports.replace(number, Report.of(breach, investigation)) != null && breach.running()
 				&& investigation.age().compareTo(LONGEST) < 0) {
 			this.background.after(PAUSE, () -> follow(number, investigation));
 		}
 		else if (!breach.otherHolders().isEmpty()) {
 			log(breach);
 		}
-	}
-
-	private static LockBreachEvent compact(LockBreachEvent report) {
-		return new LockBreachEvent(Internals.ACCESS.compact(report.key()), report.store(), report.fencingToken(),
-				report.owner(), report.noticedAt(), report.cause(), report.explanation(), report.otherHolders(),
-				report.overlap(), report.running());
 	}
 
 	private void log(LockBreachEvent breach) {
@@ -176,6 +188,40 @@ public final class Breaches implements LockListener, AutoCloseable {
 	@Override
 	public void close() {
 		this.background.close();
+	}
+
+	/**
+	 * The locks that this instance has lost since startup.
+	 *
+	 * @param count the number of lost locks
+	 * @param first the time of the first loss
+	 * @param latest the time of the latest loss
+	 */
+	public record Losses(long count, Instant first, Instant latest) {
+	}
+
+	/**
+	 * A retained report. An investigation ends after five minutes, so the lease determines
+	 * whether the critical section is running. A lease that was garbage-collected has no
+	 * running holder.
+	 */
+	private record Report(LockBreachEvent event, WeakReference<Lease> lease) {
+
+		static Report of(LockBreachEvent event, Investigation investigation) {
+			return new Report(copy(event, event.running()), new WeakReference<>(investigation.lease()));
+		}
+
+		LockBreachEvent current() {
+			Lease lost = this.lease.get();
+			return copy(this.event, lost != null && Investigation.isInUse(lost));
+		}
+
+		private static LockBreachEvent copy(LockBreachEvent event, boolean running) {
+			return new LockBreachEvent(Internals.ACCESS.compact(event.key()), event.store(), event.fencingToken(),
+					event.owner(), event.noticedAt(), event.cause(), event.explanation(), event.otherHolders(),
+					event.overlap(), running);
+		}
+
 	}
 
 }

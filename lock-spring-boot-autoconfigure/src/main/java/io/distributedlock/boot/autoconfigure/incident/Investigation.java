@@ -86,7 +86,7 @@ final class Investigation {
 	LockBreachEvent advance() {
 		Duration asked = age();
 		Optional<StoredLock> stored = isStoreOut() ? Optional.empty() : ask();
-		this.running = this.lease.owner().leases(this.lease.key()).contains(this.lease) && !this.lease.owner().isGone();
+		this.running = isInUse(this.lease);
 		// Of work that has ended it is only known that it ran at the notice.
 		Duration until = this.running ? asked : Duration.ZERO;
 		stored.ifPresent((lock) -> noteRival(lock, until));
@@ -94,6 +94,15 @@ final class Investigation {
 				this.lease.owner().toString(), this.noticedAt, this.diagnosis.get().cause(),
 				this.diagnosis.get().explanation(),
 				this.others.values().stream().map(OtherGrant::instance).distinct().toList(), overlap(), this.running);
+	}
+
+	Lease lease() {
+		return this.lease;
+	}
+
+	/** Returns whether the critical section of a lost lease is still running. */
+	static boolean isInUse(Lease lease) {
+		return lease.owner().leases(lease.key()).contains(lease) && !lease.owner().isGone();
 	}
 
 	private boolean isStoreOut() {
