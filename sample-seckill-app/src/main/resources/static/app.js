@@ -4,13 +4,14 @@ import { refreshCluster } from './cluster.js';
 import { $, call, element, number, repeat } from './common.js';
 import './details.js';
 import { clear, drawChart, showProgress, showReport, showSale } from './results.js';
-import { onRuns, refreshRuns, watchRuns } from './runs.js';
+import { onRejectionObsolete, onRuns, refreshRuns, watchRuns } from './runs.js';
 
 const tabs = [...document.querySelectorAll('[role=tab]')];
 const panelOf = (tab) => $(tab.getAttribute('aria-controls'));
 const buttons = document.querySelectorAll('button.go');
 
 const displayed = new Map();   // what each panel displays, so that only changes are drawn and announced
+const failed = new Set();      // the panels that display why their run did not start
 let current;                   // the name of the current run, null if there is none
 let starting = null;           // the panel whose request to start has no response yet
 
@@ -97,6 +98,10 @@ function show(overview) {
   if (current === undefined && $(`tab-${overview.current}`)) {
     select($(`tab-${overview.current}`));
   }
+  // A message belongs to the state in which it appeared.
+  if (overview.current !== current) {
+    failed.forEach(removeFailure);
+  }
   showCurrent(overview.current);
   for (const panel of tabs.map(panelOf)) {
     const run = overview.scenarios[panel.id];
@@ -108,8 +113,16 @@ function show(overview) {
   }
 }
 
+// The next overview then draws the panel again.
+function removeFailure(panel) {
+  if (failed.delete(panel)) {
+    displayed.delete(panel);
+  }
+}
+
 async function run(panel) {
   starting = panel;
+  failed.delete(panel);
   showCurrent(panel.id);
   setStatus(panel, 'Running …');
   const failure = await call('POST', `api/scenarios/${panel.id}`, {}).then(() => null, (error) => error);
@@ -121,6 +134,8 @@ async function run(panel) {
   await refreshRuns();
   if (failure) {
     setStatus(panel, failure.message, true);
+    failed.add(panel);
+    onRejectionObsolete(failure, () => removeFailure(panel));
   }
 }
 

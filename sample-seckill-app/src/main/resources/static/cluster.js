@@ -1,6 +1,6 @@
 // Shows which instances are running, and waits for the second instance to start.
 
-import { $, call } from './common.js';
+import { $, call, sleep } from './common.js';
 
 const isStarting = (cluster) => cluster.secondInstance.state === 'STARTING';
 
@@ -38,6 +38,6 @@ export async function awaitInstances() {
     if (!isStarting(cluster)) {
       return cluster.instances;
     }
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await sleep(500);
   }
 }

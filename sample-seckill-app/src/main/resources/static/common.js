@@ -4,6 +4,10 @@ export const $ = (id) => document.getElementById(id);
 
 export const number = new Intl.NumberFormat('en');
 
+export const milliseconds = (value) => (value >= 1000 ? `${(value / 1000).toFixed(2)} s` : `${value.toFixed(1)} ms`);
+
+export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+
 // Children that are strings become text, never markup.
 export function element(tag, className, ...children) {
   const made = document.createElement(tag);
@@ -22,7 +26,8 @@ export async function call(method, path, body) {
   });
   const answer = response.status === 204 ? null : await response.json().catch(() => null);
   if (!response.ok) {
-    throw Object.assign(new Error(answer?.detail ?? `${method} ${path} returned HTTP ${response.status}`), { status: response.status });
+    throw Object.assign(new Error(answer?.detail ?? `${method} ${path} returned HTTP ${response.status}`),
+      { status: response.status, type: answer?.type });
   }
   return answer;
 }
@@ -32,6 +37,6 @@ export async function repeat(task, pause) {
     if (!document.hidden) {
       await task();
     }
-    await new Promise((resolve) => setTimeout(resolve, pause));
+    await sleep(pause);
   }
 }

@@ -1,14 +1,16 @@
 // The details of the first tab: a sale with figures of one's own choice, and its lock as the actuator shows it.
 
 import { awaitInstances } from './cluster.js';
-import { $, call, number, repeat } from './common.js';
-import { onRuns, refreshRuns } from './runs.js';
+import { $, call, milliseconds, number, repeat } from './common.js';
+import { clearTest, isCorrect, showHistory, showTest } from './load-tests.js';
+import { onRejectionObsolete, onRuns, refreshRuns } from './runs.js';
 
 let run = null;        // the run that is followed
-let points = [];       // [milliseconds, orders] of that run
+let chosen = false;    // whether the user has chosen a product since that run began
 let store = null;      // where the lock of the stock is
 let events = null;     // the stream of that run
 let followed;          // its id, null if the server has no load test
+let startupId;         // changes when the sample is restarted
 let current = null;    // the name of the server's current run
 let starting = false;  // whether a request to start a load test has no response yet
 
@@ -17,9 +19,10 @@ const PRODUCT_HINT = 'A product has 1 to 64 letters, digits, dots, dashes or und
 
 const isRunning = () => run?.state === 'RUNNING';
 
-// The product whose figures and lock are displayed, or null if the field is invalid. A running test takes precedence.
+// The product whose figures and lock are displayed, or null if the field is invalid. A running test takes precedence,
+// and so does a finished test until the user chooses a product.
 function shownProduct() {
-  if (isRunning()) {
+  if (isRunning() || (run && !chosen)) {
     return run.request.productId;
   }
   return PRODUCT_FORMAT.test($('product').value) ? $('product').value : null;
@@ -82,6 +85,11 @@ function say(text, error = false) {
   $('message').classList.toggle('error', error);
 }
 
+function showError(error) {
+  say(error.message, true);
+  onRejectionObsolete(error, () => $('message').textContent === error.message && say(''));
+}
+
 function sale() {
   say('');
   if (!$('form').reportValidity()) {
@@ -102,12 +110,13 @@ async function setStock() {
   if (productId === undefined) {
     return;
   }
+  chooseProduct();
   try {
     showProduct(await call('PUT', `api/products/${productId}`, { stock }));
     heard('sale');
     say(`The stock of product ${productId} was reset to ${number.format(stock)} items.`);
   } catch (error) {
-    say(error.message, true);
+    showError(error);
   }
 }
 
@@ -123,7 +132,7 @@ async function start(lock) {
     await call('POST', 'api/runs', { ...wanted, targets, lock });
     await refreshRuns();
   } catch (error) {
-    say(error.message, true);
+    showError(error);
   } finally {
     starting = false;
     showButtons();
@@ -138,37 +147,36 @@ function showOverview(overview) {
   if (first && overview.current === 'load-test') {
     $('details').open = true;
   }
+  const otherTest = overview.latestTest !== followed || overview.startupId !== startupId;
   // A message belongs to the state in which it appeared.
-  if (overview.current !== current || (!first && overview.latestTest !== followed)) {
+  if (overview.current !== current || (!first && otherTest)) {
     say('');
   }
   current = overview.current;
-  if (overview.latestTest !== followed) {
-    follow(overview.latestTest, !first);
+  startupId = overview.startupId;
+  if (otherTest) {
+    chosen &&= first;
+    store = null;
+    follow(overview.latestTest);
   }
   showButtons();
 }
 
 // Displays the latest load test, regardless of the window that started it.
-function follow(id, isNew) {
+function follow(id) {
   events?.close();
   followed = id;
   run = null;
-  points = [[0, 0]];
+  clearTest();
   refreshHistory();
   if (id === null) {
     heard('run', Infinity);
+    showLabels();
     return;
   }
   heard('run');
   events = new EventSource(`api/runs/${id}`);
-  const receive = (event) => {
-    const view = JSON.parse(event.data);
-    if (!run && (isNew || view.state === 'RUNNING')) {
-      $('product').value = view.request.productId;
-    }
-    showRun(view);
-  };
+  const receive = (event) => showRun(JSON.parse(event.data));
   events.addEventListener('progress', (event) => {
     heard('run');
     receive(event);
@@ -184,15 +192,17 @@ function follow(id, isNew) {
 }
 
 async function refreshHistory() {
-  const known = await call('GET', 'api/runs').catch(() => []);
-  showHistory(known.filter((view) => view.state !== 'RUNNING').slice(0, 8));
+  const known = await call('GET', 'api/runs').catch(() => null);
+  if (known) {
+    showHistory(known.filter((view) => view.state !== 'RUNNING').slice(0, 8));
+  }
 }
 
 function showButtons() {
   for (const id of ['run-locked', 'run-unlocked', 'set-stock']) {
     $(id).disabled = starting || current !== null;
   }
-  $('cancel').disabled = !isRunning();
+  $('cancel').disabled = !isRunning() || run.stopping;
   $('busy').hidden = current === null;
 }
 
@@ -219,54 +229,23 @@ function showProduct(product) {
     showNoSale('not on sale yet');
     return;
   }
-  figure('stock-left', product.stock);
+  const zero = product.orders > 0 && isCorrect(product) ? 'good' : '';
+  figure('stock-left', product.stock, product.lostUpdates ? 'bad' : '');
   figure('orders', product.orders);
-  figure('oversold', product.oversold, product.oversold > 0 ? 'bad' : product.orders > 0 ? 'good' : '');
-  figure('twice', product.buyersTwice, product.buyersTwice > 0 ? 'bad' : product.orders > 0 ? 'good' : '');
-  $('stock-note').textContent = `of ${number.format(product.initialStock)}`;
+  figure('oversold', product.oversold, product.oversold > 0 ? 'bad' : zero);
+  figure('twice', product.buyersTwice, product.buyersTwice > 0 ? 'bad' : zero);
+  $('stock-note').textContent = `of ${number.format(product.initialStock)}`
+    + (product.lostUpdates ? `. The stock and the orders do not add up. Lost updates: ${number.format(product.lostUpdates)}.` : '');
   $('orders-note').textContent = product.orders > product.initialStock
     ? `for ${number.format(product.initialStock)} items` : ' ';
   $('oversold-note').textContent = product.oversold > 0 ? 'sold without stock' : 'orders beyond the stock';
 }
 
-const milliseconds = (value) => (value >= 1000 ? `${(value / 1000).toFixed(2)} s` : `${value.toFixed(1)} ms`);
-
 function showRun(view) {
   run = view;
   showLabels();
   showButtons();
-  const { request, buyers, outcomes } = view;
-  const unserved = buyers.gaveUp + buyers.failed;
-  const share = (count) => `${(100 * count) / request.users}%`;
-  $('run-title').textContent = `${view.id}, ${request.lock ? 'with the lock' : 'without the lock'}, product ${request.productId}: `
-    + `${number.format(buyers.done)} of ${number.format(request.users)} buyers finished`;
-  $('bar-ordered').style.width = share(buyers.bought);
-  $('bar-refused').style.width = share(buyers.soldOut);
-  $('bar-failed').style.width = share(unserved);
-  $('buyers-bought').textContent = number.format(buyers.bought);
-  $('buyers-sold-out').textContent = number.format(buyers.soldOut);
-  $('buyers-unserved').textContent = number.format(unserved);
-  $('buyers-away').textContent = number.format(buyers.away);
-  $('requests').textContent = number.format(view.done);
-  for (const [outcome, count] of Object.entries(outcomes)) {
-    $(`n-${outcome.toLowerCase().replace('_', '-')}`).textContent = number.format(count);
-  }
-  $('rate').textContent = number.format(Math.round(view.perSecond));
-  $('p50').textContent = milliseconds(view.latencyMillis.p50);
-  $('p99').textContent = milliseconds(view.latencyMillis.p99);
-  $('max').textContent = milliseconds(view.latencyMillis.max);
-  $('elapsed').textContent = `${(view.elapsedMillis / 1000).toFixed(1)} s`;
-  const [result, tone] = resultOf(view);
-  $('state').textContent = result;
-  $('state').className = `state ${tone}`;
-  $('run-note').textContent = request.lock ? 'Every order acquires the lock first.'
-    : 'Orders run concurrently without the lock, so they can exceed the stock.';
-  $('failure').hidden = !view.failure;
-  $('failure').textContent = view.failure ?? '';
-  if (view.product) {
-    points.push([view.elapsedMillis, view.product.orders]);
-    draw(view.product.initialStock);
-  }
+  showTest(view);
   // After the end of the test, the product may have changed, so refreshProduct takes over.
   if (!isRunning()) {
     refreshProduct();
@@ -276,57 +255,6 @@ function showRun(view) {
   } else {
     failing.add('sale');
   }
-}
-
-// Returns the text and the style for the state of a load test.
-function resultOf({ state, buyers }) {
-  const unserved = buyers.gaveUp + buyers.failed;
-  if (state === 'DONE' && unserved) {
-    return [`${number.format(unserved)} not served`, 'bad'];
-  }
-  return { RUNNING: ['running', 'running'], DONE: ['done', ''], CANCELLED: ['stopped', 'warn'], FAILED: ['failed', 'bad'] }[state];
-}
-
-// Orders over time, and a line where the items end.
-function draw(items) {
-  const width = 600;
-  const height = 120;
-  const time = Math.max(...points.map((point) => point[0]), 1);
-  const top = 1.15 * Math.max(...points.map((point) => point[1]), items, 1);
-  const x = (value) => ((width * value) / time).toFixed(1);
-  const y = (value) => (height - (height * value) / top).toFixed(1);
-  const line = points.map((point, index) => `${index ? 'L' : 'M'}${x(point[0])} ${y(point[1])}`).join('');
-  const over = points.at(-1)[1] > items;
-  $('chart').innerHTML = `<path class="area ${over ? 'over' : ''}" d="${line}L${width} ${height}L0 ${height}Z"/>`
-    + `<path class="${over ? 'over' : ''}" d="${line}"/>`
-    + `<line x1="0" x2="${width}" y1="${y(items)}" y2="${y(items)}"/>`;
-}
-
-function showHistory(finished) {
-  if (!finished.length) {
-    return;
-  }
-  $('history').replaceChildren(...finished.map((view) => {
-    const row = document.createElement('tr');
-    const result = resultOf(view);
-    // A zero proves nothing unless the test has served all buyers.
-    const zero = result[0] === 'done' ? 'good' : '';
-    // What the database has is unknown if it gave no answer at the end.
-    const fact = (value) => (view.product ? [number.format(value), value > 0 ? 'bad' : zero] : ['–']);
-    const cells = [
-      [view.id], result, [view.request.lock ? 'with' : 'without'], [number.format(view.request.stock)],
-      [view.product ? number.format(view.product.orders) : '–'], fact(view.product?.oversold),
-      fact(view.product?.buyersTwice), [number.format(Math.round(view.perSecond))],
-      [milliseconds(view.latencyMillis.p50)], [milliseconds(view.latencyMillis.p99)],
-    ];
-    for (const [text, kind] of cells) {
-      const cell = document.createElement('td');
-      cell.textContent = text;
-      cell.className = kind ?? '';
-      row.append(cell);
-    }
-    return row;
-  }));
 }
 
 // The actuator writes durations as ISO 8601 (PT1.5S) or as seconds.
@@ -418,14 +346,28 @@ async function refreshProduct() {
   }
 }
 
+function chooseProduct() {
+  chosen = true;
+  showLabels();
+}
+
+// The form belongs to this window, and survives a reload.
+function retainForm() {
+  for (const input of $('form').querySelectorAll('input')) {
+    input.value = sessionStorage.getItem(input.id) ?? input.value;
+    input.addEventListener('input', () => sessionStorage.setItem(input.id, input.value));
+  }
+}
+
 function begin() {
+  retainForm();
   $('set-stock').addEventListener('click', setStock);
   $('run-locked').addEventListener('click', () => start(true));
   $('run-unlocked').addEventListener('click', () => start(false));
-  $('cancel').addEventListener('click', () => run && call('DELETE', `api/runs/${run.id}`).catch((error) => say(error.message, true)));
+  $('cancel').addEventListener('click', () => run && call('DELETE', `api/runs/${run.id}`).catch(showError));
   $('product').addEventListener('input', () => {
     say('');
-    showLabels();
+    chooseProduct();
   });
   $('form').addEventListener('submit', (event) => event.preventDefault());
   showLabels();

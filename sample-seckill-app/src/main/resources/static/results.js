@@ -46,14 +46,15 @@ function showFinding(card, { holds, headline, figures }, sentence, ranOnOneInsta
   }
 }
 
-export function showSale(card, { initialStock, orders, oversold, buyersTwice }) {
+export function showSale(card, { initialStock, orders, oversold, buyersTwice, lostUpdates }) {
   const twice = buyersTwice ? `${number.format(buyersTwice)} buyers ordered twice.` : 'No buyer ordered twice.';
   const delivery = oversold ? `${number.format(oversold)} orders cannot be delivered.` : 'Every order can be delivered.';
+  const stock = lostUpdates ? ' The stock and the orders do not add up.' : '';
   showFinding(card, {
-    holds: orders === initialStock && !buyersTwice,
+    holds: orders === initialStock && !buyersTwice && !lostUpdates,
     headline: `${number.format(orders)} sold of ${number.format(initialStock)}`,
     figures: [],
-  }, `${delivery} ${twice}`);
+  }, `${delivery} ${twice}${stock}`);
 }
 
 export function showReport(card, { finding, instances, elapsedMillis, retries }) {

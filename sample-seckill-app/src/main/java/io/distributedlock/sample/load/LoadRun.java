@@ -43,6 +43,8 @@ final class LoadRun {
 
 	private final Latencies latencies = new Latencies();
 
+	private final OrderCurve curve = new OrderCurve();
+
 	private final long start = System.nanoTime();
 
 	private volatile long lastAnswer = this.start;
@@ -82,6 +84,9 @@ final class LoadRun {
 		if (outcome == Outcome.FAILED) {
 			this.failure.compareAndSet(null, answer);
 		}
+		if (outcome == Outcome.ORDERED) {
+			this.curve.addOrder(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - this.start));
+		}
 		this.outcomes.incrementAndGet(outcome.ordinal());
 		this.latencies.add(nanos);
 		this.answered.incrementAndGet();
@@ -93,7 +98,7 @@ final class LoadRun {
 		return this.state.get() == State.RUNNING;
 	}
 
-	/** Takes no further requests; those under way are still answered. */
+	/** Takes no further requests; those under way have a short time to complete. */
 	void cancel() {
 		this.state.compareAndSet(State.RUNNING, State.CANCELLED);
 	}
@@ -134,17 +139,18 @@ final class LoadRun {
 	 * @return the view
 	 */
 	RunView view(Supplier<@Nullable Product> current) {
-		Product product = hasEnded() ? this.finalProduct : current.get();
+		boolean ended = hasEnded();
+		Product product = ended ? this.finalProduct : current.get();
 		int done = this.answered.get();
-		long elapsed = (hasEnded() ? this.lastAnswer : System.nanoTime()) - this.start;
+		long elapsed = (ended ? this.lastAnswer : System.nanoTime()) - this.start;
 		Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
 		for (Outcome outcome : OUTCOMES) {
 			counts.put(outcome, count(outcome));
 		}
 		double perSecond = (elapsed > 0) ? Math.round(done * 10e9 / elapsed) / 10.0 : 0;
-		return new RunView(this.id, hasEnded() ? this.state.get() : State.RUNNING, this.request, this.crowd.view(),
+		return new RunView(this.id, ended ? this.state.get() : State.RUNNING, this.request, this.crowd.view(),
 				done, counts, this.failure.get(), product, TimeUnit.NANOSECONDS.toMillis(elapsed), perSecond,
-				this.latencies.percentiles());
+				this.latencies.percentiles(), !ended && this.state.get() == State.CANCELLED, this.curve.points());
 	}
 
 }

@@ -43,6 +43,9 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 
 	private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
+	/** Longer than an order waits for its lock, so a working instance can respond. */
+	private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+
 	private static final Pattern PROBLEM_DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
 
 	private final ShopService shop;
@@ -111,11 +114,7 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 				users.execute(() -> sendClicks(run));
 			}
 			users.shutdown();
-			while (!users.awaitTermination(1, TimeUnit.SECONDS)) {
-				if (!claim.isHeld()) {
-					run.fail(CurrentRun.LOST);
-				}
-			}
+			awaitUsers(users, run, claim);
 		}
 		catch (InterruptedException ex) {
 			run.cancel();
@@ -126,7 +125,21 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 			Product product = productOf(run);
 			beforeResult.run();
 			run.end(product);
-			logger.info("Load test {} ended: {}", run.id(), view(run));
+			RunView result = view(run);
+			logger.info("Load test {} ended as {}: {}, {}", run.id(), result.state(), result.outcomes(), product);
+		}
+	}
+
+	private static void awaitUsers(ExecutorService users, LoadRun run, Claim claim) throws InterruptedException {
+		while (run.isRunning() && !users.awaitTermination(200, TimeUnit.MILLISECONDS)) {
+			if (!claim.isHeld()) {
+				run.fail(CurrentRun.LOST);
+			}
+		}
+		if (!users.awaitTermination(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+			users.shutdownNow();
+			// The interrupted threads record their requests as failed.
+			users.close();
 		}
 	}
 
@@ -161,6 +174,11 @@ class LoadRunner implements SmartLifecycle, DisposableBean {
 		}
 		catch (IOException ex) {
 			run.answered(click, Outcome.FAILED, null, System.nanoTime() - start, target + " did not respond: " + ex);
+		}
+		catch (InterruptedException ex) {
+			run.answered(click, Outcome.FAILED, null, System.nanoTime() - start,
+					target + " did not respond before the test was stopped. It may still create orders.");
+			throw ex;
 		}
 	}
 

@@ -1,5 +1,6 @@
 package io.distributedlock.sample.load;
 
+import java.util.List;
 import java.util.Map;
 
 import io.distributedlock.sample.shop.Product;
@@ -19,10 +20,12 @@ import org.jspecify.annotations.Nullable;
  * @param elapsedMillis time since the first request
  * @param perSecond answers per second
  * @param latencyMillis percentiles of the time to an answer
+ * @param stopping whether it was stopped and still waits for responses
+ * @param curve the confirmed orders over time
  */
 record RunView(String id, State state, RunRequest request, Buyers buyers, int done, Map<Outcome, Integer> outcomes,
 		@Nullable String failure, @Nullable Product product, long elapsedMillis, double perSecond,
-		Percentiles latencyMillis) {
+		Percentiles latencyMillis, boolean stopping, List<OrderCurve.Point> curve) {
 
 	/**
 	 * Whether a run still runs.

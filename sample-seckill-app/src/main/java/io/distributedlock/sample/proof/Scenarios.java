@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -38,6 +39,8 @@ class Scenarios {
 	private static final long POLL_INTERVAL_MILLIS = 200;
 
 	private final Map<String, ScenarioRun> latest = new ConcurrentHashMap<>();
+
+	private final UUID startupId = UUID.randomUUID();
 
 	private final CurrentRun currentRun;
 
@@ -128,7 +131,7 @@ class Scenarios {
 		// current.
 		Map<String, ScenarioRun.View> runs = new TreeMap<>();
 		this.latest.forEach((name, run) -> runs.put(name, run.view()));
-		return new Overview(this.currentRun.name(), runs, this.sale.latestTest());
+		return new Overview(this.currentRun.name(), runs, this.sale.latestTest(), this.startupId);
 	}
 
 	/**
@@ -137,8 +140,10 @@ class Scenarios {
 	 * @param current the name of the current run
 	 * @param scenarios the latest run of each scenario
 	 * @param latestTest the id of the latest load test
+	 * @param startupId changes with each restart, after which the ids of tests repeat
 	 */
-	record Overview(@Nullable String current, Map<String, ScenarioRun.View> scenarios, @Nullable String latestTest) {
+	record Overview(@Nullable String current, Map<String, ScenarioRun.View> scenarios, @Nullable String latestTest,
+			UUID startupId) {
 	}
 
 }

@@ -23,4 +23,14 @@ public record Product(String id, int stock, int initialStock, int orders, int bu
 		return Math.max(0, this.orders - this.initialStock);
 	}
 
+	/**
+	 * Returns the number of orders that did not reduce the stock, because a concurrent
+	 * order overwrote their update.
+	 * @return zero if the stock and the orders add up to the initial stock
+	 */
+	@JsonProperty
+	public int lostUpdates() {
+		return this.stock + this.orders - this.initialStock;
+	}
+
 }
