@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+import org.openqa.selenium.By;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
@@ -71,6 +72,27 @@ final class Chromium {
 			assertThat(browser.executeScript(OVERFLOWING_TEXT)).as(name).isEqualTo(List.of());
 		}
 		browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+	}
+
+	/** Returns the distance of an element from the top of the page on a phone. */
+	static int topOnAPhone(ChromeDriver browser, By element) {
+		resize(browser, PHONE_WIDTH, 100);
+		int top = browser.findElement(element).getLocation().getY();
+		browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+		return top;
+	}
+
+	/** Opens the details of the sample's page with the default values in its form. */
+	static void openDetails(ChromeDriver browser, Client instance) {
+		browser.get(instance.base() + "/icon.svg");
+		browser.executeScript("sessionStorage.clear()");
+		browser.get(instance.base() + "/");
+		showDetails(browser);
+	}
+
+	/** The page opens the details itself if a load test is running. */
+	static void showDetails(ChromeDriver browser) {
+		browser.executeScript("document.getElementById('details').open = true");
 	}
 
 	private static void resize(ChromeDriver browser, long width, long height) {

@@ -1,6 +1,9 @@
 package io.distributedlock.sample;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +30,7 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.ConfigurableApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -208,9 +212,97 @@ class CurrentRunPageTests {
 		Chromium.assertFitsPhoneAndDesktop(browser, "details-million");
 	}
 
+	@Test
+	void finishedTestKeepsItsFiguresSettingsAndChartAfterAReload() throws IOException {
+		this.shop.openSale("42", 5);
+		runWithoutTheLock("reloaded", 20, 300);
+		String chart = find("#chart").getDomProperty("innerHTML");
+		browser.navigate().refresh();
+		Chromium.showDetails(browser);
+		await(() -> text("#sale-product").equals("reloaded") && text("#orders").equals(text("#n-ordered")));
+		assertThat(find("#oversold-figure").getDomAttribute("class")).contains("bad");
+		assertThat(List.of(value("#product"), value("#stock"), value("#users"))).containsExactly("reloaded", "20", "300");
+		assertThat(text("#run-settings")).contains("Items in stock: 20. Buyers: 300.");
+		assertThat(find("#chart").getDomProperty("innerHTML")).isEqualTo(chart).containsPattern("(H[\\d.]+V[\\d.]+){20}");
+		Chromium.assertFitsPhoneAndDesktop(browser, "details-reloaded");
+	}
+
+	@Test
+	void lostUpdatesAreShownAlthoughNothingWasOversold() throws IOException {
+		fill("#clicks", "1");
+		runWithoutTheLock("lost-updates", 100, 100);
+		await(() -> text("#orders").equals("100") && text("#stock-note").contains("do not add up"));
+		assertThat(text("#oversold")).isEqualTo("0");
+		assertThat(find("#stock-figure").getDomAttribute("class")).contains("bad");
+		assertThat(browser.findElements(By.cssSelector(".figure.good, #history tr:first-child .good"))).isEmpty();
+		assertThat(text("#history tr:first-child .bad")).isEqualTo(text("#stock-left"));
+		Chromium.assertFitsPhoneAndDesktop(browser, "details-lost-updates");
+	}
+
+	@Test
+	void rejectionDisappearsWhenTheRunOfAnotherInstanceEnds() {
+		try (Lease _ = this.locks.acquireAsync(LockRequest.of("run")).join()) {
+			find("#start .go").click();
+			find("#run-locked").click();
+			await(() -> text("#start .status").contains("Another instance") && text("#message").contains("Another instance"));
+			Awaitility.await()
+				.during(Duration.ofSeconds(1))
+				.until(() -> text("#start .status").contains("Another instance") && !text("#message").isEmpty());
+		}
+		await(() -> !text("#start .status").contains("Another instance") && text("#message").isEmpty());
+	}
+
+	@Test
+	void formSurvivesTheTestOfAnotherWindowAndARestartRemovesOldTests() {
+		try (Instances instances = new Instances()) {
+			ConfigurableApplicationContext first = instances.start();
+			Client instance = Instances.client(first);
+			Chromium.openDetails(browser, instance);
+			fill("#product", "mine");
+			await(() -> text("#stock-note").equals("not on sale yet"));
+			instance.run("{\"productId\": \"theirs\", \"users\": 2}");
+			await(() -> text("#history").startsWith("1 done") && text("#sale-product").equals("theirs"));
+			assertThat(value("#product")).isEqualTo("mine");
+
+			first.close();
+			instances.start("server.port=" + instance.base().getPort());
+			await(() -> text("#history").startsWith("Run one test") && text("#state").equals("not started"));
+			assertThat(List.of(value("#product"), text("#sale-product"), text("#run-title"))).containsExactly("mine", "mine", "");
+			assertThat(browser.findElements(By.cssSelector("#chart path"))).isEmpty();
+		}
+	}
+
+	@Test
+	void testWithAHangingTargetShowsThatItIsStoppingAndStops() throws IOException {
+		try (ServerSocket target = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
+			target.setSoTimeout((int) TIMEOUT.toMillis());
+			fill("#targets", "http://127.0.0.1:" + target.getLocalPort());
+			startLongTest("hanging");
+			try (Socket _ = target.accept()) {
+				find("#cancel").click();
+				await(() -> text("#state").equals("stopping"));
+				await(() -> text("#state").equals("stopped"));
+			}
+		}
+		// A request that had reached its timeout would have another message.
+		assertThat(text("#failure")).contains("did not respond before the test was stopped");
+	}
+
+	private static void runWithoutTheLock(String product, int stock, int buyers) {
+		fill("#product", product);
+		fill("#stock", Integer.toString(stock));
+		fill("#users", Integer.toString(buyers));
+		find("#run-unlocked").click();
+		await(() -> text("#run-title").contains(product) && text("#state").equals("done")
+				&& text("#history").startsWith(text("#run-title").split(",")[0] + " "));
+	}
+
+	private static String value(String selector) {
+		return find(selector).getDomProperty("value");
+	}
+
 	private void openDetails() {
-		browser.get(this.shop.base() + "/");
-		find("summary").click();
+		Chromium.openDetails(browser, this.shop);
 	}
 
 	private boolean isIdle() {

@@ -1,7 +1,10 @@
 package io.distributedlock.sample;
 
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 import io.distributedlock.Lease;
@@ -73,8 +76,7 @@ class IncidentPageTests {
 			browser.get(this.page);
 			assertThat(text()).contains("Remedy", "Waiting: 1", "worker-1", "kept after an earlier call");
 			Chromium.assertFitsPhoneAndDesktop(browser, "incident");
-			browser.findElement(By.linkText("payment:1007")).click();
-			awaitUrl("id=payment");
+			lookUp("payment", "1007");
 			assertThat(text()).contains("Lookup of payment:1007", "keeps its key", "Period");
 			Chromium.assertFitsPhoneAndDesktop(browser, "incident-lookup");
 		}
@@ -86,36 +88,69 @@ class IncidentPageTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "R&D #1+2", "50%", "\"><img src=x>" })
-	void keyIsFoundThroughTheFieldAndThroughItsLink(String key) {
-		Lease lease = hold(LockRequest.of("stock", key));
-		try {
-			browser.findElement(By.id("id")).sendKeys("stock:" + key + Keys.ENTER);
-			awaitUrl("id=stock");
+	@ValueSource(strings = { "R&D #1+2", "50%deal", "a:b", "\"></textarea><img src=x>" })
+	void keyIsFoundThroughTheFormAndThroughItsLink(String key) {
+		try (Lease _ = hold(LockRequest.of("stock", key))) {
+			lookUp("stock", key);
 			assertThat(text()).contains("Lookup of stock:" + key, "The lock is held");
-			assertThat(browser.findElement(By.id("id")).getDomProperty("value")).isEqualTo("stock:" + key);
+			assertThat(browser.findElement(By.name("key")).getDomProperty("value")).isEqualTo(key);
 			assertThat(browser.findElements(By.tagName("img"))).isEmpty();
 
-			browser.get(this.page);
-			browser.findElement(By.linkText("stock:" + key)).click();
-			awaitUrl("id=stock");
+			followLink("stock:" + key);
 			assertThat(text()).contains("Lookup of stock:" + key, "The lock is held");
-		}
-		finally {
-			lease.release();
 		}
 	}
 
 	@Test
-	void percentSignCanBeTypedIntoTheAddress() {
-		Lease lease = hold(LockRequest.of("stock", "50%"));
-		try {
-			browser.get(this.page + "?id=stock:50%");
-			assertThat(text()).contains("Lookup of stock:50%", "The lock is held");
+	void freeLockIsNotConfusedWithASimilarLockThatIsHeld() {
+		try (Lease _ = hold(LockRequest.of("stock", "gift+wrap"))) {
+			lookUp("stock", "gift wrap");
+			assertThat(text()).contains("Lookup of stock:gift wrap", "The lock is not held")
+				.doesNotContain("Owner on this instance");
+			browser.get(this.page + "?id=stock:gift%20wrap");
+			assertThat(text()).contains("Lookup of stock:gift wrap", "The lock is not held");
 		}
-		finally {
-			lease.release();
+	}
+
+	@Test
+	void encodedIdSelectsItsLockWhileASimilarLockIsHeld() {
+		try (Lease colon = hold(LockRequest.of("stock", "a:b")); Lease escape = hold(LockRequest.of("stock", "a%3Ab"))) {
+			for (Lease lease : List.of(colon, escape)) {
+				browser.get(this.page + "?id=" + URLEncoder.encode(lease.key().id(), StandardCharsets.UTF_8));
+				assertThat(text()).contains("Lookup of " + lease.key().toDisplayString(), "The lock is held");
+			}
 		}
+	}
+
+	@Test
+	void linkOfAHashedKeyWorksAlthoughThisInstanceDoesNotHoldIt() {
+		LockRequest export = LockRequest.of("export", "x".repeat(2000)).withWaitTime(Duration.ZERO);
+		this.locks.executeWithoutResult(export.withKeepFor(Duration.ofMinutes(1)), Lease::assertHeld);
+		assertThat(this.locks.tryAcquire(export)).isEmpty();
+		followLink(export.key().id());
+		assertThat(text()).contains("Lookup of " + export.key().id(), "keeps its key");
+	}
+
+	@Test
+	void nameWithoutAKeyIsNotReportedAsNotHeld() {
+		try (Lease _ = hold(LockRequest.of("stock", "eu", 7))) {
+			lookUp("stock", "");
+			assertThat(text()).contains("No key was specified", "may be held").doesNotContain("not held");
+			lookUp("stock", "eu\n7");
+			assertThat(text()).contains("Lookup of stock:eu:7", "The lock is held");
+		}
+	}
+
+	private void lookUp(String name, String key) {
+		browser.get(this.page);
+		browser.findElement(By.name("name")).sendKeys(name + Keys.TAB + key + Keys.TAB + Keys.ENTER);
+		awaitUrl("name=" + name);
+	}
+
+	private void followLink(String text) {
+		browser.get(this.page);
+		browser.findElement(By.linkText(text)).click();
+		awaitUrl("id=");
 	}
 
 	private Lease hold(LockRequest request) {

@@ -1,5 +1,6 @@
 package io.distributedlock.sample;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -112,6 +113,20 @@ final class Instances implements AutoCloseable {
 		}
 		finally {
 			Freezer.thaw(processes);
+		}
+	}
+
+	/** Kills the embedded Redis, runs an action, and starts Redis without its data. */
+	static void whileRedisIsStopped(Path directory, Runnable action) throws IOException, InterruptedException {
+		ProcessHandle redis = processes(directory, "redis")[0];
+		String program = redis.info().command().orElseThrow();
+		redis.destroyForcibly();
+		try {
+			action.run();
+		}
+		finally {
+			// The configuration starts a daemon.
+			new ProcessBuilder(program, directory.resolve("redis/redis.conf").toString()).start().waitFor();
 		}
 	}
 

@@ -52,12 +52,7 @@ class PageTests {
 
 	@BeforeEach
 	void openPage() {
-		openDetails(new Client(this.port));
-	}
-
-	private static void openDetails(Client instance) {
-		browser.get(instance.base() + "/");
-		browser.findElement(By.tagName("summary")).click();
+		Chromium.openDetails(browser, new Client(this.port));
 	}
 
 	@Test
@@ -139,7 +134,7 @@ class PageTests {
 			Client shop = Instances.client(instances.start(new Class<?>[] { SeckillApplication.class },
 					directory.toString(), "seckill.pause=200ms"));
 			shop.openSale("42", 7);
-			openDetails(shop);
+			Chromium.openDetails(browser, shop);
 			awaitText("stock-left", "7");
 			awaitText("store-state", "free");
 			assertThat(silent()).isEmpty();

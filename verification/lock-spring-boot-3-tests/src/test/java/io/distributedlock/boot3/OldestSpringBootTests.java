@@ -1,12 +1,13 @@
 package io.distributedlock.boot3;
 
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 import javax.management.ObjectName;
 import javax.management.ReflectionException;
@@ -75,16 +76,16 @@ class OldestSpringBootTests {
 
 	@Test
 	@Tag("long")
-	void incidentPageFindsAKeyWithAPercentSign() throws Exception {
+	void incidentPageFindsATypedKeyAndAPastedId() throws Exception {
 		try (ConfigurableApplicationContext context = start("--spring.jmx.enabled=false");
-				Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "50%"));
-				Socket socket = new Socket("127.0.0.1",
-						context.getEnvironment().getRequiredProperty("local.server.port", Integer.class))) {
-			// The JDK's client rejects this address.
-			socket.getOutputStream()
-				.write("GET /actuator/locks/index.html?id=stock:50% HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
-			assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8)
-				.contains("Lookup of stock:50%", Long.toString(lease.fencingToken()));
+				Lease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("stock", "a:50%"))) {
+			String page = "http://127.0.0.1:" + context.getEnvironment().getRequiredProperty("local.server.port")
+					+ "/actuator/locks/index.html?";
+			for (String query : List.of("name=stock&key=a%3A50%25", "id=" + lease.key().id())) {
+				try (InputStream body = URI.create(page + query).toURL().openStream()) {
+					assertThat(body).asString(StandardCharsets.UTF_8).contains("Lookup of stock:a:50%", "The lock is held");
+				}
+			}
 		}
 	}
 

@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import com.jayway.jsonpath.JsonPath;
 import io.distributedlock.LockKey;
 import io.distributedlock.boot.autoconfigure.endpoint.AdviceDescriptor.FindingDescriptor;
+import io.distributedlock.boot.autoconfigure.endpoint.IncidentSection.Incidents;
 import io.distributedlock.test.contract.Seeds;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Tests that the endpoint finds a lock by the id that messages show.
+ * Tests that the endpoint finds exactly the lock that has an id.
  */
 @Tag("all")
 class LocksEndpointIdTests {
@@ -56,11 +57,10 @@ class LocksEndpointIdTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "stock, /stock:42", "stock, /stock%3A42", "stock, ?id=stock:42", "orders/import, /orders/import/42",
-			"orders/import, /orders/import:42", "orders/import, /orders%252Fimport:42",
-			"orders/import, ?id=orders%2Fimport:42", "orders/import, /orders/import?key=42", "a/b:c, /a/b:c:42",
-			"a+b, ?id=a+b:42", "order:import, /order%3Aimport:42", "order:import, /order:import/42",
-			"größe, /gr%C3%B6%C3%9Fe:42" })
+	@CsvSource({ "stock, /stock:42", "stock, /stock%3A42", "stock, ?id=stock:42",
+			"orders/import, /orders%252Fimport:42", "orders/import, ?id=orders%2Fimport:42", "a+b, ?id=a%2Bb:42",
+			"order:import, ?id=order%3Aimport:42", "order:import, /order:import/42",
+			"order:import, /order:import?key=42", "größe, /gr%C3%B6%C3%9Fe:42" })
 	void lockIsFoundAndReleased(String name, String request) throws Exception {
 		LockKey key = LockKey.of(name, 42);
 		application.locks().heldElsewhere(key);
@@ -76,7 +76,7 @@ class LocksEndpointIdTests {
 		Random random = new Random(Seeds.fixed(9));
 		for (int i = 0; i < 100; i++) {
 			LockKey key = LockKey.of(text(random),
-					IntStream.range(0, random.nextInt(3)).mapToObj((j) -> text(random)).toArray());
+					IntStream.rangeClosed(0, random.nextInt(2)).mapToObj((j) -> text(random)).toArray());
 			application.locks().stored.clear();
 			application.locks().heldElsewhere(key);
 			for (String id : List.of(key.id(), URLEncoder.encode(key.id(), StandardCharsets.UTF_8))) {
@@ -88,54 +88,53 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
-	void pageShowsTheKeyAsWrittenAndThatTextSelectsTheLock() throws Exception {
+	void pageShowsTheKeyAsWritten() throws Exception {
 		LockKey key = LockKey.of("库存", "sku:1", "<b>");
 		application.locks().heldHere(key, 5);
 		application.locks().heldHere(LockKey.of("line", "a\nb"), 6);
 		assertThat(application.get(LOCKS + "/index.html").body()).contains(">库存:sku:1:&lt;b&gt;</a>",
 				">line:a\\nb</a>");
 		assertThat(application.get(LOCKS).body()).contains(key.id());
-		application.locks().clear();
-		application.locks().heldElsewhere(key);
-		String shown = URLEncoder.encode(key.toDisplayString(), StandardCharsets.UTF_8);
-		assertThat(read(application.get(LOCKS + "?id=" + shown), "id")).isEqualTo(key.id());
 	}
 
 	@Test
 	void remedyOnThePageContainsTheEncodedId() {
 		FindingDescriptor finding = new FindingDescriptor("NOBODY_SERVED", "warning", LockKey.of("stock", "a&b").id(),
 				"", "", "/actuator/locks?id=<subject> names the holder.");
-		LocksPage page = new LocksPage(application.bean(LocksEndpoint.class).locks(null));
-		assertThat(page.render(new AdviceDescriptor("test", List.of(finding), List.of()), "", (id) -> null))
-			.contains("<a href=\"?id=stock%3Aa%2526b\">stock:a&amp;b</a>", "/actuator/locks?id=stock:a%26b names");
+		LocksPage page = new LocksPage(application.bean(LocksEndpoint.class).locks(null), new AdviceDescriptor("test", List.of(finding), List.of()), Incidents.NONE);
+		assertThat(page.render(LookupRequest.NONE, () -> null))
+			.contains("<a href=\"?id=stock%3Aa%2526b\">stock:a&amp;b</a>", "/actuator/locks?id=stock:a%2526b names");
 	}
 
 	private static String text(Random random) {
 		String special = ":/% +&~é\n";
-		return "x" + special.charAt(random.nextInt(special.length())) + random.nextInt(100);
+		return "x" + special.charAt(random.nextInt(special.length())) + "y" + random.nextInt(100);
 	}
 
 	@Test
 	@Tag("gate")
-	void nameAndPartsTakePrecedenceButTheTokenSelectsTheLockToRelease() throws Exception {
-		LockKey literal = LockKey.of("stock:42");
-		application.locks().heldHere(literal, 5);
-		application.locks().heldElsewhere(LockKey.of("stock", 42));
-		assertThat(read(application.get(LOCKS + "/stock:42"), "id")).isEqualTo(literal.id());
-		assertThat(read(application.delete(LOCKS + "/stock:42?token=15"), "lock.id")).isEqualTo("stock:42");
+	void idSelectsOnlyItsOwnLockRegardlessOfWhichLocksAreHeld() throws Exception {
+		List<LockKey> similar = List.of(LockKey.of("stock", "a", "b"), LockKey.of("stock", "a:b"),
+				LockKey.of("stock", "a%3Ab"), LockKey.of("stock:a", "b"), LockKey.of("stock:a:b"),
+				LockKey.of("stock", "a b"), LockKey.of("stock", "a+b"), LockKey.of("stock", "a%20b"));
+		for (LockKey key : similar) {
+			similar.forEach(application.locks()::heldElsewhere);
+			String request = LOCKS + "?id=" + URLEncoder.encode(key.id(), StandardCharsets.UTF_8);
+			assertThat(read(application.get(request), "id")).isEqualTo(key.id());
+			assertThat(read(application.get(request.replace("%3A", ":")), "id")).isEqualTo(key.id());
+			assertThat(read(application.delete(request + "&token=15"), "lock.id")).isEqualTo(key.id());
+			assertThat(application.get(request).statusCode()).as(request).isEqualTo(404);
+			assertThat(application.delete(request + "&token=15").statusCode()).as(request).isEqualTo(404);
+			assertThat(application.locks().stored).hasSize(similar.size() - 1).doesNotContainKey(key);
+		}
 	}
 
-	@Test
-	void idWhoseEncodingSelectsAnotherLockIsRejectedWithBothChoices() throws Exception {
-		LockKey space = LockKey.of("payment", "a b");
-		LockKey literal = LockKey.of("payment", "a%20b");
-		application.locks().heldElsewhere(space);
-		application.locks().heldElsewhere(literal);
-		HttpResponse<String> response = application.get(LOCKS + "?id=" + literal.id());
-		assertThat(response.statusCode()).isEqualTo(400);
-		assertThat(read(response, "message")).contains("?key=a%2520b for 'payment:a b'", "?key=a%252520b for");
-		assertThat(read(application.get(LOCKS + "/payment?key=a%2520b"), "id")).isEqualTo(space.id());
-		assertThat(read(application.get(LOCKS + "/payment?key=a%252520b"), "id")).isEqualTo(literal.id());
+	@ParameterizedTest
+	@CsvSource({ "stock:@tenant=acme:42, stock:%40tenant%3Dacme:42", "stock:50%25deal, stock:50%25deal",
+			"daily-report:acme:2026-11-20, daily-report:acme:2026-11-20", "stock:a%3Ab%2520, stock:a%3Ab%2520",
+			"stock:gift+wrap, stock:gift%20wrap", "stock:gift%2Bwrap, stock:gift%2Bwrap" })
+	void textInTheUrlHasOneMeaning(String text, String id) throws Exception {
+		assertThat(read(application.get(LOCKS + "?id=" + text), "id")).isEqualTo(id);
 	}
 
 	@Test
@@ -146,14 +145,13 @@ class LocksEndpointIdTests {
 	}
 
 	@Test
-	void idThatCannotBeResolvedIsNotReportedAsFree() throws Exception {
-		LockKey hashed = LockKey.of("stock", "x".repeat(600));
-		application.locks().heldElsewhere(hashed);
-		for (String id : List.of(hashed.id(), "account:******", "a:b:c:d:e:f:g:h")) {
-			assertThat(application.delete(LOCKS + "/" + id + "?token=15").statusCode()).as(id).isEqualTo(400);
+	void hashedIdIsFoundAndReleasedOnAnyInstance() throws Exception {
+		for (LockKey hashed : List.of(LockKey.of("stock", "x".repeat(600)), LockKey.of("库".repeat(100), 1))) {
+			application.locks().heldElsewhere(hashed);
+			assertThat(application.get(LOCKS + "?id=" + hashed.id()).statusCode()).isEqualTo(200);
+			assertThat(application.delete(LOCKS + "?id=" + hashed.id() + "&token=15").statusCode()).isEqualTo(200);
 		}
-		application.locks().heldHere(hashed, 15);
-		assertThat(application.delete(LOCKS + "/" + hashed.id() + "?token=15").statusCode()).isEqualTo(200);
+		assertThat(application.locks().stored).isEmpty();
 	}
 
 	@Test

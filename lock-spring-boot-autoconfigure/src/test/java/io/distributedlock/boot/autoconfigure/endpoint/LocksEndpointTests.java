@@ -215,15 +215,13 @@ class LocksEndpointTests {
 	}
 
 	@Test
-	void aHashedKeyIsFoundWhereItIsHeld() {
+	void aHashedKeyIsFoundAndHasItsPartsWhereItIsHeld() {
 		LockKey key = LockKey.of("stock", "x".repeat(600));
 		String hash = key.id().substring("stock:".length());
-		assertThat(hash).startsWith("~");
-		assertThatExceptionOfType(InvalidEndpointRequestException.class)
-			.isThrownBy(() -> this.endpoint.lock("stock", NO_PARTS, null, hash))
-			.withMessageContaining("hash of a long key");
+		this.inspector.heldElsewhere(key);
+		assertThat(this.endpoint.lock("stock", NO_PARTS, null, hash).stored()).isNotNull();
 		this.inspector.heldHere(key, 5);
-		assertThat(this.endpoint.lock("stock", NO_PARTS, null, hash).local()).isNotEmpty();
+		assertThat(this.endpoint.lock("stock", NO_PARTS, null, hash).key()).isEqualTo(key.parts());
 	}
 
 	@Test
@@ -235,7 +233,7 @@ class LocksEndpointTests {
 		assertThatExceptionOfType(InvalidEndpointRequestException.class)
 			.isThrownBy(() -> this.endpoint.lock("stock", new String[] { "1" }, null, "1"));
 		assertThatExceptionOfType(InvalidEndpointRequestException.class)
-			.isThrownBy(() -> this.endpoint.lock("stock", NO_PARTS, null, "%zz"));
+			.isThrownBy(() -> this.endpoint.lock("stock", NO_PARTS, null, "%20"));
 		assertThatExceptionOfType(InvalidEndpointRequestException.class)
 			.isThrownBy(() -> this.endpoint.lock("stock", NO_PARTS, null, "a::b"));
 	}

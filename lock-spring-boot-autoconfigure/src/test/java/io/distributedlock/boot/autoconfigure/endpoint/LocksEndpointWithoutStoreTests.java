@@ -39,7 +39,9 @@ class LocksEndpointWithoutStoreTests {
 			assertUnavailable(application.get("/actuator/locks"), "$.error", address);
 			assertUnavailable(application.get("/actuator/locks/stock/42"), "$.error", address);
 			assertUnavailable(application.delete("/actuator/locks/stock/42?token=1"), "$.lock.error", address);
-			assertThat(application.get("/actuator/locks/stock?key=~abc").statusCode()).isEqualTo(400);
+			assertThat(application.get("/actuator/locks/stock?key=a::b").statusCode()).isEqualTo(400);
+			assertThat(application.get("/actuator/locks/index.html").body()).containsSubsequence("role=\"alert\"",
+					address, "<form");
 		}
 		// The client of an earlier test may still be shutting down, which Netty logs.
 		assertThat(output.toString().split("(?m)^(?=\\d{4}-\\d\\d-\\d\\dT)"))

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 
 import com.jayway.jsonpath.JsonPath;
 import io.distributedlock.LockKey;
+import io.distributedlock.boot.autoconfigure.endpoint.IncidentSection.Incidents;
 import io.distributedlock.boot.autoconfigure.endpoint.LocksDescriptor.HotLockDescriptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,10 +54,10 @@ class LocksPageTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "R&D #1+2", "50%", "50%25", "a,b", "a/b?c=d", "库存", "\"><script>'", "end " })
+	@ValueSource(strings = { "R&D #1+2", "50%", "50%25", "50%deal", "a:b", "a,b", "a/b?c=d", "库存", "</textarea><script>'", "end " })
 	void typedKeyIsFound(String part) throws Exception {
 		application.locks().heldElsewhere(LockKey.of("stock", part));
-		assertThat(lookUp("stock:" + part)).contains("The lock is held in store").doesNotContain("<script");
+		assertThat(lookUp("stock", part)).contains("The lock is held in store").doesNotContain("<script");
 	}
 
 	@ParameterizedTest
@@ -72,16 +73,27 @@ class LocksPageTests {
 	}
 
 	@Test
-	void spacesAroundAPastedKeyAreIgnored() throws Exception {
-		application.locks().heldElsewhere(LockKey.of("stock", 42));
-		assertThat(lookUp(" stock:42 ")).contains("The lock is held in store");
+	void eachLineOfTheKeyIsAPart() throws Exception {
+		application.locks().heldElsewhere(LockKey.of("stock", "@tenant=acme", 42));
+		assertThat(lookUp("stock", "@tenant=acme\r\n42\r\n")).contains("The lock is held in store");
+		assertThat(lookUp("stock", "@tenant=acme:42")).contains("is not held", "each part of a key on a separate line");
 	}
 
 	@Test
-	void freeLockAndInvalidIdAreExplainedOnThePage() throws Exception {
-		assertThat(lookUp("stock:42")).contains("The lock is not held in store");
-		assertThat(lookUp("account:******")).contains("the lock may be held", "does not identify one lock");
-		assertThat(lookUp("")).contains("Look up").doesNotContain("Lookup of");
+	void nameWithoutAKeyIsALockOfItsOwn() throws Exception {
+		application.locks().heldElsewhere(LockKey.of("stock", 42));
+		application.locks().heldElsewhere(LockKey.of("report:daily"));
+		assertThat(lookUp("stock", "")).contains("No key was specified", "may be held").doesNotContain("not held");
+		assertThat(lookUp("report:daily", "")).contains("The lock is held in store");
+	}
+
+	@Test
+	void freeLockAndInvalidRequestAreExplainedOnThePage() throws Exception {
+		assertThat(lookUp("stock", "42 ")).contains("The lock is not held in store", "its key is &#39;42 &#39;");
+		assertThat(lookUp("", "42")).contains("the lock may be held", "The lock name is blank");
+		assertThat(application.get(PAGE + "?id=account:******").body()).contains("the lock may be held",
+				"does not identify one lock");
+		assertThat(lookUp("", "")).contains("Look up").doesNotContain("Lookup");
 	}
 
 	@Test
@@ -90,28 +102,18 @@ class LocksPageTests {
 				Duration.ofSeconds(3));
 		LocksDescriptor locks = new LocksDescriptor("test", List.of("redis"), 0, List.of(), 0, List.of(), List.of(hot),
 				List.of(), List.of(), 0, List.of(), null, List.of(), List.of());
-		assertThat(new LocksPage(locks).render(new AdviceDescriptor("test", List.of(), List.of()), "", (id) -> null))
+		assertThat(new LocksPage(locks, new AdviceDescriptor("test", List.of(), List.of()), Incidents.NONE).render(LookupRequest.NONE, () -> null))
 			.contains("\"Recent waits\">fewer than 1<", "halves every minute")
 			.doesNotContain("href");
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "50%, 50%", "5%off, 5%off", "50%ab, 50%ab", "R%26D+50%, R&D 50%" })
-	void percentSignInTheAddressIsReadLiterally(String pasted, String part) throws Exception {
-		application.locks().heldElsewhere(LockKey.of("stock", part));
-		int port = port(application, "local.server.port");
-		assertThat(sendUnencoded(port, "GET " + PAGE + "?id=stock:" + pasted)).contains("The lock is held in store");
-		assertThat(sendUnencoded(port, "GET /actuator/locks?id=stock:" + pasted)).contains(" 200 ", "HELD");
-		assertThat(sendUnencoded(port, "DELETE /actuator/locks?id=stock:" + pasted + "&token=15")).contains("RELEASED");
-	}
-
 	@Test
-	void percentSignIsAlsoReadLiterallyOnASeparateManagementPort() throws Exception {
+	void pastedIdIsAlsoFoundOnASeparateManagementPort() throws Exception {
 		try (EndpointApplication separate = EndpointApplication.start(EndpointApplication.EXPOSED,
 				"management.server.port=0", "management.server.address=127.0.0.1",
 				"management.server.base-path=/manage", "management.endpoints.web.base-path=/")) {
-			separate.locks().heldElsewhere(LockKey.of("stock", "50%"));
-			assertThat(sendUnencoded(port(separate, "local.management.port"), "GET /manage/locks?id=stock:50%"))
+			separate.locks().heldElsewhere(LockKey.of("stock", "a:b"));
+			assertThat(send(port(separate, "local.management.port"), "GET /manage/locks?id=stock:a%3Ab"))
 				.contains(" 200 ", "HELD");
 		}
 	}
@@ -132,8 +134,8 @@ class LocksPageTests {
 		assertThat(JsonPath.<String>read(response.body(), "message")).contains(message);
 	}
 
-	private static String lookUp(String text) throws Exception {
-		HttpResponse<String> page = application.get(PAGE + "?id=" + URLEncoder.encode(text, StandardCharsets.UTF_8));
+	private static String lookUp(String name, String key) throws Exception {
+		HttpResponse<String> page = application.get(PAGE + "?name=" + URLEncoder.encode(name, StandardCharsets.UTF_8) + "&key=" + URLEncoder.encode(key, StandardCharsets.UTF_8));
 		assertThat(page.statusCode()).isEqualTo(200);
 		return page.body();
 	}
@@ -142,8 +144,7 @@ class LocksPageTests {
 		return running.bean(Environment.class).getRequiredProperty(property, Integer.class);
 	}
 
-	/** Browsers and curl send such an address, but the JDK's client rejects it. */
-	private static String sendUnencoded(int port, String request) throws IOException {
+	private static String send(int port, String request) throws IOException {
 		try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
 			socket.setSoTimeout(30_000);
 			socket.getOutputStream().write((request + " HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.UTF_8));
