@@ -221,9 +221,11 @@ class CurrentRunPageTests {
 		Chromium.showDetails(browser);
 		await(() -> text("#sale-product").equals("reloaded") && text("#orders").equals(text("#n-ordered")));
 		assertThat(find("#oversold-figure").getDomAttribute("class")).contains("bad");
-		assertThat(List.of(value("#product"), value("#stock"), value("#users"))).containsExactly("reloaded", "20", "300");
+		assertThat(List.of(value("#product"), value("#stock"), value("#users"))).containsExactly("reloaded", "20",
+				"300");
 		assertThat(text("#run-settings")).contains("Items in stock: 20. Buyers: 300.");
-		assertThat(find("#chart").getDomProperty("innerHTML")).isEqualTo(chart).containsPattern("(H[\\d.]+V[\\d.]+){20}");
+		assertThat(find("#chart").getDomProperty("innerHTML")).isEqualTo(chart)
+			.containsPattern("(H[\\d.]+V[\\d.]+){20}");
 		Chromium.assertFitsPhoneAndDesktop(browser, "details-reloaded");
 	}
 
@@ -244,7 +246,8 @@ class CurrentRunPageTests {
 		try (Lease _ = this.locks.acquireAsync(LockRequest.of("run")).join()) {
 			find("#start .go").click();
 			find("#run-locked").click();
-			await(() -> text("#start .status").contains("Another instance") && text("#message").contains("Another instance"));
+			await(() -> text("#start .status").contains("Another instance")
+					&& text("#message").contains("Another instance"));
 			Awaitility.await()
 				.during(Duration.ofSeconds(1))
 				.until(() -> text("#start .status").contains("Another instance") && !text("#message").isEmpty());
@@ -267,7 +270,8 @@ class CurrentRunPageTests {
 			first.close();
 			instances.start("server.port=" + instance.base().getPort());
 			await(() -> text("#history").startsWith("Run one test") && text("#state").equals("not started"));
-			assertThat(List.of(value("#product"), text("#sale-product"), text("#run-title"))).containsExactly("mine", "mine", "");
+			assertThat(List.of(value("#product"), text("#sale-product"), text("#run-title"))).containsExactly("mine",
+					"mine", "");
 			assertThat(browser.findElements(By.cssSelector("#chart path"))).isEmpty();
 		}
 	}

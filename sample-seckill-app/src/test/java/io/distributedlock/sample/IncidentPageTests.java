@@ -114,7 +114,8 @@ class IncidentPageTests {
 
 	@Test
 	void encodedIdSelectsItsLockWhileASimilarLockIsHeld() {
-		try (Lease colon = hold(LockRequest.of("stock", "a:b")); Lease escape = hold(LockRequest.of("stock", "a%3Ab"))) {
+		try (Lease colon = hold(LockRequest.of("stock", "a:b"));
+				Lease escape = hold(LockRequest.of("stock", "a%3Ab"))) {
 			for (Lease lease : List.of(colon, escape)) {
 				browser.get(this.page + "?id=" + URLEncoder.encode(lease.key().id(), StandardCharsets.UTF_8));
 				assertThat(text()).contains("Lookup of " + lease.key().toDisplayString(), "The lock is held");

@@ -148,8 +148,8 @@ final class LoadRun {
 			counts.put(outcome, count(outcome));
 		}
 		double perSecond = (elapsed > 0) ? Math.round(done * 10e9 / elapsed) / 10.0 : 0;
-		return new RunView(this.id, ended ? this.state.get() : State.RUNNING, this.request, this.crowd.view(),
-				done, counts, this.failure.get(), product, TimeUnit.NANOSECONDS.toMillis(elapsed), perSecond,
+		return new RunView(this.id, ended ? this.state.get() : State.RUNNING, this.request, this.crowd.view(), done,
+				counts, this.failure.get(), product, TimeUnit.NANOSECONDS.toMillis(elapsed), perSecond,
 				this.latencies.percentiles(), !ended && this.state.get() == State.CANCELLED, this.curve.points());
 	}
 

@@ -83,7 +83,8 @@ class OldestSpringBootTests {
 					+ "/actuator/locks/index.html?";
 			for (String query : List.of("name=stock&key=a%3A50%25", "id=" + lease.key().id())) {
 				try (InputStream body = URI.create(page + query).toURL().openStream()) {
-					assertThat(body).asString(StandardCharsets.UTF_8).contains("Lookup of stock:a:50%", "The lock is held");
+					assertThat(body).asString(StandardCharsets.UTF_8)
+						.contains("Lookup of stock:a:50%", "The lock is held");
 				}
 			}
 		}

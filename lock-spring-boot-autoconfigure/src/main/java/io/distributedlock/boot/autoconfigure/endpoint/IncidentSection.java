@@ -65,7 +65,10 @@ final class IncidentSection {
 	}
 
 	private static String summary(List<BreachDescriptor> reports) {
-		List<Instant> times = reports.stream().map(BreachDescriptor::noticedAt).sorted(Comparator.naturalOrder()).toList();
+		List<Instant> times = reports.stream()
+			.map(BreachDescriptor::noticedAt)
+			.sorted(Comparator.naturalOrder())
+			.toList();
 		long running = reports.stream().filter(BreachDescriptor::running).count();
 		long overlapped = reports.stream().filter((report) -> !report.otherHolders().isEmpty()).count();
 		return reports.getFirst().cause() + ": " + locks(reports.size()) + " "

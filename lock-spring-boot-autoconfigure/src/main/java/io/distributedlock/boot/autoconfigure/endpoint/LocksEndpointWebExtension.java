@@ -159,7 +159,8 @@ public final class LocksEndpointWebExtension {
 			return new WebEndpointResponse<>(this.delegate.advice());
 		}
 		if (path.length == 1 && path[0].equals("index.html") && (!ofLock || id != null || name != null)) {
-			return page(new LookupRequest(Objects.toString(id, ""), Objects.toString(name, ""), Objects.toString(key, "")),
+			return page(
+					new LookupRequest(Objects.toString(id, ""), Objects.toString(name, ""), Objects.toString(key, "")),
 					store);
 		}
 		return explainingErrors(() -> lock(path, store, key));

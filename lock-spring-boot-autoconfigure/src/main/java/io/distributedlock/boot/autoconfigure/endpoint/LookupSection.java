@@ -59,7 +59,9 @@ final class LookupSection {
 		};
 	}
 
-	/** Repeats the exact name and parts, because a typing error also finds a free lock. */
+	/**
+	 * Repeats the exact name and parts, because a typing error also finds a free lock.
+	 */
 	private static String free(LockDescriptor lock, String store) {
 		// A hashed id can omit both the name and the parts.
 		if (lock.id().contains("~")) {

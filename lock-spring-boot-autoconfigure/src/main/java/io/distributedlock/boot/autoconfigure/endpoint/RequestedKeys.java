@@ -55,8 +55,8 @@ final class RequestedKeys {
 	}
 
 	/**
-	 * Returns the key that has exactly this id. Any other text is a name and parts without
-	 * encoding, as in {@code stock:@tenant=acme:42}.
+	 * Returns the key that has exactly this id. Any other text is a name and parts
+	 * without encoding, as in {@code stock:@tenant=acme:42}.
 	 */
 	static LockKey ofId(String id) {
 		Matcher hashed = HASHED_ID.matcher(id);

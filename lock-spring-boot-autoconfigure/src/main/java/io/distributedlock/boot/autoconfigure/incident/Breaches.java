@@ -84,7 +84,9 @@ public final class Breaches implements LockListener, AutoCloseable {
 		return this.reports.descendingMap().values().stream().map(Report::current).toList();
 	}
 
-	/** Returns all losses, including those without a report, or null if there are none. */
+	/**
+	 * Returns all losses, including those without a report, or null if there are none.
+	 */
 	public @Nullable Losses losses() {
 		return this.losses.get();
 	}
@@ -97,8 +99,8 @@ public final class Breaches implements LockListener, AutoCloseable {
 	@Override
 	public void onLost(Lease lease, LockLostException exception, Duration held) {
 		Instant now = Instant.now();
-		this.losses.updateAndGet(
-				(known) -> (known != null) ? new Losses(known.count() + 1, known.first(), now) : new Losses(1, now, now));
+		this.losses.updateAndGet((known) -> (known != null) ? new Losses(known.count() + 1, known.first(), now)
+				: new Losses(1, now, now));
 		LockInspector engine = this.inspector;
 		if (engine != null && exception.reason() != LossReason.OWNER_GONE && !lease.isDegraded()
 				&& this.limit.tryPass() >= 0) {
@@ -201,9 +203,9 @@ public final class Breaches implements LockListener, AutoCloseable {
 	}
 
 	/**
-	 * A retained report. An investigation ends after five minutes, so the lease determines
-	 * whether the critical section is running. A lease that was garbage-collected has no
-	 * running holder.
+	 * A retained report. An investigation ends after five minutes, so the lease
+	 * determines whether the critical section is running. A lease that was
+	 * garbage-collected has no running holder.
 	 */
 	private record Report(LockBreachEvent event, WeakReference<Lease> lease) {
 

@@ -99,8 +99,8 @@ public final class Outages implements AutoCloseable {
 
 	private synchronized void available(String store) {
 		this.outages.getOrDefault(store, new ArrayList<>())
-			.replaceAll((outage) -> outage.isOngoing() ? new Outage(store, outage.start(), Instant.now(), outage.error())
-					: outage);
+			.replaceAll((outage) -> outage.isOngoing()
+					? new Outage(store, outage.start(), Instant.now(), outage.error()) : outage);
 	}
 
 	private boolean hasOngoingOutage(String store) {

@@ -101,7 +101,8 @@ class LocksEndpointIdTests {
 	void remedyOnThePageContainsTheEncodedId() {
 		FindingDescriptor finding = new FindingDescriptor("NOBODY_SERVED", "warning", LockKey.of("stock", "a&b").id(),
 				"", "", "/actuator/locks?id=<subject> names the holder.");
-		LocksPage page = new LocksPage(application.bean(LocksEndpoint.class).locks(null), new AdviceDescriptor("test", List.of(finding), List.of()), Incidents.NONE);
+		LocksPage page = new LocksPage(application.bean(LocksEndpoint.class).locks(null),
+				new AdviceDescriptor("test", List.of(finding), List.of()), Incidents.NONE);
 		assertThat(page.render(LookupRequest.NONE, () -> null))
 			.contains("<a href=\"?id=stock%3Aa%2526b\">stock:a&amp;b</a>", "/actuator/locks?id=stock:a%2526b names");
 	}

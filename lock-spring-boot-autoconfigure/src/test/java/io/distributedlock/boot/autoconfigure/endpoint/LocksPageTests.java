@@ -54,7 +54,8 @@ class LocksPageTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "R&D #1+2", "50%", "50%25", "50%deal", "a:b", "a,b", "a/b?c=d", "库存", "</textarea><script>'", "end " })
+	@ValueSource(strings = { "R&D #1+2", "50%", "50%25", "50%deal", "a:b", "a,b", "a/b?c=d", "库存",
+			"</textarea><script>'", "end " })
 	void typedKeyIsFound(String part) throws Exception {
 		application.locks().heldElsewhere(LockKey.of("stock", part));
 		assertThat(lookUp("stock", part)).contains("The lock is held in store").doesNotContain("<script");
@@ -102,8 +103,8 @@ class LocksPageTests {
 				Duration.ofSeconds(3));
 		LocksDescriptor locks = new LocksDescriptor("test", List.of("redis"), 0, List.of(), 0, List.of(), List.of(hot),
 				List.of(), List.of(), 0, List.of(), null, List.of(), List.of());
-		assertThat(new LocksPage(locks, new AdviceDescriptor("test", List.of(), List.of()), Incidents.NONE).render(LookupRequest.NONE, () -> null))
-			.contains("\"Recent waits\">fewer than 1<", "halves every minute")
+		assertThat(new LocksPage(locks, new AdviceDescriptor("test", List.of(), List.of()), Incidents.NONE)
+			.render(LookupRequest.NONE, () -> null)).contains("\"Recent waits\">fewer than 1<", "halves every minute")
 			.doesNotContain("href");
 	}
 
@@ -135,7 +136,8 @@ class LocksPageTests {
 	}
 
 	private static String lookUp(String name, String key) throws Exception {
-		HttpResponse<String> page = application.get(PAGE + "?name=" + URLEncoder.encode(name, StandardCharsets.UTF_8) + "&key=" + URLEncoder.encode(key, StandardCharsets.UTF_8));
+		HttpResponse<String> page = application.get(PAGE + "?name=" + URLEncoder.encode(name, StandardCharsets.UTF_8)
+				+ "&key=" + URLEncoder.encode(key, StandardCharsets.UTF_8));
 		assertThat(page.statusCode()).isEqualTo(200);
 		return page.body();
 	}

@@ -27,9 +27,9 @@ class PastedIdWebFilterTests {
 			"/actuator/locksmith?id=stock:a%3Ab, stock:a:b", "/orders?id=stock:a%3Ab, stock:a:b" })
 	void onlyAnIdThatWasPastedIntoTheUrlOfTheEndpointIsNotDecoded(String url, String expected) {
 		AtomicReference<String> id = new AtomicReference<>();
-		new PastedIdWebFilter(new PastedIds(() -> "/actuator/locks"))
-			.filter(MockServerWebExchange.from(MockServerHttpRequest.method(HttpMethod.GET, URI.create(url))),
-					(exchange) -> Mono.fromRunnable(() -> id.set(exchange.getRequest().getQueryParams().getFirst("id"))))
+		new PastedIdWebFilter(new PastedIds(() -> "/actuator/locks")).filter(
+				MockServerWebExchange.from(MockServerHttpRequest.method(HttpMethod.GET, URI.create(url))),
+				(exchange) -> Mono.fromRunnable(() -> id.set(exchange.getRequest().getQueryParams().getFirst("id"))))
 			.block();
 		assertThat(id).hasValue(expected);
 	}

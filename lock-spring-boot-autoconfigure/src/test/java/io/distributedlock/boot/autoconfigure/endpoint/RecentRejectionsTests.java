@@ -46,7 +46,8 @@ class RecentRejectionsTests {
 					.extracting(RejectionDescriptor::id)
 					.containsExactly(LockKey.of("order", "<b>").id(), "account:******");
 				assertThat(endpoint.locks(1).rejections()).hasSize(1);
-				assertThat(new LocksPage(endpoint.locks(null), endpoint.advice(), endpoint.incidents()).render(LookupRequest.NONE, () -> null))
+				assertThat(new LocksPage(endpoint.locks(null), endpoint.advice(), endpoint.incidents())
+					.render(LookupRequest.NONE, () -> null))
 					.contains("Latest rejections: 2", "order:&lt;b&gt;", "BUSY", "first-caller")
 					.doesNotContain("secret", "<b>");
 			});
