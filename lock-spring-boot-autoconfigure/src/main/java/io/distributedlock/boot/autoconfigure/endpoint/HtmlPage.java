@@ -31,7 +31,7 @@ final class HtmlPage {
 			label { display: grid; flex: 1 1 9rem; gap: .2rem; }
 			label + label { flex: 2 1 14rem; }
 			input, textarea, button { box-sizing: border-box; padding: .5rem .7rem; font: inherit; font-size: 16px; }
-			input, textarea { width: 100%; margin: 0; }
+			input, textarea { width: 100%; margin: 0; border: 1px solid #888; }
 			textarea { field-sizing: content; resize: vertical; }
 			summary { padding: .3rem 0; cursor: pointer; }
 			.alerts { margin: 1rem 0; padding: .1rem .7rem; border-left: .3rem solid #d33; background: #d332; }
