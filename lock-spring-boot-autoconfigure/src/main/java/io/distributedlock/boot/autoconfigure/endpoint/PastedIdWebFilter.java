@@ -24,7 +24,7 @@ final class PastedIdWebFilter implements WebFilter {
 	public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
 		ServerHttpRequest request = exchange.getRequest();
 		String query = request.getURI().getRawQuery();
-		if (this.ids.find(request.getPath().pathWithinApplication().value(), query) == null) {
+		if (query == null || this.ids.find(request.getPath().pathWithinApplication().value(), query) == null) {
 			return chain.filter(exchange);
 		}
 		URI corrected = URI.create(request.getURI().toString().replace("?" + query, "?" + PastedIds.encode(query)));

@@ -6,6 +6,10 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
+
 /**
  * Recognizes an id that was pasted into the endpoint's URL and has a colon inside a part,
  * as in {@code ?id=stock:a%3Ab}. The server would decode it to the id of another lock. An
@@ -16,6 +20,13 @@ import org.jspecify.annotations.Nullable;
 record PastedIds(Supplier<@Nullable String> endpointPath) {
 
 	private static final Pattern PARAMETER = Pattern.compile("(?<=^|&)id=(?=[^&]*:)(?=[^&]*%3A)([\\w.:%-]+)(?=&|$)");
+
+	static PastedIds of(ObjectProvider<PathMappedEndpoints> paths) {
+		return new PastedIds(() -> {
+			PathMappedEndpoints endpoints = paths.getIfAvailable();
+			return (endpoints != null) ? endpoints.getPath(EndpointId.of("locks")) : null;
+		});
+	}
 
 	/** Returns the id as it was pasted, or null if the request needs no correction. */
 	@Nullable String find(String path, @Nullable String rawQuery) {

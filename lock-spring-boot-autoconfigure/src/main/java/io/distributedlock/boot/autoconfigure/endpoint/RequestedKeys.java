@@ -61,7 +61,8 @@ final class RequestedKeys {
 	static LockKey ofId(String id) {
 		Matcher hashed = HASHED_ID.matcher(id);
 		if (hashed.matches()) {
-			return Internals.ACCESS.hashed((hashed.group(1) != null) ? Printable.decode(hashed.group(1)) : id, id);
+			String name = hashed.group(1);
+			return Internals.ACCESS.hashed((name != null) ? Printable.decode(name) : id, id);
 		}
 		if (id.contains(SanitizableData.SANITIZED_VALUE)) {
 			throw new IllegalArgumentException(
