@@ -1,10 +1,8 @@
 package io.distributedlock.engine;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,9 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -25,8 +21,6 @@ import io.distributedlock.Lease;
 import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockInspector;
-import io.distributedlock.LockInspector.StoreServer;
-import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockMode;
 import io.distributedlock.LockNotAcquiredException;
@@ -39,30 +33,17 @@ import io.distributedlock.LockTenantResolver;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
 import io.distributedlock.engine.acquire.AcquireContext;
-import io.distributedlock.engine.acquire.AsyncAcquire;
-import io.distributedlock.engine.acquire.AsyncMultiAcquire;
-import io.distributedlock.engine.acquire.BlockingAcquire;
-import io.distributedlock.engine.acquire.EachAcquire;
 import io.distributedlock.engine.acquire.LeaseGroup;
-import io.distributedlock.engine.acquire.MultiAcquire;
 import io.distributedlock.engine.acquire.Target;
 import io.distributedlock.engine.acquire.Targets;
-import io.distributedlock.engine.deadlock.DeadlockDetector;
 import io.distributedlock.engine.gate.HandoffRules;
-import io.distributedlock.engine.gate.KeyGate;
 import io.distributedlock.engine.gate.LeaseHandle;
 import io.distributedlock.engine.gate.StoreGates;
 import io.distributedlock.engine.settings.EngineOptions;
-import io.distributedlock.engine.settings.Profile;
-import io.distributedlock.engine.store.StoreInspection;
 import io.distributedlock.engine.time.Clock;
-import io.distributedlock.hook.BlockingWait;
-import io.distributedlock.hook.CancellableMinHold;
-import io.distributedlock.hook.DeferrableLease.Deferral;
+import io.distributedlock.hook.AcquisitionHook;
 import io.distributedlock.hook.Executions;
 import io.distributedlock.hook.Internals;
-import io.distributedlock.hook.ObservedHoldTime;
-import io.distributedlock.hook.StoreActivity;
 import io.distributedlock.policy.BatchLimit;
 import io.distributedlock.policy.LockPolicy;
 import io.distributedlock.spi.LockStore;
@@ -75,23 +56,13 @@ import org.jspecify.annotations.Nullable;
  * {@link LockTemplate} and {@link LockInspector}. Make one per application with
  * {@link #builder()}; it starts at once.
  */
-public final class LockEngine implements LockTemplate, LockInspector, AutoCloseable {
-
-	private final EngineParts parts;
+public final class LockEngine extends EngineInspector implements LockTemplate, LockInspector, AutoCloseable {
 
 	private final Targets targets;
 
-	private final AcquireContext callers;
+	private final Acquisitions acquisitions;
 
 	private final EngineLifecycle lifecycle;
-
-	private final Runnable beforeAcquire;
-
-	private final @Nullable BlockingWait wait;
-
-	private final @Nullable Consumer<? super Lease> preparation;
-
-	private final Predicate<String> preparedNames;
 
 	private final @Nullable Executions executions;
 
@@ -100,17 +71,13 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	private final DetachedLocks detachedLocks;
 
 	private LockEngine(Builder builder) {
-		this.parts = EngineParts.create(builder.configuration());
+		super(EngineParts.create(builder.configuration()));
 		this.targets = this.parts.targets();
-		this.callers = this.parts.callers();
+		this.acquisitions = new Acquisitions(this, this.parts.callers(), builder.hook);
 		this.lifecycle = new EngineLifecycle(this.parts);
-		this.beforeAcquire = builder.beforeAcquire;
-		this.wait = builder.wait;
-		this.preparation = builder.preparation;
-		this.preparedNames = builder.preparedNames;
 		this.executions = builder.executions;
 		this.tenantResolver = builder.tenantResolver;
-		this.detachedLocks = new EngineDetachedLocks(this.parts, this.tenantResolver, this.beforeAcquire);
+		this.detachedLocks = new EngineDetachedLocks(this.parts, this.tenantResolver, builder.hook::beforeAcquire);
 		this.parts.context().listeners().notify((listener) -> listener.onStart(this));
 	}
 
@@ -208,10 +175,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		return this.targets.settings(name);
 	}
 
-	StoreGates gates(@Nullable String store) {
-		return this.targets.gates(store);
-	}
-
 	// ---- Acquiring
 
 	@Override
@@ -233,62 +196,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		LockRequest request = scope(given);
 		LockSettings settings = this.targets.settings(request);
 		StoreGates gates = gates(settings.store());
-		Profile profile = this.targets.profile(request, settings, gates);
-		InterleavingThreads.check(request, this);
-		Deferral deferral = Internals.ACCESS.isManaged(request) ? null : enter(List.of(request));
-		this.beforeAcquire.run();
-		Lease lease = (this.wait != null)
-				? this.wait.run(request.key().name(), () -> await(gates, request, profile), List::of)
-				: await(gates, request, profile);
-		if (this.preparation != null && needsPreparation(lease)) {
-			try {
-				this.preparation.accept(lease);
-			}
-			catch (Throwable ex) {
-				CancellableMinHold.cancel(lease);
-				lease.release();
-				throw ex;
-			}
-		}
-		defer(deferral, lease);
-		return lease;
-	}
-
-	private Lease await(StoreGates gates, LockRequest request, Profile profile) {
-		return new BlockingAcquire(this.callers, gates, request, profile, null).run();
-	}
-
-	private MultiLease await(List<Target> targets) {
-		return new MultiAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()), targets).run();
-	}
-
-	private @Nullable Deferral enter(List<LockRequest> requests) {
-		return (this.executions == null || requests.stream().allMatch(Internals.ACCESS::isManaged)) ? null
-				: this.executions.acquiring(this, requests);
-	}
-
-	private static void defer(@Nullable Deferral deferral, Lease lease) {
-		if (deferral != null) {
-			((LeaseHandle) lease).setDeferral(deferral);
-		}
-	}
-
-	/** Lets the thread do what it has to between a grant and its work. */
-	private void prepare(Consumer<? super Lease> preparation, List<Lease> granted) {
-		try {
-			granted.stream().filter(this::needsPreparation).findFirst().ifPresent(preparation);
-		}
-		catch (Throwable ex) {
-			granted.forEach(CancellableMinHold::cancel);
-			LeaseGroup.releaseAll(granted);
-			throw ex;
-		}
-	}
-
-	private boolean needsPreparation(Lease lease) {
-		// The first lease of a nested owner follows the work of its siblings.
-		return (!((LeaseHandle) lease).isNested() || lease.owner().leases(lease.key()).size() == 1)
-				&& this.preparedNames.test(lease.key().name());
+		return this.acquisitions.one(gates, request, this.targets.profile(request, settings, gates));
 	}
 
 	@Override
@@ -323,9 +231,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public CompletableFuture<Lease> acquireAsync(LockRequest given) {
-		Target target = this.targets.of(scope(given));
-		this.beforeAcquire.run();
-		return new AsyncAcquire(this.callers, target.gates(), target.request(), target.profile()).start();
+		return this.acquisitions.oneAsync(this.targets.of(scope(given)));
 	}
 
 	@Override
@@ -359,27 +265,12 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 	@Override
 	public MultiLease acquireAll(Collection<LockRequest> requests) {
-		List<Target> targets = this.targets.sorted(scope(requests));
-		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
-		Deferral deferral = enter(targets.stream().map(Target::request).toList());
-		this.beforeAcquire.run();
-		MultiLease leases = (this.wait != null && !targets.isEmpty())
-				? this.wait.run(targets.get(0).request().key().name(), () -> await(targets), MultiLease::leases)
-				: await(targets);
-		if (this.preparation != null) {
-			prepare(this.preparation, leases.leases());
-		}
-		leases.leases().forEach((lease) -> defer(deferral, lease));
-		return leases;
+		return this.acquisitions.all(this.targets.sorted(scope(requests)));
 	}
 
 	@Override
 	public CompletableFuture<MultiLease> acquireAllAsync(Collection<LockRequest> requests) {
-		List<Target> targets = this.targets.sorted(scope(requests));
-		this.beforeAcquire.run();
-		LockOwner bound = LockContext.boundOwner();
-		LockOwner owner = Targets.ownerOf(targets, (bound != null) ? bound : LockOwner.create("async"));
-		return new AsyncMultiAcquire(this.callers, owner, targets).start();
+		return this.acquisitions.allAsync(this.targets.sorted(scope(requests)));
 	}
 
 	@Override
@@ -409,20 +300,7 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	@Override
 	public List<LockOutcome> tryAcquireEach(Collection<LockRequest> requests) {
 		List<Target> targets = this.targets.each(scope(requests));
-		if (targets.isEmpty()) {
-			return List.of();
-		}
-		targets.forEach((target) -> InterleavingThreads.check(target.request(), this));
-		Deferral deferral = enter(targets.stream().map(Target::request).toList());
-		this.beforeAcquire.run();
-		List<LockOutcome> outcomes = new EachAcquire(this.callers, Targets.ownerOf(targets, LockContext.owner()),
-				targets)
-			.run();
-		if (this.preparation != null) {
-			prepare(this.preparation, outcomes.stream().flatMap((outcome) -> outcome.lease().stream()).toList());
-		}
-		outcomes.forEach((outcome) -> outcome.lease().ifPresent((lease) -> defer(deferral, lease)));
-		return outcomes;
+		return targets.isEmpty() ? List.of() : this.acquisitions.each(targets);
 	}
 
 	@Override
@@ -457,108 +335,6 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 	/** Returns the name of the store that a request goes to. */
 	private String storeOf(LockRequest request) {
 		return gates(this.targets.settings(request).store()).name();
-	}
-
-	// ---- Inspecting
-
-	@Override
-	public List<String> stores() {
-		List<String> names = new ArrayList<>(this.parts.stores().keySet());
-		names.remove(gates(null).name());
-		names.add(0, gates(null).name());
-		return List.copyOf(names);
-	}
-
-	@Override
-	public List<HeldLock> held() {
-		return this.parts.stores()
-			.values()
-			.stream()
-			.flatMap((gates) -> gates.all().stream())
-			.flatMap((gate) -> gate.held().stream())
-			.sorted(Comparator.comparing(HeldLock::held).reversed())
-			.toList();
-	}
-
-	@Override
-	public List<WaitedLock> waiting() {
-		return this.parts.stores()
-			.values()
-			.stream()
-			.flatMap((gates) -> gates.all().stream())
-			.map(KeyGate::waited)
-			.filter(Objects::nonNull)
-			.sorted(Comparator.comparingInt(WaitedLock::waiters).reversed())
-			.toList();
-	}
-
-	@Override
-	public List<LockStatistics> statistics() {
-		return this.parts.statistics().snapshot();
-	}
-
-	@Override
-	public List<HotLock> hotKeys() {
-		return this.parts.hotKeys().snapshot();
-	}
-
-	@Override
-	public List<ObservedHoldTime> observedHoldTimes() {
-		return this.parts.context().policies().observed();
-	}
-
-	@Override
-	public Map<String, LockSettings> settingsInForce() {
-		return this.targets.settingsInForce();
-	}
-
-	@Override
-	public List<StoreActivity> storeActivity() {
-		return this.parts.stores()
-			.values()
-			.stream()
-			.map((gates) -> gates.calls().answers().snapshot(gates.name()))
-			.toList();
-	}
-
-	@Override
-	public List<StoreServer> servers(String store, @Nullable LockKey key) {
-		return inspection(store).servers(key);
-	}
-
-	@Override
-	public Optional<Instant> grantedAt(String store, long fencingToken) {
-		return inspection(store).grantedAt(fencingToken);
-	}
-
-	@Override
-	public Optional<StoredLock> find(LockKey key, @Nullable String store) {
-		return gates(store).inspect(key, inspection(store));
-	}
-
-	@Override
-	public boolean forceRelease(LockKey key, @Nullable String store, long fencingToken) {
-		return inspection(store).forceRelease(key, fencingToken);
-	}
-
-	@Override
-	public boolean clearKeptKey(LockKey key, @Nullable String store, String period) {
-		return gates(store).clearKeptKey(key, Objects.requireNonNull(period, "period"), inspection(store));
-	}
-
-	private StoreInspection inspection(@Nullable String store) {
-		return new StoreInspection(gates(store).calls(), this.parts.commandTimeout());
-	}
-
-	// ---- For the rest of the engine
-
-	/** Returns how many keys this instance has anything to do with at this moment. */
-	int gateCount() {
-		return this.parts.stores().values().stream().mapToInt((gates) -> gates.all().size()).sum();
-	}
-
-	DeadlockDetector deadlocks() {
-		return this.callers.deadlocks();
 	}
 
 	/**
@@ -598,16 +374,9 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 
 		private Ticker ticker = Ticker.SYSTEM;
 
-		private Runnable beforeAcquire = () -> {
-		};
-
-		private @Nullable Consumer<? super Lease> preparation;
-
-		private Predicate<String> preparedNames = (name) -> true;
+		private AcquisitionHook hook = AcquisitionHook.NONE;
 
 		private @Nullable Executions executions;
-
-		private @Nullable BlockingWait wait;
 
 		private @Nullable LockTenantResolver tenantResolver;
 
@@ -705,50 +474,12 @@ public final class LockEngine implements LockTemplate, LockInspector, AutoClosea
 		}
 
 		/**
-		 * Sets what a thread does before it asks for locks, and so perhaps waits, such as
-		 * giving back what others need meanwhile. Locks that are asked for at once are
-		 * prepared for once.
-		 * @param preparation called on the caller's thread, also by
-		 * {@link LockEngine#acquireAsync}; what it throws goes to the caller
+		 * Sets the code that a framework runs around each acquisition.
+		 * @param hook called on the caller's thread
 		 * @return this builder
 		 */
-		public Builder beforeAcquire(Runnable preparation) {
-			this.beforeAcquire = preparation;
-			return this;
-		}
-
-		/**
-		 * Sets the code that surrounds the wait of a blocking caller.
-		 * @param wait called on the caller's thread
-		 * @return this builder
-		 */
-		public Builder aroundWait(BlockingWait wait) {
-			this.wait = wait;
-			return this;
-		}
-
-		/**
-		 * Sets what a thread does between the grant of a lock and its own work, such as
-		 * forgetting what it has read before. What this throws goes to the caller, who
-		 * then holds nothing. Several locks that are taken at once are prepared for once.
-		 * Nested leases are not, nor those of {@link LockEngine#acquireAsync}, whose
-		 * callers have no thread.
-		 * @param preparation called on the caller's thread with the (first) new lease
-		 * @return this builder
-		 */
-		public Builder beforeWork(Consumer<? super Lease> preparation) {
-			return beforeWork(preparation, (name) -> true);
-		}
-
-		/**
-		 * Sets a {@linkplain #beforeWork(Consumer) preparation} for some of the locks.
-		 * @param preparation called with the first new lease that has a matching name
-		 * @param names tests the name of a lock
-		 * @return this builder
-		 */
-		public Builder beforeWork(Consumer<? super Lease> preparation, Predicate<String> names) {
-			this.preparation = preparation;
-			this.preparedNames = names;
+		public Builder hook(AcquisitionHook hook) {
+			this.hook = hook;
 			return this;
 		}
 

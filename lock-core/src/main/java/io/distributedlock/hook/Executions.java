@@ -6,8 +6,6 @@ import io.distributedlock.LockCallback;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLockCallback;
-import io.distributedlock.hook.DeferrableLease.Deferral;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link LockTemplate#execute} and {@link LockTemplate#executeAll} in place of
@@ -44,13 +42,5 @@ public interface Executions {
 	 */
 	<T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests, List<LockRequest> kept,
 			MultiLockCallback<T, E> work) throws E;
-
-	/**
-	 * Checks a blocking acquisition of leases that the application closes itself.
-	 * @param locks the engine
-	 * @param requests the locks, at least one
-	 * @return the rule for their release, or null to release them immediately
-	 */
-	@Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests);
 
 }

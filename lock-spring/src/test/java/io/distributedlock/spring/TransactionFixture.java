@@ -6,17 +6,15 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.distributedlock.Lease;
-import io.distributedlock.LockCallback;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockSettings;
 import io.distributedlock.LockTemplate;
-import io.distributedlock.MultiLockCallback;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.AcquisitionHook;
 import io.distributedlock.hook.DeferrableLease.Deferral;
-import io.distributedlock.hook.Executions;
 import io.distributedlock.spring.aop.AspectSettings;
 import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
 import io.distributedlock.spring.transaction.BlockingCall;
@@ -61,7 +59,7 @@ abstract class TransactionFixture {
 
 	final LockEngine engine = LockEngine.builder()
 		.store(InMemoryLockServer.create().connect("shop"))
-		.executions(new Leases())
+		.hook(new Leases())
 		.listener(new LockListener() {
 
 			@Override
@@ -173,23 +171,9 @@ abstract class TransactionFixture {
 	}
 
 	/** Applies the transaction rule to leases, as the auto-configuration does. */
-	private static final class Leases implements Executions {
+	private static final class Leases implements AcquisitionHook {
 
 		private final TransactionRule rule = TransactionRule.create(false, true, null);
-
-		@Override
-		public <T, E extends Exception> T execute(LockTemplate locks, LockRequest request, boolean keep,
-				LockCallback<T, E> work) throws E {
-			try (Lease lease = locks.acquire(request)) {
-				return work.call(lease);
-			}
-		}
-
-		@Override
-		public <T, E extends Exception> T executeAll(LockTemplate locks, List<LockRequest> requests,
-				List<LockRequest> kept, MultiLockCallback<T, E> work) {
-			throw new UnsupportedOperationException();
-		}
 
 		@Override
 		public Deferral acquiring(LockTemplate locks, List<LockRequest> requests) {

@@ -27,7 +27,7 @@ class BeforeAcquireTests extends EngineFixture {
 	private final FaultyLockStore store = FaultyLockStore.around(this.server.connect("jvm-2"));
 
 	private final LockEngine preparing = engine(
-			(builder) -> builder.store(this.store.store()).beforeAcquire(this::prepare));
+			(builder) -> builder.store(this.store.store()).hook(Hooks.beforeAcquire(this::prepare)));
 
 	private void prepare() {
 		this.prepared.add(Thread.currentThread());

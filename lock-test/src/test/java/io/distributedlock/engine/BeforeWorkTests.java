@@ -25,7 +25,7 @@ class BeforeWorkTests extends EngineFixture {
 	private boolean fails;
 
 	private final LockEngine preparing = engine(
-			(builder) -> builder.store(this.server.connect("jvm-2")).beforeWork(this::prepare));
+			(builder) -> builder.store(this.server.connect("jvm-2")).hook(Hooks.beforeWork(this::prepare)));
 
 	private void prepare(Lease lease) {
 		assertThat(lease.isHeld()).isTrue();

@@ -6,7 +6,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
-import io.distributedlock.hook.BlockingWait;
 
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ConcurrentReferenceHashMap;
@@ -23,7 +22,7 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  * <p>
  * This class must be loadable without Hibernate and Spring's transaction support.
  */
-public final class WaitingConnections implements BlockingWait {
+public final class WaitingConnections {
 
 	private static final int MAX_RELEASES = 3;
 
@@ -34,7 +33,6 @@ public final class WaitingConnections implements BlockingWait {
 		return Classpath.HIBERNATE && !TransactionSynchronizationManager.getResourceMap().isEmpty();
 	}
 
-	@Override
 	public <T> T run(String name, Supplier<T> acquisition, Function<T, List<Lease>> leases) {
 		ViewConnection connection = isNeeded() ? ViewConnection.current() : null;
 		if (connection == null || !connection.isTaken() && !connection.mayBeTakenEarly()) {

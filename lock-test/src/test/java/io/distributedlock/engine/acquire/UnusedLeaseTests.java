@@ -17,6 +17,7 @@ import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LockStoreException;
 import io.distributedlock.MultiLease;
+import io.distributedlock.engine.Hooks;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.spi.internal.StoreFailures;
@@ -134,9 +135,9 @@ class UnusedLeaseTests extends VirtualTimeFixture {
 	@ParameterizedTest
 	@ValueSource(strings = { "acquire", "acquireAll", "tryAcquireEach" })
 	void failedPreparationFreesTheLock(String method) {
-		LockEngine failing = engine((builder) -> builder.store(this.server.connect("jvm-3")).beforeWork((lease) -> {
+		LockEngine failing = engine((builder) -> builder.store(this.server.connect("jvm-3")).hook(Hooks.beforeWork((lease) -> {
 			throw new IllegalStateException("The database is down");
-		}));
+		})));
 		assertThatIllegalStateException().isThrownBy(() -> {
 			switch (method) {
 				case "acquire" -> failing.acquire(job("a"));

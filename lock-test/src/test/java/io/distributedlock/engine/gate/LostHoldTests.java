@@ -19,6 +19,7 @@ import io.distributedlock.LockMode;
 import io.distributedlock.LockOwner;
 import io.distributedlock.LockRequest;
 import io.distributedlock.LossReason;
+import io.distributedlock.engine.Hooks;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
 import org.junit.jupiter.api.Named;
@@ -210,11 +211,11 @@ class LostHoldTests extends VirtualTimeFixture {
 	@Test
 	void aLockThatIsLostBeforeLockReturnsIsRememberedUntilItIsUnlockedAsWell() {
 		AtomicBoolean told = new AtomicBoolean();
-		LockEngine pausing = engine((builder) -> builder.store(this.server.connect("pausing")).beforeWork((lease) -> {
+		LockEngine pausing = engine((builder) -> builder.store(this.server.connect("pausing")).hook(Hooks.beforeWork((lease) -> {
 			lease.onLost((loss) -> told.set(true));
 			force(lease);
 			advanceUntil(told::get);
-		}));
+		})));
 		Lock lock = pausing.asLock(stock());
 		lock.lock();
 		for (int i = 0; i < 5; i++) {

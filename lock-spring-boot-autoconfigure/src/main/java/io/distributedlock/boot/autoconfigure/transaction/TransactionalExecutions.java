@@ -1,6 +1,10 @@
 package io.distributedlock.boot.autoconfigure.transaction;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import io.distributedlock.Lease;
 import io.distributedlock.LockCallback;
@@ -8,10 +12,15 @@ import io.distributedlock.LockRequest;
 import io.distributedlock.LockTemplate;
 import io.distributedlock.MultiLease;
 import io.distributedlock.MultiLockCallback;
+import io.distributedlock.boot.autoconfigure.properties.DistributedLockProperties;
 import io.distributedlock.engine.LockEngine;
+import io.distributedlock.hook.AcquisitionHook;
 import io.distributedlock.hook.DeferrableLease.Deferral;
 import io.distributedlock.hook.Executions;
+import io.distributedlock.spring.connection.IdleConnections;
+import io.distributedlock.spring.connection.WaitingConnections;
 import io.distributedlock.spring.held.HeldLocks;
+import io.distributedlock.spring.persistence.EarlierReads;
 import io.distributedlock.spring.transaction.BlockingCall;
 import io.distributedlock.spring.transaction.CallScope;
 import io.distributedlock.spring.transaction.TransactionRule;
@@ -19,14 +28,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the {@link TransactionRule} of annotated methods to the callbacks and leases of
- * {@link LockTemplate}.
+ * {@link LockTemplate}, and prepares the connections and sessions of each caller.
  */
-public final class TransactionalExecutions implements Executions {
+public final class TransactionalExecutions implements Executions, AcquisitionHook {
 
 	private final TransactionRule rule;
 
-	public TransactionalExecutions(TransactionRule rule) {
+	private final @Nullable IdleConnections idle;
+
+	private final WaitingConnections waiting = new WaitingConnections();
+
+	private final Predicate<String> forgetting;
+
+	/** Null if no lock needs it, because its creation makes Hibernate record loads. */
+	private final @Nullable EarlierReads reads;
+
+	public TransactionalExecutions(TransactionRule rule, DistributedLockProperties properties) {
 		this.rule = rule;
+		this.idle = properties.transaction().releaseIdleConnection() ? new IdleConnections() : null;
+		boolean forget = properties.transaction().forgetEarlierReads();
+		boolean byName = properties.locks().values().stream().anyMatch((lock) -> lock.forgetEarlierReads() != null);
+		this.forgetting = (name) -> byName
+				? properties.entryFor(name).map(DistributedLockProperties.Lock::forgetEarlierReads).orElse(forget)
+				: forget;
+		this.reads = (forget || byName) ? new EarlierReads() : null;
 	}
 
 	@Override
@@ -52,6 +77,28 @@ public final class TransactionalExecutions implements Executions {
 	public @Nullable Deferral acquiring(LockTemplate locks, List<LockRequest> requests) {
 		return this.rule.acquiring(new BlockingCall("LockTemplate", null, null, locks, requests, List.of(),
 				((LockEngine) locks)::settings));
+	}
+
+	@Override
+	public void beforeAcquire() {
+		if (this.idle != null) {
+			this.idle.run();
+		}
+	}
+
+	@Override
+	public <T> T await(String name, Supplier<T> acquisition, Function<T, List<Lease>> leases) {
+		return (this.idle != null) ? acquisition.get() : this.waiting.run(name, acquisition, leases);
+	}
+
+	@Override
+	public boolean prepares(String name) {
+		return this.forgetting.test(name);
+	}
+
+	@Override
+	public void beforeWork(Lease lease) {
+		Objects.requireNonNull(this.reads).accept(lease);
 	}
 
 }
