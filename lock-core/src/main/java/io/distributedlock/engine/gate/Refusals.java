@@ -12,12 +12,13 @@ import io.distributedlock.LossReason;
 import io.distributedlock.engine.store.StoreCalls;
 import io.distributedlock.spi.AcquireReply;
 import io.distributedlock.spi.StoreException;
+import io.distributedlock.spi.internal.SharedPool;
 import io.distributedlock.spi.internal.StoreFailures;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes what callers read that do not get a lock: who is in their way, what the store
- * said, or why they can never get it in this way.
+ * said, or why they can never get it in this way. It also explains a loss.
  */
 public final class Refusals {
 
@@ -143,7 +144,7 @@ public final class Refusals {
 	 */
 	static LockLostException stillOpen(LeaseHandle lost, LossReason reason, long ago) {
 		return new LockLostException(lost.key(), reason, lost.hold.token,
-				lost.advice(reason) + " The lock was lost " + millis(ago) + "ms ago, and " + lost.owner()
+				advice(lost, reason) + " The lock was lost " + millis(ago) + "ms ago, and " + lost.owner()
 						+ " has not closed its lease yet. Close the lease first with close() or"
 						+ " unlock(). Until then, this owner cannot acquire the lock again, because"
 						+ " code that started under the lost lock would continue under a new one.");
@@ -153,7 +154,42 @@ public final class Refusals {
 	static LockLostException pastMaxHold(LeaseHandle held) {
 		return new LockLostException(held.key(), LossReason.MAX_HOLD, held.hold.token,
 				"The lease is no longer renewed and expires within " + held.remaining().toMillis() + "ms, so "
-						+ held.owner() + " cannot re-enter the lock. " + held.advice(LossReason.MAX_HOLD));
+						+ held.owner() + " cannot re-enter the lock. " + advice(held, LossReason.MAX_HOLD));
+	}
+
+	/** Returns what may be done about a loss. */
+	static String advice(LeaseHandle lease, LossReason reason) {
+		return switch (reason) {
+			case EXPIRED -> expired(lease);
+			case NOT_OWNER -> "Another caller may hold the lock now. With Spring"
+					+ " Boot, a lock-loss report in the log gives the cause.";
+			case FORCE_RELEASED -> "Another caller may hold the lock now.";
+			case MAX_HOLD -> "Increase maxHold (currently " + Duration.ofNanos(lease.hold.terms().maxHold()).toMillis()
+					+ "ms) if the critical section is expected to take this long.";
+			case OWNER_GONE -> "Use try-with-resources or execute().";
+		};
+	}
+
+	private static String expired(LeaseHandle lease) {
+		String ttl = Duration.ofNanos(lease.hold.terms().ttl()).toMillis() + "ms";
+		if (lease.hold.terms().renew() && !lease.context().state().isRunning()) {
+			return "The lock was not released or renewed within its ttl of " + ttl
+					+ ", and the lock engine is stopped. Check the log for work that outlasted the shutdown.";
+		}
+		SharedPool pool = lease.gate().calls().pool();
+		if (lease.hold.terms().renew() && pool != null
+				&& pool.wasExhaustedWithin(Duration.ofNanos(lease.now() - lease.hold.startedAt))) {
+			return "The lock was not renewed within its ttl of " + ttl
+					+ ", and the store had to wait for a connection. " + SharedPool.ADVICE;
+		}
+		if (lease.hold.terms().renew()) {
+			return "The store was unavailable or slow, or this JVM was paused, for most of the ttl of " + ttl
+					+ ". With Spring Boot, a lock-loss report in the log gives the cause.";
+		}
+		// Not everybody who takes locks can have them renewed.
+		return "Renewal is disabled, so the lease expires after " + ttl
+				+ " even if the critical section is still running. Use a lease duration that"
+				+ " is longer than the critical section can take.";
 	}
 
 }
