@@ -136,8 +136,9 @@ final class ContextShutdown {
 	// Spring continues silently after a timeout or an interrupt.
 	private boolean hasTimedOut(ConfigurableApplicationContext context) {
 		// Without Spring Boot's bean, the default of Spring Framework applies.
-		Duration timeout = DurationFormatterUtils.detectAndParse(context.containsBeanDefinition(PROCESSOR)
-				? context.getEnvironment().getProperty(PHASE_TIMEOUT, "30s").strip() : "10s");
+		String value = context.containsBeanDefinition(PROCESSOR)
+				? context.getEnvironment().getProperty(PHASE_TIMEOUT, "").strip() : "10s";
+		Duration timeout = DurationFormatterUtils.detectAndParse(value.isEmpty() ? "30s" : value);
 		return Thread.currentThread().isInterrupted()
 				|| Duration.ofNanos(System.nanoTime() - this.beganAt).compareTo(timeout) >= 0;
 	}

@@ -101,6 +101,14 @@ class LeaderShutdownTests {
 	}
 
 	@Test
+	void emptyPhaseTimeoutHasItsDefault() throws Exception {
+		this.phaseTimeout = "";
+		start();
+		begin(Event.CLOSE).get();
+		assertThat(isHeld()).isFalse();
+	}
+
+	@Test
 	void lockIsHeldWhileAnExecutorFinishesDuringItsDestruction() throws Exception {
 		ThreadPoolTaskExecutor executor = new ThreadPoolTaskExecutor();
 		executor.setWaitForTasksToCompleteOnShutdown(true);
