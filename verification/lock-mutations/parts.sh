@@ -9,8 +9,8 @@ readonly ZOOKEEPER=lock-stores/lock-store-zookeeper ETCD=lock-stores/lock-store-
 readonly WITHOUT_NULLS=NEGATE_CONDITIONALS,CONDITIONALS_BOUNDARY,MATH,INCREMENTS,VOID_METHOD_CALLS,TRUE_RETURNS,FALSE_RETURNS,PRIMITIVE_RETURNS,EMPTY_RETURNS
 
 part_engine() {
-  local code=(Watchdog Grant HandoffRules LeaseConfirmation)
-  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules,LeaseConfirmation}Tests)
+  local code=(Watchdog Grant HandoffRules LeaseConfirmation PeriodStorage)
+  local tests=({RenewalRules,DeadlineRace,TimeSlice,DeadlineRules,GrantRules,HoldRules,OvertakingRules,LeaseConfirmation,PeriodStorage}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
 
@@ -22,7 +22,7 @@ part_handoff() {
     'Hold.(isHeld|isGrantAlive|isLost|lost|isOverdue|isOverMaxHold|renewalTtl|raiseFloor|close|openLeases|conflict|encloses)'
     'LeaseHandle.(state|stateOfHold|isHeld|remaining|assertHeld|fencingToken|extend|wantsLonger|release|closeIfOpen)')
   local tests=({Deadline,Grant,Hold,Overtaking,Renewal,Keep,LateAnswer,NestedOwner,Downgrade,Reader,Waiter,Degrade,GivingBack,Pause}RulesTests
-    {DeadlineRace,TimeSlice,DifferentTtls,LeftoverRecord,LostHold,LostRecord,ConcurrentClose,TtlCommand,UnrecordedPeriod}Tests
+    {DeadlineRace,TimeSlice,DifferentTtls,LeftoverRecord,LostHold,LostRecord,ConcurrentClose,TtlCommand,UnrecordedPeriod,PeriodStorage}Tests
     {LocalHandoff,LeaseEnd,WaitedFor,KeptKeys,OverloadedLockFirst,Shedding,ReportedLoss}Tests)
   timeout=2500 excluded=gate,all mutate_java lock-core lock-test
 }
@@ -43,11 +43,11 @@ part_engine-faults() { seed_faults lock-core lock-test; }
 part_spring() {
   local code=(CallScope TransactionalCallScope ThreadTransaction FollowUpTransaction ClosedLeases TransactionManagerAdvice
     ConnectionLender ThreadTransactions.innermostOn
-    'ThreadTransactions.(begun|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
+    'ThreadTransactions.(begun|keptByCommit|ended|find|current|dropAbandoned|open|finished)' ReactiveTransactionGuard OwnTransactions
     'ReactiveWork.(requireHeld|leases)' Confirmations DistributedLockAdvisor.getOrder DefaultDistributedLockAdvisor.transactionRule
-    'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread)'
+    'LockTransactionGuard.(afterBegin|.*Commit|.*Rollback|advice|require.*|isOfThread|storePeriodsEarly)'
     'SpringTransactionRule.(enter|acquiring|check|checkReactive|rejectSnapshot|rejectRepetition|rejectIfConfigured)')
-  local tests=({CommitOrder,CommitConfirmation,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
+  local tests=({CommitOrder,CommitConfirmation,KeptBeforeCommit,CallbackCommit,ClosedLease,NewTransactionInCallback,CallerTransaction,AdvisedManager,ReactiveCommit,CallScope,TransactionEnd,KeepWithinTransaction,ImpatientAdviceAroundTransaction}Tests)
   timeout=8000 mutate_java lock-spring lock-spring
 }
 

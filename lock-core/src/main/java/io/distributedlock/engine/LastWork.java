@@ -156,6 +156,7 @@ final class LastWork {
 			for (int i = open.size() - 1; i >= 0; i--) {
 				if (open.get(i) instanceof LeaseHandle lease && stores.stream().anyMatch(lease::isOf)) {
 					Internals.ACCESS.callReturned(owner, lease);
+					lease.keepIfRequired();
 					answers.add(lease.releaseAsync().toCompletableFuture());
 				}
 			}

@@ -1,7 +1,9 @@
 package io.distributedlock.hook;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockTenantResolver;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +29,25 @@ public interface EngineLease {
 	 * @return completes when no confirmation is needed, or exceptionally after one ttl
 	 */
 	CompletableFuture<?> confirm();
+
+	/** Records that the next commit must not precede the storage of {@code keepFor}. */
+	void requirePeriod();
+
+	/**
+	 * Returns whether the lease is held, but its record could expire before the end of
+	 * its {@linkplain #requirePeriod() required period}. Sends no command.
+	 */
+	boolean lacksPeriod();
+
+	/**
+	 * Makes the records of leases last until the end of their periods. A release without
+	 * {@link Lease#keep()} still frees the keys.
+	 * @param leases leases of any engine, including this one
+	 * @return completes when none lacks its period, or exceptionally after one ttl
+	 */
+	CompletableFuture<?> storePeriods(List<EngineLease> leases);
+
+	/** Returns whether transactions can occupy all connections that the store may use. */
+	boolean lacksReserve();
 
 }

@@ -75,6 +75,9 @@ class Grant extends TimerWheel.Entry {
 	/** The longest ttl that was sent. A store does not shorten it on request. */
 	volatile long longestTtl;
 
+	/** The end of the period that {@link PeriodStorage} has stored, or 0. */
+	volatile long periodEnd;
+
 	// Guarded by the gate's mutex from here on.
 
 	private boolean watched;

@@ -779,10 +779,12 @@ public abstract class KeyGate {
 
 	/**
 	 * Nobody works under a grant any more whose deadline has passed on this side. The
-	 * store may have it for longer, if renewals were executed whose answers got lost.
+	 * store may have it for longer, if renewals were executed whose answers got lost. A
+	 * stored period remains, because a transaction may have committed.
 	 */
 	protected void forget(Grant lost, LossReason reason, Effects effects) {
-		if (reason != LossReason.NOT_OWNER && reason != LossReason.FORCE_RELEASED && !lost.local) {
+		if (reason != LossReason.NOT_OWNER && reason != LossReason.FORCE_RELEASED && !lost.local
+				&& lost.periodEnd == 0) {
 			long now = now();
 			effects.then(() -> abandonLater(lost.attempt(), now, Clock.plus(now, lost.longestTtl)));
 		}

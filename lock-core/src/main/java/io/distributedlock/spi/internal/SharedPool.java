@@ -42,6 +42,10 @@ public final class SharedPool {
 		this.reserved = reserved;
 	}
 
+	public boolean hasReserve() {
+		return this.reserved.getAsBoolean();
+	}
+
 	public void beginBorrowing() {
 		this.borrowers.put(Thread.currentThread(), System.nanoTime());
 	}

@@ -163,8 +163,8 @@ public final class FutureCall {
 			this.tenant.requireOnCurrentThread(this.operation.location(), Propagation.TASK_DECORATOR);
 			// Without the owner, which is for the work only.
 			this.ending = this.threads.callerContext();
-			stage = this.operation.keeps() ? this.transactions.observe(this.operation.method(), this::begin,
-					(outcome) -> this.committed = outcome) : begin();
+			stage = this.operation.keeps() ? this.transactions.observe(this.operation.method(), held.leases(),
+					this::begin, (outcome) -> this.committed = outcome) : begin();
 		}
 		catch (Throwable ex) {
 			if (this.ending == null) {

@@ -11,14 +11,24 @@ import io.distributedlock.hook.EngineLease;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Obtains the confirmations that a commit needs (rule E15). They must all be valid at the
- * same time. One can expire during the wait for another, so they are requested in rounds.
+ * Obtains the confirmations that a commit needs (rule E15), and stores the periods of the
+ * keys that it keeps (rule E10). The confirmations must all be valid at the same time. One
+ * can expire during the wait for another, so they are requested in rounds.
  */
 public final class Confirmations {
 
 	private static final int MOST_ROUNDS = 10;
 
 	private Confirmations() {
+	}
+
+	/** Makes the next commit wait for the periods of the leases with {@code keepFor}. */
+	public static void requirePeriods(List<? extends Lease> leases) {
+		for (Lease lease : leases) {
+			if (lease instanceof EngineLease kept) {
+				kept.requirePeriod();
+			}
+		}
 	}
 
 	/**
@@ -42,7 +52,11 @@ public final class Confirmations {
 	 */
 	public static @Nullable CompletableFuture<?> request(List<? extends Lease> leases, int round) {
 		List<CompletableFuture<?>> pending = new ArrayList<>();
+		List<EngineLease> withoutPeriod = new ArrayList<>();
 		for (Lease lease : leases) {
+			if (lease instanceof EngineLease kept && kept.lacksPeriod()) {
+				withoutPeriod.add(kept);
+			}
 			if (lease instanceof EngineLease confirmable && confirmable.needsConfirmation()) {
 				if (round == MOST_ROUNDS) {
 					throw rolledBack(lease, "its confirmation always expired before those of the other locks arrived."
@@ -50,6 +64,9 @@ public final class Confirmations {
 				}
 				pending.add(confirmable.confirm());
 			}
+		}
+		if (!withoutPeriod.isEmpty()) {
+			pending.add(withoutPeriod.getFirst().storePeriods(withoutPeriod));
 		}
 		return pending.isEmpty() ? null : CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new));
 	}

@@ -331,8 +331,18 @@ public final class ReactiveSection {
 			HeldLocks held = end();
 			if (held != null) {
 				this.work.close();
-				this.work.whenStopped(held::releaseAsync);
+				releaseWhenStopped(held);
 			}
+		});
+	}
+
+	/** A commit that has begun can succeed after the work was cancelled. */
+	private void releaseWhenStopped(HeldLocks held) {
+		this.work.whenStopped(() -> {
+			if (this.work.hasCommitted()) {
+				this.keep.accept(held, false);
+			}
+			held.releaseAsync();
 		});
 	}
 
@@ -357,7 +367,7 @@ public final class ReactiveSection {
 				if (this.work.hasSucceeded()) {
 					before.accept(held, failed);
 				}
-				this.work.whenStopped(held::releaseAsync);
+				releaseWhenStopped(held);
 				return Mono.justOrEmpty(held.loss());
 			}
 			before.accept(held, failed);

@@ -117,7 +117,10 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 
 	@Override
 	public Mono<Void> beforeCommit(boolean readOnly) {
-		return readOnly ? Mono.empty() : Mono.defer(() -> confirmAndCheck(List.of(this.work), 0));
+		return readOnly ? Mono.empty() : Mono.defer(() -> {
+			Confirmations.requirePeriods(this.work.leases());
+			return confirmAndCheck(List.of(this.work), 0);
+		});
 	}
 
 	private Mono<Void> confirmAndCheck(List<ReactiveWork> works, int round) {

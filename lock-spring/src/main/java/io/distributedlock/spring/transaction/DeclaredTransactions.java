@@ -55,7 +55,8 @@ final class DeclaredTransactions {
 		if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
 			return Kind.NEW;
 		}
-		Kind joins = attribute.isReadOnly() ? Kind.READS : Kind.JOINS;
+		Kind writes = (propagation == TransactionDefinition.PROPAGATION_NESTED) ? Kind.NESTS : Kind.JOINS;
+		Kind joins = attribute.isReadOnly() ? Kind.READS : writes;
 		return (propagation == TransactionDefinition.PROPAGATION_SUPPORTS) ? Kind.NONE : joins;
 	}
 
@@ -134,6 +135,9 @@ final class DeclaredTransactions {
 
 		/** The method joins the caller's transaction, if there is one. */
 		JOINS,
+
+		/** Like {@link #JOINS}, but with a savepoint. */
+		NESTS,
 
 		/** Like {@link #JOINS}, but the method declares that it only reads. */
 		READS,

@@ -1,6 +1,10 @@
 package io.distributedlock.spring.transaction;
 
-import org.jspecify.annotations.Nullable;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.function.Predicate;
+
+import io.distributedlock.Lease;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.AbstractTransactionStatus;
@@ -11,7 +15,9 @@ import org.springframework.transaction.support.AbstractTransactionStatus;
  */
 final class InnerTransactions {
 
-	private final @Nullable String ownNameSuffix;
+	private final List<Lease> kept;
+
+	private final Predicate<TransactionExecution> own;
 
 	private boolean committed;
 
@@ -25,12 +31,30 @@ final class InnerTransactions {
 
 	/**
 	 * Creates an observer.
-	 * @param methodName the name of the method if it is {@code @Transactional}. Only the
-	 * rollback of that transaction, which Spring names after the method, then undoes the
-	 * call.
+	 * @param kept the leases whose keys a commit keeps
+	 * @param own tests whether a transaction or savepoint contains the whole call. Only
+	 * such a rollback undoes the call.
 	 */
-	InnerTransactions(@Nullable String methodName) {
-		this.ownNameSuffix = (methodName != null) ? "." + methodName : null;
+	InnerTransactions(List<Lease> kept, Predicate<TransactionExecution> own) {
+		this.kept = kept;
+		this.own = own;
+	}
+
+	/** Matches the transactions that Spring names after a method. */
+	static Predicate<TransactionExecution> namedAfter(Method method) {
+		return (status) -> status.getTransactionName().endsWith("." + method.getName());
+	}
+
+	List<Lease> kept() {
+		return this.kept;
+	}
+
+	/** The call's own savepoint ends last, after any other with the same name. */
+	void committing(TransactionExecution status) {
+		if (this.own.test(status)) {
+			this.rolledBack = false;
+			this.rollbackRequested = false;
+		}
 	}
 
 	/**
@@ -56,7 +80,7 @@ final class InnerTransactions {
 	}
 
 	void rolledBack(TransactionExecution status) {
-		if (this.ownNameSuffix == null || status.getTransactionName().endsWith(this.ownNameSuffix)) {
+		if (this.own.test(status)) {
 			this.rolledBack = true;
 			this.rollbackRequested |= status instanceof AbstractTransactionStatus known && known.isLocalRollbackOnly();
 		}

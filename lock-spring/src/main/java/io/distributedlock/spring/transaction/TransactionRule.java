@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
+import io.distributedlock.Lease;
 import io.distributedlock.LockListener;
 import io.distributedlock.LockRequest;
 import io.distributedlock.hook.DeferrableLease.Deferral;
@@ -67,11 +68,12 @@ public interface TransactionRule extends LockListener {
 	/**
 	 * Runs the part of an asynchronous call that executes on the calling thread, and
 	 * reports the outcome of the transactions that began and ended in it.
+	 * @param leases the leases of the call, whose periods are stored before a commit
 	 * @param committed receives true if one committed, and false if the method's own
 	 * transaction was rolled back
 	 */
-	default <T extends @Nullable Object, E extends Throwable> T observe(Method method, CallScope.Body<T, E> body,
-			Consumer<Boolean> committed) throws E {
+	default <T extends @Nullable Object, E extends Throwable> T observe(Method method, List<Lease> leases,
+			CallScope.Body<T, E> body, Consumer<Boolean> committed) throws E {
 		return body.run();
 	}
 
