@@ -11,6 +11,8 @@ import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
 import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PostDeleteEvent;
+import org.hibernate.event.spi.PostDeleteEventListener;
 import org.hibernate.event.spi.PostInsertEvent;
 import org.hibernate.event.spi.PostInsertEventListener;
 import org.hibernate.event.spi.PostLoadEvent;
@@ -46,10 +48,14 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 	public void integrate(Metadata metadata, BootstrapContext bootstrap, SessionFactoryImplementor factory) {
 		if (Classpath.HIBERNATE) {
 			EventListenerRegistry events = factory.getEventEngine().getListenerRegistry();
+			events.getEventListenerGroup(EventType.LOAD).prependListener(OutdatedOwners::beforeLoad);
 			events.getEventListenerGroup(EventType.LOAD).prependListener(RoutedSession::beforeLoad);
 			events.getEventListenerGroup(EventType.POST_LOAD).appendListener(HibernateObserver::afterLoad);
 			events.getEventListenerGroup(EventType.POST_INSERT).appendListener(new Writes());
 			events.getEventListenerGroup(EventType.POST_UPDATE).appendListener(new Writes());
+			events.getEventListenerGroup(EventType.POST_DELETE).appendListener(new Writes());
+			events.getEventListenerGroup(EventType.PRE_COLLECTION_UPDATE).appendListener(OutdatedOwners::beforeWrite);
+			events.getEventListenerGroup(EventType.PRE_COLLECTION_REMOVE).appendListener(OutdatedOwners::beforeWrite);
 			events.getEventListenerGroup(EventType.MERGE).prependListener(new RetiredObjects.Merges());
 			events.getEventListenerGroup(EventType.FLUSH).appendListener(RetiredObjects::afterFlush);
 		}
@@ -72,7 +78,7 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 	}
 
 	/** Runs after the application's callbacks. */
-	private static final class Writes implements PostInsertEventListener, PostUpdateEventListener {
+	private static final class Writes implements PostInsertEventListener, PostUpdateEventListener, PostDeleteEventListener {
 
 		@Override
 		public void onPostInsert(PostInsertEvent event) {
@@ -84,8 +90,14 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 
 		@Override
 		public void onPostUpdate(PostUpdateEvent event) {
+			OutdatedOwners.afterWrite(event.getPersister(), event.getId(), event.getEntity());
 			sessions(event.getEntity())
 				.forEach((session) -> TransientFields.afterWrite(session, event.getEntity(), PostUpdate.class));
+		}
+
+		@Override
+		public void onPostDelete(PostDeleteEvent event) {
+			OutdatedOwners.afterWrite(event.getPersister(), event.getId(), event.getEntity());
 		}
 
 		// The type of an event's session differs between Hibernate's versions.

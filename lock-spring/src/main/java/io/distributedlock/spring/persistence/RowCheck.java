@@ -111,6 +111,11 @@ final class RowCheck {
 		if (copy == null) {
 			absent.add(known.entry().getEntityKey());
 		}
+		else if (known.persister() != type && PartialCollections.contains(this.session, known.collection())) {
+			if (collectionDiffers(reader, known)) {
+				this.report.partial(this.session, known.entry().getEntityKey(), known.role().getRole());
+			}
+		}
 		else if ((known.persister() != type) ? collectionDiffers(reader, known) : differs(known, copy)) {
 			throw conflict(known.entry().getEntityKey());
 		}

@@ -228,10 +228,39 @@ class ReloadConflictTests {
 			"c.items i where i.product.stock > 0", "c.items i join fetch i.product", "c.wishes w where w.stock > 0",
 			"c.wishes w where w.id = 1", "c.coupons x where x = 'a'",
 			"c.items i where exists (select 1 from c_product p where p = i.product)" })
-	void restrictedFetchJoinIsAConflictAndGainsNoRows(String fetch) {
+	void restrictedFetchJoinIsAConflictOnlyIfItsOwnerIsFoundAndGainsNoRows(String fetch) {
 		Cart cart = fetch(fetch);
-		assertConflict("fetch join", this.entities::flush);
+		locked(() -> find(User.class).name = "changed");
+		assertThat(find(Cart.class)).isSameAs(cart);
+		assertConflict("fetch join", () -> find(Cart.class));
 		assertThat(Stream.of(cart.items, cart.wishes, cart.coupons)).anyMatch((each) -> each.size() == 1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "add", "clear", "replace", "remove" })
+	void writeToTheOwnerOfARestrictedFetchJoinIsAConflict(String write) {
+		Cart cart = fetch("c.coupons x where x = 'a'");
+		List<String> before = stored("SELECT coupons FROM c_cart_coupons");
+		assertConflict("fetch join", () -> {
+			switch (write) {
+				case "add" -> cart.coupons.add("z");
+				case "clear" -> cart.items.clear();
+				case "replace" -> cart.coupons = new ArrayList<>();
+				default -> this.entities.remove(cart);
+			}
+		});
+		assertThat(stored("SELECT coupons FROM c_cart_coupons")).isEqualTo(before);
+	}
+
+	@Test
+	void ownerOfARestrictedFetchJoinCanBeLoadedAgainUnderTheLock() {
+		fetch("c.items i where i.shipped = false");
+		locked(() -> {
+			this.entities.clear();
+			assertThat(find(Cart.class).items).hasSize(2);
+			find(Cart.class).coupons.add("z");
+		});
+		assertThat(stored("SELECT coupons FROM c_cart_coupons")).contains("z");
 	}
 
 	@Test
@@ -239,7 +268,7 @@ class ReloadConflictTests {
 		find(Cart.class);
 		this.entities.createQuery("from c_item", Item.class).getResultList();
 		fetch("c.items i where i.shipped = false");
-		assertConflict("fetch join", this.entities::flush);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	@Test
@@ -247,7 +276,7 @@ class ReloadConflictTests {
 		fetch("c.items i where i.shipped = true");
 		this.entities.clear();
 		fetch("c.items i where i.shipped = true");
-		assertConflict("fetch join", this.entities::flush);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	@Test
@@ -257,7 +286,7 @@ class ReloadConflictTests {
 		Join<?, ?> items = (Join<?, ?>) query.from(Cart.class).fetch("items", JoinType.LEFT);
 		items.on(builder.isFalse(items.get("shipped")));
 		this.entities.createQuery(query).getResultList();
-		assertConflict("fetch join", this.entities::flush);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	@Test
@@ -266,7 +295,7 @@ class ReloadConflictTests {
 		Cart cart = fetch("c.items i where i.shipped = false");
 		locked(() -> assertThat(cart.items).hasSize(2));
 		this.other.execute("UPDATE c_item SET shipped = true WHERE id = 1");
-		assertConflict("fetch join", this.entities::flush);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	@ParameterizedTest
@@ -362,7 +391,7 @@ class ReloadConflictTests {
 		assertThat(stored("SELECT stock FROM c_product WHERE id = 1")).containsExactly("45");
 		assertThat(cart.items).hasSize(1);
 		assertThat(find(Product.class).ordered).isEqualTo(3);
-		assertConflict("fetch join", this.entities::flush);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	private String lastQuery(Runnable request) {

@@ -1,0 +1,98 @@
+package io.distributedlock.spring.persistence;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import io.distributedlock.LockContext;
+import io.distributedlock.LockKey;
+import jakarta.persistence.OptimisticLockException;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.event.spi.AbstractCollectionEvent;
+import org.hibernate.event.spi.LoadEvent;
+import org.hibernate.event.spi.LoadEventListener;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The owners of {@link PartialCollections} that differ from their rows. The difference
+ * may be only what the query has excluded, so it is a conflict only if the request finds
+ * or writes the owner while it holds the lock.
+ */
+final class OutdatedOwners {
+
+	private static final SessionLocal<Map<EntityKey, List<Outdated>>> sessions = new SessionLocal<>(
+			(_) -> new HashMap<>());
+
+	private OutdatedOwners() {
+	}
+
+	static void add(SessionImplementor session, EntityKey owner, LockKey lock, Supplier<RuntimeException> conflict) {
+		List<Outdated> ofOwner = Objects.requireNonNull(sessions.obtain(session))
+			.computeIfAbsent(owner, (_) -> new ArrayList<>());
+		ofOwner.removeIf((each) -> each.lock().equals(lock) || !each.isLocked());
+		ofOwner.add(new Outdated(session.getPersistenceContext().getEntity(owner), lock, conflict));
+	}
+
+	static void beforeLoad(LoadEvent event, LoadEventListener.LoadType type) {
+		if (type == LoadEventListener.GET && sessions.find(event.getSession()) != null) {
+			SessionImplementor session = event.getSession();
+			EntityKey key = session.generateEntityKey(event.getEntityId(),
+					session.getFactory().getMappingMetamodel().getEntityDescriptor(event.getEntityClassName()));
+			conflict(session, key, session.getPersistenceContext().getEntity(key)).ifPresent((conflict) -> {
+				throw conflict;
+			});
+		}
+	}
+
+	static void beforeWrite(AbstractCollectionEvent event) {
+		Object owner = event.getAffectedOwnerOrNull();
+		boundSessions().forEach((session) -> {
+			EntityEntry entry = (owner != null) ? session.getPersistenceContext().getEntry(owner) : null;
+			if (entry != null) {
+				rejectWrite(session, entry.getEntityKey(), owner);
+			}
+		});
+	}
+
+	static void afterWrite(EntityPersister type, Object id, Object entity) {
+		boundSessions().forEach((session) -> rejectWrite(session, session.generateEntityKey(id, type), entity));
+	}
+
+	// The type of an event's session differs between Hibernate's versions.
+	private static Stream<SessionImplementor> boundSessions() {
+		return sessions.isEmpty() ? Stream.empty() : SessionLocal.boundSessions();
+	}
+
+	private static void rejectWrite(SessionImplementor session, EntityKey key, @Nullable Object entity) {
+		conflict(session, key, entity).ifPresent((conflict) -> {
+			// At a commit, Spring reports only the exceptions of JPA as conflicts.
+			throw new OptimisticLockException(conflict.getMessage());
+		});
+	}
+
+	private static Optional<RuntimeException> conflict(SessionImplementor session, EntityKey key,
+			@Nullable Object entity) {
+		return Optional.ofNullable(sessions.find(session))
+			.map((owners) -> owners.get(key))
+			.flatMap((all) -> all.stream().filter((each) -> each.owner() == entity && each.isLocked()).findFirst())
+			.map((outdated) -> outdated.conflict().get());
+	}
+
+	/** An owner that is detached and loaded again is another object, which is current. */
+	private record Outdated(@Nullable Object owner, LockKey lock, Supplier<RuntimeException> conflict) {
+
+		boolean isLocked() {
+			return LockContext.leases().stream().anyMatch((lease) -> lease.key().equals(this.lock));
+		}
+
+	}
+
+}
