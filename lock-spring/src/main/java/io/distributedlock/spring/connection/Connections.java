@@ -2,15 +2,14 @@ package io.distributedlock.spring.connection;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spi.internal.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /**
  * Recognizes pools and proxies. This class can be loaded without Hibernate.
@@ -36,26 +35,35 @@ public final class Connections {
 	 * @param mayBeLazy whether to accept a lazy proxy, which can have a replica
 	 */
 	public static boolean isSingle(@Nullable DataSource dataSource, boolean mayBeLazy) {
-		Class<?> type = (dataSource != null) ? dataSource.getClass() : Void.class;
-		if (dataSource instanceof DelegatingDataSource proxy && (type == TransactionAwareDataSourceProxy.class
-				|| mayBeLazy && type == LazyConnectionDataSourceProxy.class)) {
-			return isSingle(proxy.getTargetDataSource(), mayBeLazy);
+		return poolOf(dataSource, mayBeLazy) != null;
+	}
+
+	/** Returns the pool of a {@linkplain #isSingle single} data source, or null. */
+	public static @Nullable DataSource poolOf(@Nullable DataSource dataSource, boolean mayBeLazy) {
+		if (dataSource == null) {
+			return null;
 		}
-		if (dataSource != null && Stream.of("com.p6spy.", "net.ttddyy.").anyMatch(type.getName()::startsWith)) {
-			try {
-				DataSource target = dataSource.unwrap(DataSource.class);
-				// Since version 1.10, datasource-proxy returns itself.
-				return isSingle((target != dataSource) ? target
-						: (DataSource) type.getMethod("getDataSource").invoke(dataSource), mayBeLazy);
-			}
-			catch (SQLException | ReflectiveOperationException | UnsupportedOperationException ex) {
-				return false;
-			}
+		KnownDataSource known = KnownDataSource.of(dataSource.getClass());
+		return switch (known.kind()) {
+			case POOL -> dataSource;
+			case WRAPPER ->
+				(mayBeLazy || known != KnownDataSource.LAZY_PROXY) ? poolOf(targetOf(dataSource), mayBeLazy) : null;
+			case UNPOOLED, ROUTER, UNKNOWN -> null;
+		};
+	}
+
+	private static @Nullable DataSource targetOf(DataSource wrapper) {
+		if (wrapper instanceof DelegatingDataSource proxy) {
+			return proxy.getTargetDataSource();
 		}
-		return Stream
-			.of("com.zaxxer.hikari.", "com.alibaba.druid.pool.Druid", "com.alibaba.druid.spring.", "com.atomikos.",
-					"com.mchange.", "io.agroal.", "oracle.ucp.", "org.apache.commons.dbcp2.", "org.apache.tomcat.")
-			.anyMatch(type.getName()::startsWith);
+		try {
+			DataSource target = wrapper.unwrap(DataSource.class);
+			// Since version 1.10, datasource-proxy returns itself.
+			return (target != wrapper) ? target : (DataSource) KnownDataSource.read(wrapper, "getDataSource");
+		}
+		catch (SQLException | UnsupportedOperationException ex) {
+			return null;
+		}
 	}
 
 }

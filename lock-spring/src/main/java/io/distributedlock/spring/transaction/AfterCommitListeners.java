@@ -1,10 +1,10 @@
 package io.distributedlock.spring.transaction;
 
 import java.lang.reflect.Method;
-import java.util.List;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spi.internal.KnownDataSource;
 import io.distributedlock.spring.connection.Connections;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +26,6 @@ import org.springframework.transaction.event.TransactionalEventListener;
  * This class requires Spring JDBC.
  */
 public final class AfterCommitListeners {
-
-	/** The data sources of Spring, of the drivers and of tests that are not pools. */
-	private static final List<String> UNPOOLED = List.of("org.springframework.jdbc.datasource.DriverManager",
-			"org.springframework.jdbc.datasource.SimpleDriver", "org.springframework.jdbc.datasource.embedded.",
-			"org.h2.jdbcx.JdbcDataSource", "org.postgresql.ds.PGSimple", "com.mysql.cj.jdbc.MysqlDataSource",
-			"org.mariadb.jdbc.MariaDbDataSource", "org.mockito.");
 
 	private AfterCommitListeners() {
 	}
@@ -87,7 +81,7 @@ public final class AfterCommitListeners {
 		if (source instanceof AbstractRoutingDataSource router && !router.getResolvedDataSources().isEmpty()) {
 			return router.getResolvedDataSources().values().stream().anyMatch(AfterCommitListeners::mayBePooled);
 		}
-		return source == null || UNPOOLED.stream().noneMatch(source.getClass().getName()::startsWith);
+		return source == null || KnownDataSource.of(source.getClass()) != KnownDataSource.UNPOOLED;
 	}
 
 }

@@ -7,6 +7,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
+import io.distributedlock.spi.internal.KnownDataSource;
 import io.distributedlock.spring.transaction.PrivateField;
 import org.jspecify.annotations.Nullable;
 
@@ -97,11 +98,8 @@ public final class RoutedViewCheck implements BeanPostProcessor {
 		if (source == null || wrappers == 0) {
 			return false;
 		}
-		// The names cover Spring's router, dynamic-datasource and most custom routers.
-		for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
-			if (type.getSimpleName().contains("Routing")) {
-				return true;
-			}
+		if (KnownDataSource.of(source.getClass()) == KnownDataSource.ROUTER) {
+			return true;
 		}
 		if (source instanceof DelegatingDataSource wrapper) {
 			return hasReplica(wrapper) || routes(wrapper.getTargetDataSource(), wrappers - 1);

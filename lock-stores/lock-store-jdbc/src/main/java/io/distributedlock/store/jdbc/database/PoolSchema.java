@@ -8,18 +8,15 @@ import java.util.regex.Pattern;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.spi.internal.KnownDataSource.Pool;
+
 /**
  * Decides whether a pool may select a schema for a new connection. Without auto-commit,
  * PostgreSQL undoes that in the first rollback (rule D23). An unknown pool or statement
  * may select any schema.
  */
 public final class PoolSchema {
-
-	private static final List<Pool> POOLS = List.of(
-			new Pool("com.zaxxer.hikari.HikariDataSource", "getSchema", "getConnectionInitSql"),
-			new Pool("org.apache.commons.dbcp2.BasicDataSource", "getDefaultSchema", "getConnectionInitSqls"),
-			new Pool("com.alibaba.druid.pool.DruidDataSource", "", "getConnectionInitSqls"),
-			new Pool("org.apache.tomcat.jdbc.pool.DataSource", "", "getInitSQL"));
 
 	/** The default search path begins with the schema that is named after the role. */
 	private static final Pattern SELECTION = Pattern
@@ -38,10 +35,10 @@ public final class PoolSchema {
 	 * @param found the schema in which a used connection has found it, or an empty string
 	 */
 	public static boolean maySelectAnother(DataSource source, List<String> schemas, String found) {
-		for (Pool pool : POOLS) {
-			Object unwrapped = Wrappers.unwrap(source, pool.type());
+		for (Pool pool : KnownDataSource.pools()) {
+			Object unwrapped = pool.initSql().isEmpty() ? null : Wrappers.unwrap(source, pool.type());
 			if (unwrapped != null) {
-				return pool.statements(unwrapped).stream().anyMatch((sql) -> maySelectAnother(sql, schemas, found));
+				return statements(pool, unwrapped).stream().anyMatch((sql) -> maySelectAnother(sql, schemas, found));
 			}
 		}
 		return true;
@@ -61,29 +58,18 @@ public final class PoolSchema {
 		return false;
 	}
 
-	/**
-	 * The getters for the settings of a pool.
-	 *
-	 * @param type the class of the pool
-	 * @param schema the schema of its connections, if it has such a setting
-	 * @param initSql its initial statements
-	 */
-	private record Pool(String type, String schema, String initSql) {
-
-		List<String> statements(Object pool) {
-			List<String> statements = new ArrayList<>();
-			if (Wrappers.get(pool, this.schema) instanceof String name) {
-				statements.add("SET SCHEMA " + name);
-			}
-			Object configured = Wrappers.get(pool, this.initSql);
-			if (configured != null) {
-				for (Object script : (configured instanceof Collection<?> several) ? several : List.of(configured)) {
-					statements.addAll(List.of(script.toString().strip().split("\\s*;\\s*")));
-				}
-			}
-			return statements;
+	private static List<String> statements(Pool getters, Object pool) {
+		List<String> statements = new ArrayList<>();
+		if (Wrappers.get(pool, getters.schema()) instanceof String name) {
+			statements.add("SET SCHEMA " + name);
 		}
-
+		Object configured = Wrappers.get(pool, getters.initSql());
+		if (configured != null) {
+			for (Object script : (configured instanceof Collection<?> several) ? several : List.of(configured)) {
+				statements.addAll(List.of(script.toString().strip().split("\\s*;\\s*")));
+			}
+		}
+		return statements;
 	}
 
 }

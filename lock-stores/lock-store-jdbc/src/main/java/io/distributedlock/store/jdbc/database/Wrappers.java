@@ -5,6 +5,7 @@ import java.sql.Wrapper;
 
 import javax.sql.DataSource;
 
+import io.distributedlock.spi.internal.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,15 +38,7 @@ final class Wrappers {
 	 * @return the last result, or {@code null} if a getter is unavailable
 	 */
 	static @Nullable Object get(@Nullable Object target, String... getters) {
-		try {
-			for (String getter : getters) {
-				target = (target != null) ? target.getClass().getMethod(getter).invoke(target) : null;
-			}
-			return target;
-		}
-		catch (ReflectiveOperationException ex) {
-			return null;
-		}
+		return KnownDataSource.read(target, String.join(".", getters));
 	}
 
 }

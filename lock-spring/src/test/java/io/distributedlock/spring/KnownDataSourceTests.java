@@ -1,0 +1,45 @@
+package io.distributedlock.spring;
+
+import javax.sql.DataSource;
+
+import com.baomidou.dynamic.datasource.DynamicRoutingDataSource;
+import com.zaxxer.hikari.HikariDataSource;
+import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.spring.connection.Connections;
+import org.junit.jupiter.api.Test;
+
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests the table of pools, wrappers and routers with the real classes.
+ */
+class KnownDataSourceTests {
+
+	@Test
+	void subclassIsKnownOnlyIfItExtendsARouter() {
+		assertThat(KnownDataSource.of(IsolationLevelDataSourceRouter.class)).isEqualTo(KnownDataSource.ROUTER);
+		assertThat(KnownDataSource.of(DynamicRoutingDataSource.class)).isEqualTo(KnownDataSource.ROUTER);
+		assertThat(KnownDataSource.of(HikariDataSource.class)).isEqualTo(KnownDataSource.HIKARI);
+		assertThat(KnownDataSource.of(RoutingNothing.class)).isEqualTo(KnownDataSource.UNKNOWN);
+	}
+
+	@Test
+	void poolIsFoundOnlyBehindTransparentWrappers() {
+		try (HikariDataSource pool = new HikariDataSource()) {
+			DataSource lazy = new TransactionAwareDataSourceProxy(new LazyConnectionDataSourceProxy(pool));
+			assertThat(Connections.poolOf(lazy, true)).isSameAs(pool);
+			assertThat(Connections.poolOf(lazy, false)).isNull();
+			assertThat(Connections.poolOf(new DelegatingDataSource(pool), true)).isNull();
+		}
+	}
+
+	static class RoutingNothing extends HikariDataSource {
+
+	}
+
+}
