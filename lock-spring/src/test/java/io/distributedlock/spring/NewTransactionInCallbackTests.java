@@ -6,6 +6,7 @@ import java.util.List;
 
 import javax.sql.DataSource;
 
+import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.distributedlock.Lease;
 import io.distributedlock.LockRequest;
@@ -28,6 +29,8 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -36,6 +39,8 @@ import org.springframework.util.ClassUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.spy;
 
 /**
  * Tests which connection a new transaction uses under a lock in a callback of a finished
@@ -43,7 +48,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  */
 class NewTransactionInCallbackTests extends TransactionFixture {
 
-	private final HikariDataSource pool = new HikariDataSource();
+	private final HikariDataSource pool = pool();
 
 	private final List<Integer> connectionsInUse = new ArrayList<>();
 
@@ -254,6 +259,67 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 					.isEqualTo(expected)));
 	}
 
+	@Test
+	void poolWithASpareConnectionProvidesIt() {
+		reportSize(10);
+		transactions(this.pool).executeWithoutResult((_) -> afterCommit(() -> {
+			pay("a");
+			this.shop.countWithoutTransaction(this::countConnections);
+			countConnections();
+		}));
+		assertThat(this.connectionsInUse).containsExactly(2, 2, 1);
+		assertThat(this.events).containsSequence("work", "commit", "release");
+		assertThat(this.log.containing("WARN")).isEmpty();
+	}
+
+	@Test
+	void transactionInsideTheBorrowerOfTheLastSpareConnectionUsesTheIdleOne() {
+		reportSize(2);
+		TransactionTemplate transactions = transactions(this.pool);
+		this.database.state = TransactionState.IDLE;
+		transactions.executeWithoutResult((_) -> afterCommit(() -> this.shop.paySeparately("a", () -> {
+			separately(transactions);
+			separately(transactions);
+			afterCommit(() -> pay("b"));
+		})));
+		assertThat(this.connectionsInUse).containsExactly(2, 2, 2);
+	}
+
+	@Test
+	void spareConnectionOfATransactionThatNeverBeginsIsReturned() {
+		reportSize(10);
+		TransactionTemplate transactions = transactions(this.pool);
+		transactions.executeWithoutResult((_) -> {
+			((DataSourceTransactionManager) transactions.getTransactionManager())
+				.addListener(new TransactionExecutionListener() {
+					@Override
+					public void beforeBegin(TransactionExecution transaction) {
+						throw new ArithmeticException();
+					}
+				});
+			afterCommit(() -> assertThatExceptionOfType(ArithmeticException.class).isThrownBy(() -> pay("a")));
+		});
+		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+	}
+
+	/** Returns a pool that reports itself as full, but still provides connections. */
+	private HikariDataSource pool() {
+		HikariConfig config = new HikariConfig();
+		config.setDataSource(this.database);
+		config.setAutoCommit(false);
+		HikariDataSource started = spy(new HikariDataSource(config));
+		given(started.getMaximumPoolSize()).willReturn(1);
+		return started;
+	}
+
+	private void reportSize(int size) {
+		given(this.pool.getMaximumPoolSize()).willReturn(size);
+	}
+
+	private void countConnections() {
+		this.connectionsInUse.add(this.pool.getHikariPoolMXBean().getActiveConnections());
+	}
+
 	private void separately(TransactionTemplate transactions) {
 		TransactionTemplate separate = new TransactionTemplate(transactions.getTransactionManager());
 		separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -262,8 +328,6 @@ class NewTransactionInCallbackTests extends TransactionFixture {
 	}
 
 	private TransactionTemplate transactions(DataSource source) {
-		this.pool.setDataSource(this.database);
-		this.pool.setAutoCommit(false);
 		DataSourceTransactionManager pooled = new DataSourceTransactionManager(source);
 		pooled.addListener(this.guard);
 		pooled.addListener(new ConnectionLender(pooled, null));

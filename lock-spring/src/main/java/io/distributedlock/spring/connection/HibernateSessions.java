@@ -10,6 +10,7 @@ import javax.sql.DataSource;
 import org.hibernate.ConnectionAcquisitionMode;
 import org.hibernate.ConnectionReleaseMode;
 import org.hibernate.Session;
+import org.hibernate.SessionEventListener;
 import org.hibernate.SessionFactory;
 import org.hibernate.engine.jdbc.connections.spi.ConnectionProvider;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
@@ -99,9 +100,22 @@ public final class HibernateSessions {
 		return Objects.requireNonNull(find(holder)).getTenantIdentifier() != null;
 	}
 
-	/** Returns the holder of a new session of the same factory. The caller closes it. */
-	public static Object openOn(Connection connection, Object holder) {
-		return new EntityManagerHolder(openSession(Objects.requireNonNull(find(holder)), connection));
+	/**
+	 * Returns the holder of a new session of the same factory. The caller closes it.
+	 * @param onClose runs when the session is closed
+	 */
+	@SuppressWarnings("serial")
+	public static Object openOn(Connection connection, Object holder, @Nullable Runnable onClose) {
+		Session session = openSession(Objects.requireNonNull(find(holder)), connection);
+		if (onClose != null) {
+			session.addEventListeners(new SessionEventListener() {
+				@Override
+				public void end() {
+					onClose.run();
+				}
+			});
+		}
+		return new EntityManagerHolder(session);
 	}
 
 	private static Session openSession(SessionImplementor finished, Connection connection) {

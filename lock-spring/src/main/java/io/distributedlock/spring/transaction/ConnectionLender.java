@@ -13,7 +13,7 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Lends the {@link IdleConnection} to each transaction that begins under a lock in a
+ * Obtains a {@link Loan} for each transaction that begins under a lock in a
  * callback of a finished transaction. Each manager needs a separate instance, because
  * Spring does not pass the manager to its listeners.
  * <p>
@@ -57,7 +57,12 @@ public final class ConnectionLender implements TransactionExecutionListener {
 
 	private boolean lend(ThreadTransaction owner, DefaultTransactionStatus status) {
 		IdleConnection connection = owner.idleConnection(this.beans);
-		return connection != null && connection.suits(this.manager) && connection.lendTo(status.getTransaction());
+		Loan loan = (connection != null && connection.suits(this.manager)) ? connection.lendTo(status.getTransaction())
+				: null;
+		if (loan != null) {
+			owner.lent(status, loan);
+		}
+		return loan != null;
 	}
 
 }

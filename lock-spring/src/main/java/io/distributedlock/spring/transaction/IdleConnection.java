@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Objects;
 
 import javax.sql.DataSource;
 
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
-import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.CannotCreateTransactionException;
@@ -26,7 +26,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * The connection of a finished transaction, which Spring keeps until the callbacks have
- * run. The holder of a lock uses it, because waiting callbacks may have filled the pool.
+ * run. The holder of a lock uses it only if the pool is full, because waiting callbacks
+ * may have filled it. Otherwise, the holder receives a spare connection of the pool.
  *
  * @param key the data source or entity manager factory
  * @param dataSource the source of the connection
@@ -109,25 +110,24 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	}
 
 	/**
-	 * Makes a transaction that is about to begin use this connection. Its manager treats
+	 * Makes a transaction that is about to begin use a {@link Loan}. Its manager treats
 	 * the new holder like one that it has created, so the transaction keeps its declared
 	 * attributes, its rollback rules and a separate persistence context.
 	 * @param transaction the manager's transaction object, whose class is not public
-	 * @return false if that object accepts no holder
+	 * @return null if that object accepts no holder
 	 */
-	boolean lendTo(Object transaction) {
+	@Nullable Loan lendTo(Object transaction) {
 		Method setter = ReflectionUtils.findMethod(transaction.getClass(),
 				isJdbc() ? "setConnectionHolder" : "setEntityManagerHolder", this.holder.getClass(), boolean.class);
 		if (setter == null || !setter.trySetAccessible()) {
-			return false;
+			return null;
 		}
 		try {
-			resetAttributes();
-			Object lent = isJdbc()
-					? new ConnectionHolder(new SingleConnectionDataSource(this.connection, true).getConnection())
-					: HibernateSessions.openOn(this.connection, this.holder);
+			Loan loan = borrow();
+			Object lent = isJdbc() ? new ConnectionHolder(loan.endingOnClose())
+					: HibernateSessions.openOn(loan.connection(), this.holder, loan::end);
 			ReflectionUtils.invokeMethod(setter, transaction, lent, true);
-			return true;
+			return loan;
 		}
 		catch (SQLException ex) {
 			throw failure(ex);
@@ -135,8 +135,8 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	}
 
 	/**
-	 * Makes the statements of the current scope, which has no transaction, use this
-	 * connection with auto-commit.
+	 * Makes the statements of the current scope, which has no transaction, use a
+	 * {@link Loan} with auto-commit.
 	 */
 	void lendToScope() {
 		// The critical section can select another tenant before its first statement.
@@ -144,15 +144,25 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 			return;
 		}
 		try {
-			resetAttributes();
-			ScopeResource.bindConnection(this.dataSource, this.connection);
+			Loan loan = borrow();
+			ScopeResource.bindConnection(this.dataSource, loan, this.connection);
+			if (!isJdbc()) {
+				ScopeResource.bindEntityManager(this.key, HibernateSessions.openOn(loan.connection(), this.holder, null));
+			}
 		}
 		catch (SQLException ex) {
 			throw failure(ex);
 		}
-		if (!isJdbc()) {
-			ScopeResource.bindEntityManager(this.key, HibernateSessions.openOn(this.connection, this.holder));
+	}
+
+	private Loan borrow() throws SQLException {
+		DataSource pool = Objects.requireNonNull(Connections.poolOf(this.dataSource, true));
+		Connection spare = SpareConnection.borrow(this.dataSource, pool);
+		if (spare != null) {
+			return Loan.ofSpare(spare);
 		}
+		resetAttributes();
+		return Loan.ofIdle(this.connection, pool);
 	}
 
 	private boolean isJdbc() {

@@ -26,11 +26,19 @@ final class ScopeResource extends ResourceHolderSynchronization<ResourceHolderSu
 		this.cleanUp = cleanUp;
 	}
 
-	/** Binds a connection, and enables its auto-commit until the scope ends. */
-	static void bindConnection(DataSource dataSource, Connection connection) throws SQLException {
-		boolean autoCommit = connection.getAutoCommit();
-		connection.setAutoCommit(true);
-		bind(dataSource, new ConnectionHolder(connection), () -> restoreAutoCommit(connection, autoCommit));
+	/**
+	 * Binds a loan, and enables its auto-commit until the scope ends.
+	 * @param idle the connection of the finished transaction. Its auto-commit shows inner
+	 * transactions that it has no uncommitted statement.
+	 */
+	static void bindConnection(DataSource dataSource, Loan loan, Connection idle) throws SQLException {
+		boolean autoCommit = idle.getAutoCommit();
+		bind(dataSource, new ConnectionHolder(loan.connection()), () -> {
+			loan.end();
+			restoreAutoCommit(idle, autoCommit);
+		});
+		idle.setAutoCommit(true);
+		loan.connection().setAutoCommit(true);
 	}
 
 	/** Binds the holder of an entity manager, which is closed when the scope ends. */

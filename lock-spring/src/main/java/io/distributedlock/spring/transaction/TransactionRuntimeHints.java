@@ -1,7 +1,9 @@
 package io.distributedlock.spring.transaction;
 
 import java.util.List;
+import java.util.stream.Stream;
 
+import io.distributedlock.spi.internal.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.hint.MemberCategory;
@@ -18,6 +20,11 @@ final class TransactionRuntimeHints implements RuntimeHintsRegistrar {
 		for (PrivateField field : PrivateField.ALL) {
 			hints.reflection().registerTypeIfPresent(loader, field.type(), (type) -> type.withField(field.name()));
 		}
+		Stream
+			.concat(KnownDataSource.pools().stream().map(KnownDataSource.Pool::type),
+					Stream.of("com.zaxxer.hikari.pool.HikariPool"))
+			.forEach((type) -> hints.reflection()
+				.registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
 		for (String type : List.of(MongoSnapshot.FACTORY, MongoSnapshot.SESSION, "com.mongodb.session.ClientSession")) {
 			hints.reflection().registerTypeIfPresent(loader, type, MemberCategory.INVOKE_PUBLIC_METHODS);
 		}

@@ -1,0 +1,224 @@
+package io.distributedlock.spring;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+import io.distributedlock.LockKey;
+import io.distributedlock.LockSettings;
+import io.distributedlock.engine.LockEngine;
+import io.distributedlock.spi.LockStore;
+import io.distributedlock.spi.internal.PooledStore;
+import io.distributedlock.spi.internal.SharedPool;
+import io.distributedlock.spring.aop.AspectSettings;
+import io.distributedlock.spring.aop.DefaultDistributedLockAdvisor;
+import io.distributedlock.spring.transaction.OnActiveTransaction;
+import io.distributedlock.test.InMemoryLockServer;
+import jakarta.persistence.RollbackException;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+/**
+ * A commit that keeps a key waits until the store has its period (rule E10), and only the
+ * rollback of the call itself frees that key.
+ */
+class KeptBeforeCommitTests extends TransactionFixture {
+
+	private final LockStore store = InMemoryLockServer.create().connect("pooled");
+
+	@AutoClose
+	private final LockEngine pooled = LockEngine.builder().store(pooledStore()).build();
+
+	private final SlowTransactions reactive = new SlowTransactions();
+
+	/** For each commit, whether a crash directly after it would keep the key. */
+	private final List<Boolean> storedAtCommit = new ArrayList<>();
+
+	private volatile boolean reserve = true;
+
+	@BeforeEach
+	void observeCommits() {
+		this.database.duringCommit = () -> this.storedAtCommit.add(isStored(this.engine));
+	}
+
+	private static boolean isStored(LockEngine locks) {
+		return locks.find(LockKey.of("payment", "a"), null)
+			.filter((stored) -> stored.remaining().toMinutes() > 50)
+			.isPresent();
+	}
+
+	@Test
+	void periodPrecedesTheCommitOfTheMethod() throws Throwable {
+		this.shop.pay("a", () -> {
+			this.manager.commit(begin(TransactionDefinition.PROPAGATION_NESTED));
+			readOnly().executeWithoutResult((_) -> work());
+		});
+		assertThat(this.storedAtCommit).containsExactly(false, true);
+	}
+
+	@Test
+	void periodPrecedesTheCommitOfTheCallerButNotAnUnrelatedOne() throws Throwable {
+		TransactionStatus caller = begin();
+		this.shop.pay("a", NOTHING);
+		this.manager.commit(begin(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
+		this.manager.commit(caller);
+		assertThat(this.storedAtCommit).containsExactly(false, true);
+	}
+
+	@Test
+	void periodPrecedesTheCommitOfAFollowUpTransaction() {
+		TransactionStatus caller = begin();
+		afterCommit(() -> this.shop.pay("a", NOTHING));
+		this.manager.commit(caller);
+		assertThat(this.storedAtCommit).startsWith(false).endsWith(true);
+	}
+
+	@Test
+	void undoneCallStoresNothing() throws Throwable {
+		TransactionStatus caller = begin();
+		TransactionStatus savepoint = begin(TransactionDefinition.PROPAGATION_NESTED);
+		this.shop.pay("a", NOTHING);
+		this.manager.rollback(savepoint);
+		this.manager.commit(caller);
+		assertThat(this.storedAtCommit).containsExactly(false);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void failedCommitFreesTheKeyOnlyIfItIsKnownToHaveRolledBack(boolean known) {
+		this.database.duringCommit = () -> {
+			throw new TransactionSystemException("Failed", known ? new RollbackException() : new SQLException());
+		};
+		assertThatExceptionOfType(TransactionSystemException.class).isThrownBy(() -> this.shop.pay("a", NOTHING));
+		assertThat(isKept("a")).isEqualTo(!known);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW })
+	void unrelatedRollbackInAJoinedCallKeepsTheKey(int propagation) throws Throwable {
+		TransactionStatus caller = begin();
+		this.shop.payWithoutAnnotation("plain", () -> rollBack(propagation, ""));
+		this.shop.pay("namesake", () -> rollBack(propagation, "Ledger.pay"));
+		catchThrowable(() -> this.shop.payWithoutAnnotation("checked", () -> {
+			rollBack(propagation, "");
+			throw new IOException();
+		}));
+		payments(this.engine).nest("nested", () -> rollBack(propagation, "Ledger.nest"));
+		this.manager.commit(caller);
+		assertThat(List.of("plain", "namesake", "checked", "nested")).allMatch(this::isKept);
+	}
+
+	@Test
+	void rollbackOfTheDeclaredSavepointFreesTheKey() {
+		TransactionStatus caller = begin();
+		payments(this.engine).nest("a", () -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly());
+		this.manager.commit(caller);
+		assertThat(isKept("a")).isFalse();
+	}
+
+	@Test
+	void periodPrecedesTheCommitOfAMethodThatReturnsAFuture() {
+		payments(this.engine).payLater("a").join();
+		assertThat(this.storedAtCommit).containsExactly(true);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void periodPrecedesTheTransactionIfTheStoreHasNoReserve(boolean reserve) {
+		this.reserve = reserve;
+		payments(this.pooled).nest("a", () -> assertThat(isStored(this.pooled)).isEqualTo(!reserve));
+		assertThat(isStored(this.pooled)).isTrue();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void periodPrecedesAReactiveCommitAndOutlastsACancellation(boolean cancelled) {
+		Disposable subscription = payments(this.engine).stream("a").subscribe();
+		LockedProxies.eventually().until(() -> this.reactive.ending.contains("commit"));
+		assertThat(isStored(this.engine)).isTrue();
+		if (cancelled) {
+			subscription.dispose();
+		}
+		this.reactive.firstEnd.complete(null);
+		LockedProxies.eventually().until(() -> this.events.contains("release"));
+		assertThat(isKept("a")).isTrue();
+	}
+
+	private void rollBack(int propagation, String name) {
+		TransactionTemplate inner = new TransactionTemplate(this.manager);
+		inner.setPropagationBehavior(propagation);
+		inner.setName(name);
+		inner.executeWithoutResult(TransactionStatus::setRollbackOnly);
+	}
+
+	private LockStore pooledStore() {
+		List<Class<?>> types = new ArrayList<>(List.of(this.store.getClass().getInterfaces()));
+		types.add(PooledStore.class);
+		SharedPool pool = new SharedPool(() -> false, () -> this.reserve);
+		return (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(), types.toArray(Class<?>[]::new),
+				(_, method, arguments) -> method.getName().equals("pool") ? pool
+						: method.invoke(this.store, arguments));
+	}
+
+	private Payments payments(LockEngine locks) {
+		AspectSettings settings = new AspectSettings(true, LockSettings.DEFAULTS, (_) -> LockSettings.NONE,
+				OnActiveTransaction.DEFER, true, null);
+		ProxyFactory factory = new ProxyFactory(new Payments());
+		factory.addAdvisor(
+				new DefaultDistributedLockAdvisor(() -> locks, () -> settings, (text) -> text, () -> false, List::of));
+		TransactionInterceptor blocking = new TransactionInterceptor((TransactionManager) this.manager,
+				new AnnotationTransactionAttributeSource());
+		factory.addAdvice((MethodInterceptor) (call) -> (call.getMethod().getReturnType() == Flux.class)
+				? TransactionalOperator.create(this.reactive).transactional((Flux<?>) call.proceed())
+				: blocking.invoke(call));
+		return (Payments) factory.getProxy();
+	}
+
+	static class Payments {
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "1h")
+		@Transactional(propagation = Propagation.NESTED)
+		public void nest(String key, Runnable work) {
+			work.run();
+		}
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "1h")
+		@Transactional
+		public CompletableFuture<String> payLater(String key) {
+			return CompletableFuture.completedFuture(key);
+		}
+
+		@DistributedLock(name = "payment", key = "#key", keepFor = "1h")
+		public Flux<String> stream(String key) {
+			return Flux.just(key);
+		}
+
+	}
+
+}
