@@ -16,11 +16,13 @@ import io.distributedlock.MultiLease;
 import io.distributedlock.engine.LockEngine;
 import io.distributedlock.engine.VirtualTimeFixture;
 import io.distributedlock.hook.EngineLease;
+import io.distributedlock.spi.StoreException;
 import io.distributedlock.test.CommandKind;
 import io.distributedlock.test.Fault;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,6 +40,8 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	private static final LockRequest PAYMENT = stock().withTtl(LEASE_TTL)
 		.withKeepFor(PERIOD)
 		.withWaitTime(Duration.ZERO);
+
+	private static final Fault OUTAGE = Fault.failBefore(new StoreException("Down", false, true, null));
 
 	private final LockEngine other = otherJvm("other");
 
@@ -59,7 +63,7 @@ class PeriodStorageTests extends VirtualTimeFixture {
 		store(lease).join();
 		this.clock.sleep(Duration.ofSeconds(10));
 		assertThat(lease.remaining()).isPositive().isLessThan(LEASE_TTL);
-		this.faults.otherwise((_) -> Fault.NOT_SENT);
+		this.faults.otherwise((_) -> OUTAGE);
 		this.clock.sleep(Duration.ofSeconds(39));
 		assertThat(this.other.tryAcquire(PAYMENT)).isEmpty();
 		this.clock.sleep(Duration.ofSeconds(2));
@@ -104,15 +108,15 @@ class PeriodStorageTests extends VirtualTimeFixture {
 		try (MultiLease leases = this.engine.acquireAll(requests)) {
 			this.faults.resetCounts();
 			store(leases.leases().toArray(Lease[]::new)).join();
-			assertThat(this.faults.batches()).isEqualTo(10);
+			assertThat(this.faults.count(CommandKind.RENEW)).isEqualTo(10);
 		}
 	}
 
 	@ParameterizedTest
-	@EnumSource(names = { "NOT_SENT", "LOST_REQUEST", "LOST_REPLY" })
-	void failedCommandIsRepeated(Fault fault) {
+	@ValueSource(booleans = { true, false })
+	void failedCommandIsRepeated(boolean sent) {
 		try (Lease lease = this.engine.acquire(PAYMENT)) {
-			this.faults.next(CommandKind.RENEW, fault);
+			this.faults.next(CommandKind.RENEW, sent ? Fault.dropRequest() : OUTAGE);
 			CompletableFuture<?> result = store(lease);
 			assertThat(result).isNotDone();
 			advanceUntil(result::isDone);
@@ -125,7 +129,7 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	void storeThatFailsForOneTtlPreventsTheCommit() {
 		try (Lease lease = this.engine.acquire(PAYMENT)) {
 			lease.extend(PERIOD.dividedBy(2));
-			this.faults.otherwise((_) -> Fault.NOT_SENT);
+			this.faults.otherwise((_) -> OUTAGE);
 			CompletableFuture<?> result = store(lease);
 			this.clock.sleep(LEASE_TTL.minus(RETRY));
 			assertThat(result).isNotDone();
@@ -136,6 +140,14 @@ class PeriodStorageTests extends VirtualTimeFixture {
 				.isInstanceOf(LockStoreException.class)
 				.withMessageEndingWith("and retry.");
 			this.faults.heal();
+		}
+	}
+
+	@Test
+	void permanentFailurePreventsTheCommitImmediately() {
+		try (Lease lease = this.engine.acquire(PAYMENT)) {
+			this.faults.next(CommandKind.RENEW, Fault.failBefore(new StoreException("Denied", false, false, null)));
+			assertThat(store(lease)).failsWithin(Duration.ZERO).withThrowableThat().havingRootCause().withMessage("Denied");
 		}
 	}
 
@@ -162,7 +174,7 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	@Test
 	void recordOfAnExpiredLeaseIsRemovedIfItsPeriodWasNotConfirmed() {
 		Lease lease = this.engine.acquire(PAYMENT.withRenew(false));
-		this.faults.otherwise((kind) -> (kind == CommandKind.RENEW) ? Fault.LOST_REPLY : Fault.NONE);
+		this.faults.otherwise((kind) -> (kind == CommandKind.RENEW) ? Fault.dropReply() : Fault.none());
 		advanceUntil(store(lease)::isDone);
 		assertThat(lease.release()).isFalse();
 		this.clock.sleep(LEASE_TTL);

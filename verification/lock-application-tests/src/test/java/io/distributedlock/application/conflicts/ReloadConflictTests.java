@@ -1,5 +1,6 @@
 package io.distributedlock.application.conflicts;
 
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
