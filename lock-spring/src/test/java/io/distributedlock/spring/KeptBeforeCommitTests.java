@@ -181,9 +181,8 @@ class KeptBeforeCommitTests extends TransactionFixture {
 		List<Class<?>> types = new ArrayList<>(List.of(this.store.getClass().getInterfaces()));
 		types.add(PooledStore.class);
 		SharedPool pool = new SharedPool(() -> false, () -> this.reserve);
-		return (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(), types.toArray(Class<?>[]::new),
-				(_, method, arguments) -> method.getName().equals("pool") ? pool
-						: method.invoke(this.store, arguments));
+		return (LockStore) Proxy.newProxyInstance(getClass().getClassLoader(), types.toArray(Class<?>[]::new), (_,
+				method, arguments) -> method.getName().equals("pool") ? pool : method.invoke(this.store, arguments));
 	}
 
 	private Payments payments(LockEngine locks) {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Obtains the confirmations that a commit needs (rule E15), and stores the periods of the
- * keys that it keeps (rule E10). The confirmations must all be valid at the same time. One
- * can expire during the wait for another, so they are requested in rounds.
+ * keys that it keeps (rule E10). The confirmations must all be valid at the same time.
+ * One can expire during the wait for another, so they are requested in rounds.
  */
 public final class Confirmations {
 

@@ -78,7 +78,8 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 	}
 
 	/** Runs after the application's callbacks. */
-	private static final class Writes implements PostInsertEventListener, PostUpdateEventListener, PostDeleteEventListener {
+	private static final class Writes
+			implements PostInsertEventListener, PostUpdateEventListener, PostDeleteEventListener {
 
 		@Override
 		public void onPostInsert(PostInsertEvent event) {

@@ -13,9 +13,9 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Obtains a {@link Loan} for each transaction that begins under a lock in a
- * callback of a finished transaction. Each manager needs a separate instance, because
- * Spring does not pass the manager to its listeners.
+ * Obtains a {@link Loan} for each transaction that begins under a lock in a callback of a
+ * finished transaction. Each manager needs a separate instance, because Spring does not
+ * pass the manager to its listeners.
  * <p>
  * Two transactions never share uncommitted statements. Only the innermost transaction on
  * a database lends its connection, and only while no statement on it is uncommitted.

@@ -147,7 +147,8 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 			Loan loan = borrow();
 			ScopeResource.bindConnection(this.dataSource, loan, this.connection);
 			if (!isJdbc()) {
-				ScopeResource.bindEntityManager(this.key, HibernateSessions.openOn(loan.connection(), this.holder, null));
+				ScopeResource.bindEntityManager(this.key,
+						HibernateSessions.openOn(loan.connection(), this.holder, null));
 			}
 		}
 		catch (SQLException ex) {

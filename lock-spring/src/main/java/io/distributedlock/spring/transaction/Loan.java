@@ -111,7 +111,8 @@ final class Loan {
 		}
 	}
 
-	// On PostgreSQL, the names are read and set in a transaction, which must not roll back.
+	// On PostgreSQL, the names are read and set in a transaction, which must not roll
+	// back.
 	private static void commit(Connection connection) throws SQLException {
 		if (!connection.getAutoCommit()) {
 			connection.commit();

@@ -135,9 +135,10 @@ class UnusedLeaseTests extends VirtualTimeFixture {
 	@ParameterizedTest
 	@ValueSource(strings = { "acquire", "acquireAll", "tryAcquireEach" })
 	void failedPreparationFreesTheLock(String method) {
-		LockEngine failing = engine((builder) -> builder.store(this.server.connect("jvm-3")).hook(Hooks.beforeWork((lease) -> {
-			throw new IllegalStateException("The database is down");
-		})));
+		LockEngine failing = engine(
+				(builder) -> builder.store(this.server.connect("jvm-3")).hook(Hooks.beforeWork((lease) -> {
+					throw new IllegalStateException("The database is down");
+				})));
 		assertThatIllegalStateException().isThrownBy(() -> {
 			switch (method) {
 				case "acquire" -> failing.acquire(job("a"));

@@ -211,11 +211,12 @@ class LostHoldTests extends VirtualTimeFixture {
 	@Test
 	void aLockThatIsLostBeforeLockReturnsIsRememberedUntilItIsUnlockedAsWell() {
 		AtomicBoolean told = new AtomicBoolean();
-		LockEngine pausing = engine((builder) -> builder.store(this.server.connect("pausing")).hook(Hooks.beforeWork((lease) -> {
-			lease.onLost((loss) -> told.set(true));
-			force(lease);
-			advanceUntil(told::get);
-		})));
+		LockEngine pausing = engine(
+				(builder) -> builder.store(this.server.connect("pausing")).hook(Hooks.beforeWork((lease) -> {
+					lease.onLost((loss) -> told.set(true));
+					force(lease);
+					advanceUntil(told::get);
+				})));
 		Lock lock = pausing.asLock(stock());
 		lock.lock();
 		for (int i = 0; i < 5; i++) {

@@ -147,7 +147,10 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	void permanentFailurePreventsTheCommitImmediately() {
 		try (Lease lease = this.engine.acquire(PAYMENT)) {
 			this.faults.next(CommandKind.RENEW, Fault.failBefore(new StoreException("Denied", false, false, null)));
-			assertThat(store(lease)).failsWithin(Duration.ZERO).withThrowableThat().havingRootCause().withMessage("Denied");
+			assertThat(store(lease)).failsWithin(Duration.ZERO)
+				.withThrowableThat()
+				.havingRootCause()
+				.withMessage("Denied");
 		}
 	}
 

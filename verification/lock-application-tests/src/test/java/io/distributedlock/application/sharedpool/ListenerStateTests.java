@@ -71,7 +71,8 @@ class ListenerStateTests {
 			status.setRollbackOnly();
 		});
 		this.application.transactions(jpa).executeWithoutResult((_) -> {
-			String initial = this.application.jdbc.queryForObject("SELECT current_setting(?, true)", String.class, name);
+			String initial = this.application.jdbc.queryForObject("SELECT current_setting(?, true)", String.class,
+					name);
 			set(name, value);
 			PoolApplication.afterCommit(() -> {
 				this.application.service.locked("state", rolledBack);
