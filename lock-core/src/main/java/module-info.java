@@ -13,6 +13,7 @@ module io.distributedlock.core {
 	exports io.distributedlock.spi.support;
 	// Internal, but used by the stores and the Spring integration.
 	exports io.distributedlock.concurrent;
+	exports io.distributedlock.datasource;
 	exports io.distributedlock.hook;
 	exports io.distributedlock.job;
 	exports io.distributedlock.policy;

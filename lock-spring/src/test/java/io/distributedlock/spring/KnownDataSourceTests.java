@@ -4,7 +4,7 @@ import javax.sql.DataSource;
 
 import com.baomidou.dynamic.datasource.DynamicRoutingDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource;
 import io.distributedlock.spring.connection.Connections;
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ import java.lang.reflect.Method;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource;
 import io.distributedlock.spring.connection.Connections;
 import org.jspecify.annotations.Nullable;
 

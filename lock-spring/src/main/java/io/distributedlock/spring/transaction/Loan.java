@@ -9,8 +9,8 @@ import java.util.List;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
-import io.distributedlock.spi.internal.KnownDataSource.Pool;
+import io.distributedlock.datasource.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource.Pool;
 
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;

@@ -32,10 +32,16 @@ final class ScopeResource extends ResourceHolderSynchronization<ResourceHolderSu
 	 * transactions that it has no uncommitted statement.
 	 */
 	static void bindConnection(DataSource dataSource, Loan loan, Connection idle) throws SQLException {
-		boolean autoCommit = idle.getAutoCommit();
+		boolean idleAutoCommit = idle.getAutoCommit();
+		boolean loanAutoCommit = loan.connection().getAutoCommit();
 		bind(dataSource, new ConnectionHolder(loan.connection()), () -> {
-			loan.end();
-			restoreAutoCommit(idle, autoCommit);
+			try {
+				restoreAutoCommit(idle, idleAutoCommit);
+				restoreAutoCommit(loan.connection(), loanAutoCommit);
+			}
+			finally {
+				loan.end();
+			}
 		});
 		idle.setAutoCommit(true);
 		loan.connection().setAutoCommit(true);

@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
-import io.distributedlock.spi.internal.KnownDataSource.Pool;
+import io.distributedlock.datasource.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource.Pool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 

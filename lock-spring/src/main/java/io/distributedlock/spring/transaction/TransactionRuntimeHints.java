@@ -3,7 +3,7 @@ package io.distributedlock.spring.transaction;
 import java.util.List;
 import java.util.stream.Stream;
 
-import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.hint.MemberCategory;

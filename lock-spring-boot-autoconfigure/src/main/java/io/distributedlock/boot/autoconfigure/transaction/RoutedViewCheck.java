@@ -7,7 +7,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 import io.distributedlock.boot.autoconfigure.diagnostics.AbstractLockStoreSetupException;
-import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource;
 import io.distributedlock.spring.transaction.PrivateField;
 import org.jspecify.annotations.Nullable;
 

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
-import io.distributedlock.spi.internal.KnownDataSource.Pool;
+import io.distributedlock.datasource.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource.Pool;
 
 /**
  * Decides whether a pool may select a schema for a new connection. Without auto-commit,

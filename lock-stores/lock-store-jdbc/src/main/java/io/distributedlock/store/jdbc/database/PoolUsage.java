@@ -4,8 +4,8 @@ import java.time.Duration;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
-import io.distributedlock.spi.internal.KnownDataSource.Pool;
+import io.distributedlock.datasource.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource.Pool;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import java.sql.Wrapper;
 
 import javax.sql.DataSource;
 
-import io.distributedlock.spi.internal.KnownDataSource;
+import io.distributedlock.datasource.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 /**

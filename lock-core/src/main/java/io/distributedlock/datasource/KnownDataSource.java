@@ -1,4 +1,4 @@
-package io.distributedlock.spi.internal;
+package io.distributedlock.datasource;
 
 import java.util.Arrays;
 import java.util.List;
