@@ -9,7 +9,6 @@ import io.distributedlock.datasource.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /**
  * Recognizes pools and proxies. This class can be loaded without Hibernate.
