@@ -124,7 +124,7 @@ class KeptBeforeCommitTests extends TransactionFixture {
 	void unrelatedRollbackInAJoinedCallKeepsTheKey(int propagation) throws Throwable {
 		TransactionStatus caller = begin();
 		this.shop.payWithoutAnnotation("plain", () -> rollBack(propagation, ""));
-		this.shop.pay("namesake", () -> rollBack(propagation, "Ledger.pay"));
+		this.shop.pay("namesake", () -> rollBack(TransactionDefinition.PROPAGATION_NESTED, "Ledger.pay"));
 		catchThrowable(() -> this.shop.payWithoutAnnotation("checked", () -> {
 			rollBack(propagation, "");
 			throw new IOException();

@@ -95,6 +95,11 @@ public final class HibernateSessions {
 		}
 	}
 
+	/** Returns whether the session's connections do not come from a data source. */
+	public static boolean hasTenantProvider(Object holder) {
+		return dataSource(Objects.requireNonNull(find(holder))) == null;
+	}
+
 	/** Returns whether the session of a holder belongs to a tenant. */
 	public static boolean hasTenant(Object holder) {
 		return Objects.requireNonNull(find(holder)).getTenantIdentifier() != null;

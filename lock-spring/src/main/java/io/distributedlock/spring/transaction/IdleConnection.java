@@ -157,6 +157,11 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	}
 
 	private Loan borrow() throws SQLException {
+		if (!isJdbc() && HibernateSessions.hasTenantProvider(this.holder)) {
+			// The provider has prepared this connection for the same tenant.
+			resetAttributes();
+			return Loan.ofTenant(this.connection);
+		}
 		DataSource pool = Objects.requireNonNull(Connections.poolOf(this.dataSource, true));
 		Connection spare = SpareConnection.borrow(this.dataSource, pool);
 		if (spare != null) {

@@ -42,6 +42,10 @@ final class Loan {
 		return new Loan(connection, true);
 	}
 
+	static Loan ofTenant(Connection connection) {
+		return new Loan(connection, false);
+	}
+
 	/** Prepares a connection that has no uncommitted statement. */
 	static Loan ofIdle(Connection connection, DataSource pool) throws SQLException {
 		Loan loan = new Loan(connection, false);

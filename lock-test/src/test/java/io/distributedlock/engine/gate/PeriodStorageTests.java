@@ -79,6 +79,18 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void failedReleaseAfterARollbackIsRepeatedBeyondTheTtl() {
+		try (Lease lease = this.engine.acquire(PAYMENT)) {
+			store(lease).join();
+			this.faults.otherwise((_) -> OUTAGE);
+		}
+		this.clock.sleep(LEASE_TTL.multipliedBy(3));
+		this.faults.heal();
+		this.clock.sleep(PERIOD.dividedBy(2));
+		assertThat(this.other.acquire(PAYMENT).release()).isTrue();
+	}
+
+	@Test
 	void periodCostsOneCommandAndOnlyIfItOutlastsTheLease() {
 		try (Lease brief = this.engine.acquire(PAYMENT.withKeepFor(Duration.ofSeconds(2)))) {
 			store(brief).join();
@@ -128,6 +140,7 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	@Test
 	void storeThatFailsForOneTtlPreventsTheCommit() {
 		try (Lease lease = this.engine.acquire(PAYMENT)) {
+			this.clock.sleep(LEASE_TTL);
 			lease.extend(PERIOD.dividedBy(2));
 			this.faults.otherwise((_) -> OUTAGE);
 			CompletableFuture<?> result = store(lease);

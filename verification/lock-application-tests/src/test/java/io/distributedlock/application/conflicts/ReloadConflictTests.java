@@ -233,8 +233,8 @@ class ReloadConflictTests {
 		Cart cart = fetch(fetch);
 		locked(() -> find(User.class).name = "changed");
 		assertThat(find(Cart.class)).isSameAs(cart);
-		assertConflict("fetch join", () -> find(Cart.class));
 		assertThat(Stream.of(cart.items, cart.wishes, cart.coupons)).anyMatch((each) -> each.size() == 1);
+		assertConflict("fetch join", () -> find(Cart.class));
 	}
 
 	@ParameterizedTest
