@@ -121,17 +121,19 @@ class KeptBeforeCommitTests extends TransactionFixture {
 
 	@ParameterizedTest
 	@ValueSource(ints = { TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW })
-	void unrelatedRollbackInAJoinedCallKeepsTheKey(int propagation) throws Throwable {
+	void unrelatedRollbackInAJoinedCallKeepsTheKeyOfATransactionalMethod(int propagation) throws Throwable {
 		TransactionStatus caller = begin();
-		this.shop.payWithoutAnnotation("plain", () -> rollBack(propagation, ""));
+		this.shop.pay("joined", () -> rollBack(propagation, ""));
 		this.shop.pay("namesake", () -> rollBack(TransactionDefinition.PROPAGATION_NESTED, "Ledger.pay"));
+		this.shop.payWithoutAnnotation("delegated", () -> rollBack(propagation, ""));
 		catchThrowable(() -> this.shop.payWithoutAnnotation("checked", () -> {
 			rollBack(propagation, "");
 			throw new IOException();
 		}));
 		payments(this.engine).nest("nested", () -> rollBack(propagation, "Ledger.nest"));
 		this.manager.commit(caller);
-		assertThat(List.of("plain", "namesake", "checked", "nested")).allMatch(this::isKept);
+		assertThat(List.of("joined", "namesake", "nested")).allMatch(this::isKept);
+		assertThat(List.of("delegated", "checked")).noneMatch(this::isKept);
 	}
 
 	@Test

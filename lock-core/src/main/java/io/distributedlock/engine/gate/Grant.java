@@ -78,6 +78,9 @@ class Grant extends TimerWheel.Entry {
 	/** The end of the period that {@link PeriodStorage} has stored, or 0. */
 	volatile long periodEnd;
 
+	/** A commit that keeps the key has passed its checks. */
+	volatile boolean mayHaveCommitted;
+
 	// Guarded by the gate's mutex from here on.
 
 	private boolean watched;

@@ -780,11 +780,11 @@ public abstract class KeyGate {
 	/**
 	 * Nobody works under a grant any more whose deadline has passed on this side. The
 	 * store may have it for longer, if renewals were executed whose answers got lost. A
-	 * stored period remains, because a transaction may have committed.
+	 * stored period remains if a transaction may have committed.
 	 */
 	protected void forget(Grant lost, LossReason reason, Effects effects) {
 		if (reason != LossReason.NOT_OWNER && reason != LossReason.FORCE_RELEASED && !lost.local
-				&& lost.periodEnd == 0) {
+				&& !(lost.periodEnd > 0 && lost.mayHaveCommitted)) {
 			long now = now();
 			effects.then(() -> abandonLater(lost.attempt(), now, Clock.plus(now, lost.longestTtl)));
 		}

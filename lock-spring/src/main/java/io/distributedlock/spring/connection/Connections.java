@@ -8,6 +8,7 @@ import javax.sql.DataSource;
 import io.distributedlock.datasource.KnownDataSource;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.aop.support.AopUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
@@ -49,6 +50,15 @@ public final class Connections {
 				(mayBeLazy || known != KnownDataSource.LAZY_PROXY) ? poolOf(targetOf(dataSource), mayBeLazy) : null;
 			case UNPOOLED, ROUTER, UNKNOWN -> null;
 		};
+	}
+
+	/** Returns whether other code runs when a single data source provides a connection. */
+	public static boolean isIntercepted(@Nullable DataSource dataSource) {
+		if (dataSource == null || AopUtils.isAopProxy(dataSource)) {
+			return dataSource != null;
+		}
+		return (dataSource instanceof DelegatingDataSource proxy) ? isIntercepted(proxy.getTargetDataSource())
+				: KnownDataSource.of(dataSource.getClass()) == KnownDataSource.PROXY;
 	}
 
 	private static @Nullable DataSource targetOf(DataSource wrapper) {

@@ -31,6 +31,15 @@ public final class Confirmations {
 		}
 	}
 
+	/** Records that a commit follows, which keeps the keys even if their leases expire. */
+	public static void beginCommit(List<? extends Lease> leases) {
+		for (Lease lease : leases) {
+			if (lease instanceof EngineLease kept) {
+				kept.beginCommit();
+			}
+		}
+	}
+
 	/**
 	 * Blocks until each lease is confirmed or has ended.
 	 * @throws LockStoreException if that takes too long, or the thread is interrupted

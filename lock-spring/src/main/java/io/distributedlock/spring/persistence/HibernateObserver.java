@@ -83,6 +83,7 @@ public final class HibernateObserver implements Integrator, SessionFactoryServic
 
 		@Override
 		public void onPostInsert(PostInsertEvent event) {
+			OutdatedOwners.afterInsert(event.getPersister(), event.getState());
 			sessions(event.getEntity()).forEach((session) -> {
 				EntitySchemas.record(session, event.getPersister(), event.getId());
 				TransientFields.afterWrite(session, event.getEntity(), PostPersist.class);

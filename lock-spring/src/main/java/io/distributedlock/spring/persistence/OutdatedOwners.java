@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import io.distributedlock.LockContext;
 import io.distributedlock.LockKey;
 import jakarta.persistence.OptimisticLockException;
+import org.hibernate.Hibernate;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -34,11 +35,12 @@ final class OutdatedOwners {
 	private OutdatedOwners() {
 	}
 
-	static void add(SessionImplementor session, EntityKey owner, LockKey lock, Supplier<RuntimeException> conflict) {
+	static void add(SessionImplementor session, EntityKey owner, String role, LockKey lock,
+			Supplier<RuntimeException> conflict) {
 		List<Outdated> ofOwner = Objects.requireNonNull(sessions.obtain(session))
 			.computeIfAbsent(owner, (_) -> new ArrayList<>());
-		ofOwner.removeIf((each) -> each.lock().equals(lock) || !each.isLocked());
-		ofOwner.add(new Outdated(session.getPersistenceContext().getEntity(owner), lock, conflict));
+		ofOwner.removeIf((each) -> each.lock().equals(lock) && each.role().equals(role) || !each.isLocked());
+		ofOwner.add(new Outdated(session.getPersistenceContext().getEntity(owner), role, lock, conflict));
 	}
 
 	static void beforeLoad(LoadEvent event, LoadEventListener.LoadType type) {
@@ -66,6 +68,16 @@ final class OutdatedOwners {
 		boundSessions().forEach((session) -> rejectWrite(session, session.generateEntityKey(id, type), entity));
 	}
 
+	/** A new element changes an inverse collection without an event of its owner. */
+	static void afterInsert(EntityPersister type, @Nullable Object[] state) {
+		boundSessions().flatMap((session) -> Stream.ofNullable(sessions.find(session)))
+			.flatMap((owners) -> owners.values().stream().flatMap(List::stream))
+			.filter((each) -> each.isLocked() && each.receives(type, state))
+			.forEach((each) -> {
+				throw new OptimisticLockException(each.conflict().get().getMessage());
+			});
+	}
+
 	// The type of an event's session differs between Hibernate's versions.
 	private static Stream<SessionImplementor> boundSessions() {
 		return sessions.isEmpty() ? Stream.empty() : SessionLocal.boundSessions();
@@ -87,7 +99,19 @@ final class OutdatedOwners {
 	}
 
 	/** An owner that is detached and loaded again is another object, which is current. */
-	private record Outdated(@Nullable Object owner, LockKey lock, Supplier<RuntimeException> conflict) {
+	private record Outdated(@Nullable Object owner, String role, LockKey lock, Supplier<RuntimeException> conflict) {
+
+		boolean receives(EntityPersister type, @Nullable Object[] state) {
+			Class<?> element = type.getFactory()
+				.getMappingMetamodel()
+				.getCollectionDescriptor(this.role)
+				.getAttributeMapping()
+				.getElementDescriptor()
+				.getJavaType()
+				.getJavaTypeClass();
+			return element.isAssignableFrom(type.getMappedClass()) && Stream.of(state)
+				.anyMatch((value) -> Hibernate.isInitialized(value) && Hibernate.unproxy(value) == this.owner);
+		}
 
 		boolean isLocked() {
 			return LockContext.leases().stream().anyMatch((lease) -> lease.key().equals(this.lock));

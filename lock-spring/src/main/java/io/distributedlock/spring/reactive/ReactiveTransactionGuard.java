@@ -128,6 +128,7 @@ final class ReactiveTransactionGuard implements TransactionSynchronization, Orde
 		CompletableFuture<?> pending = Confirmations.request(leases, round);
 		if (pending == null) {
 			works.forEach(ReactiveWork::requireHeld);
+			Confirmations.beginCommit(leases);
 			this.committing = true;
 			return Mono.empty();
 		}

@@ -157,8 +157,9 @@ record IdleConnection(Object key, DataSource dataSource, Object holder, Connecti
 	}
 
 	private Loan borrow() throws SQLException {
-		if (!isJdbc() && HibernateSessions.hasTenantProvider(this.holder)) {
-			// The provider has prepared this connection for the same tenant.
+		if ((!isJdbc() && HibernateSessions.hasTenantProvider(this.holder))
+				|| Connections.isIntercepted(this.dataSource)) {
+			// Other code may have prepared this connection for the tenant of this thread.
 			resetAttributes();
 			return Loan.ofTenant(this.connection);
 		}

@@ -181,6 +181,7 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	void periodRemainsIfTheLeaseExpiresAfterTheCommit() {
 		Lease lease = this.engine.acquire(PAYMENT.withRenew(false));
 		store(lease).join();
+		((EngineLease) lease).beginCommit();
 		advanceUntil(() -> !lease.isHeld());
 		assertThat(lease.release()).isFalse();
 		this.clock.sleep(LEASE_TTL);
@@ -188,10 +189,21 @@ class PeriodStorageTests extends VirtualTimeFixture {
 	}
 
 	@Test
+	void periodIsRemovedIfTheLeaseExpiresBeforeTheCommit() {
+		Lease lease = this.engine.acquire(PAYMENT.withRenew(false));
+		store(lease).join();
+		advanceUntil(() -> !lease.isHeld());
+		assertThat(lease.release()).isFalse();
+		this.clock.sleep(LEASE_TTL);
+		assertThat(this.other.acquire(PAYMENT).release()).isTrue();
+	}
+
+	@Test
 	void recordOfAnExpiredLeaseIsRemovedIfItsPeriodWasNotConfirmed() {
 		Lease lease = this.engine.acquire(PAYMENT.withRenew(false));
 		this.faults.otherwise((kind) -> (kind == CommandKind.RENEW) ? Fault.dropReply() : Fault.none());
 		advanceUntil(store(lease)::isDone);
+		((EngineLease) lease).beginCommit();
 		assertThat(lease.release()).isFalse();
 		this.clock.sleep(LEASE_TTL);
 		assertThat(this.other.acquire(PAYMENT).release()).isTrue();

@@ -254,6 +254,16 @@ class ReloadConflictTests {
 	}
 
 	@Test
+	void newElementOfARestrictedFetchJoinIsAConflict() {
+		Cart cart = fetch("c.items i where i.shipped = false");
+		Item item = new Item();
+		item.id = 99;
+		item.cart = cart;
+		assertConflict("fetch join", () -> this.entities.persist(item));
+		assertThat(stored("SELECT id FROM c_item")).doesNotContain("99");
+	}
+
+	@Test
 	void ownerOfARestrictedFetchJoinCanBeLoadedAgainUnderTheLock() {
 		fetch("c.items i where i.shipped = false");
 		locked(() -> {
